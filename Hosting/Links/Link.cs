@@ -74,7 +74,7 @@ internal sealed class Link
         _last = dialled ? -1 : 0;
         _heardMs = owner.NowMs;
         _limit = peer.Role == PeerRoles.Seed ? null : new RateLimit(owner.NowMs);
-        _writer = new FrameWriter(stream.Stream, why => End(new LinkEnd("link broken: " + why, Left: false)));
+        _writer = new FrameWriter(stream.Stream, why => _ = BreakAsync(why));
         Peer = peer;
         Address = address;
     }
@@ -237,6 +237,11 @@ internal sealed class Link
         await _writer.CloseAsync().ConfigureAwait(false);
         await _stream.GoodbyeAsync(code, why).ConfigureAwait(false);
         End(new LinkEnd(why, Left: false));
+        if (code == GoodbyeCode.Leaves && IsDialled)
+        {
+            // A process that ends resets its connections, and a proxy or a lossy line then drops the goodbye.
+            await _stream.Drained.ConfigureAwait(false);
+        }
     }
 
     private static LinkEnd GoodbyeOf(LinkFrame frame)
@@ -246,6 +251,14 @@ internal sealed class Link
         {
             StartsAnew = code == GoodbyeCode.StartsAnew,
         };
+    }
+
+    /// <summary>A write has failed. The peer's goodbye may have arrived before, so the reader gets a moment to find it.</summary>
+    private async Task BreakAsync(string why)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
+        await timer.WaitForNextTickAsync().ConfigureAwait(false);
+        End(new LinkEnd("link broken: " + why, Left: false));
     }
 
     private void Take(LinkFrame frame)

@@ -10,6 +10,9 @@ internal sealed class LinkStream(Socket socket, Stream stream)
 
     public Stream Stream => stream;
 
+    /// <summary>After <see cref="Close"/>: completes when the peer has closed its side too, or had its time.</summary>
+    public Task Drained { get; private set; } = Task.CompletedTask;
+
     public ValueTask WriteAsync(ReadOnlyMemory<byte> frame, CancellationToken stop = default) => stream.WriteAsync(frame, stop);
 
     public async Task GoodbyeAsync(GoodbyeCode code, string why)
@@ -46,7 +49,7 @@ internal sealed class LinkStream(Socket socket, Stream stream)
             // Already gone: closing was the aim.
         }
 
-        _ = DrainAsync();
+        Drained = DrainAsync();
     }
 
     private async Task DrainAsync()
