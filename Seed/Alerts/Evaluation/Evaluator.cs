@@ -70,6 +70,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         foreach (var node in _nodes.Values)
         {
             Recompile(node, now);
+            TestState(node, now); // samples come each second, but a state may last for ever
         }
     }
 
@@ -93,13 +94,8 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         node.Reason = standing.Reason;
         node.MaintenanceUntilMs = standing.MaintenanceUntilMs;
         AnyHeld |= standing.MaintenanceUntilMs > 0;
-        var sinceMs = now.MonoMs - Math.Max(0, now.WallMs - standing.SinceMs);
-        foreach (var progress in node.States)
-        {
-            var condition = (StateCondition)progress.Rule.Condition;
-            Note(node, null, progress, progress.Observe(condition.Test(standing.State), now.MonoMs, sinceMs));
-        }
-
+        node.StateSinceMs = now.MonoMs - Math.Max(0, now.WallMs - standing.SinceMs);
+        TestState(node, now);
         if (standing.State is AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft or AvailabilityExpectedOff
             or AvailabilityUnknown)
         {
@@ -190,6 +186,20 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
             {
                 trend.Precede(past);
             }
+        }
+    }
+
+    private void TestState(NodeConditions node, Moment now)
+    {
+        if (node.StateSinceMs is not { } sinceMs)
+        {
+            return;
+        }
+
+        foreach (var progress in node.States)
+        {
+            var condition = (StateCondition)progress.Rule.Condition;
+            Note(node, null, progress, progress.Observe(condition.Test(node.State), now.MonoMs, sinceMs));
         }
     }
 

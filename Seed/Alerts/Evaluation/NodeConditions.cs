@@ -12,6 +12,9 @@ internal sealed class NodeConditions(string nodeId)
     public AvailabilityState State { get; set; }
     public string Reason { get; set; } = "";
 
+    /// <summary>Start of the state on the steady clock; null: membership has not sent it.</summary>
+    public long? StateSinceMs { get; set; }
+
     /// <summary>Until when an operator expects it to be away; 0 = not announced.</summary>
     public long MaintenanceUntilMs { get; set; }
 

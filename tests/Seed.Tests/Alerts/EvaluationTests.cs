@@ -4,6 +4,15 @@ namespace ClusterMonitor.Seed.Tests.Alerts;
 public sealed class EvaluationTests
 {
     [Fact]
+    public void A_new_rule_fires_for_a_node_that_is_in_its_state_already()
+    {
+        var s = AlertScenario.ToOps("").Nodes("a").State("a", AvailabilityLeft).Pass(60);
+        Assert.Empty(s.Book.Open);
+        s.Use("rules.gone { state = left, for = 30s }").Pass(1);
+        Assert.Equal("gone", s.Alert("a1").Rule);
+    }
+
+    [Fact]
     public void A_counter_is_compared_by_its_rate()
     {
         var s = AlertScenario.ToOps("rules.errors { metric = system.network.errors, above = 5, clear = 1 }").Nodes("x").Pass(3);
