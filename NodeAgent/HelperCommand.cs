@@ -28,7 +28,7 @@ internal static class HelperCommand
         var root = run.Settings.Text("monitor.agent.root").TrimEnd('/');
         var door = new HelperDoor(allowed, root, run.Context.Time, run.Context.Complain)
         {
-            Actions = ActionRights.Of(run.Settings),
+            Actions = () => ActionRights.Of(run.Settings),
         };
         await door.AnswerAsync(agent, stop.Token).ConfigureAwait(false);
         return ExitCodes.Done;

@@ -15,7 +15,11 @@ internal static class DrainCommand
     public static void AddTo(ProgramCommand root)
     {
         var drain = root.Verb("drain", "Hands everything that a seed does to the others with its database; then stop or upgrade it");
-        var name = new Argument<string?>("SEED") { Description = "Its name [default: the one on this data folder]", DefaultValueFactory = _ => null };
+        var name = new Argument<string?>("SEED")
+        {
+            Description = "Its name [default: the one on this data folder]",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         drain.Command.Add(name);
         drain.OnRun(run => RunAsync(run, run.Arguments.GetValue(name)));
     }

@@ -52,13 +52,13 @@ internal static class SeedRun
 
         // A terminal that goes away is the dashboard's business.
         var signalled = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var signals = new ProgramSignals(
-            signal =>
-            {
-                signalled.TrySetResult(signal);
-                stop.TrySetResult(signal);
-            },
-            draws ? () => { } : null);
+        void Stop(string signal)
+        {
+            signalled.TrySetResult(signal);
+            stop.TrySetResult(signal);
+        }
+
+        using var signals = new ProgramSignals(Stop, draws ? () => { } : null);
         using var dashboard = draws ? new DashboardProcess(settings) : null;
         using var service = new ServiceNotifier(context.Environment, context.Time);
         service.Starting();

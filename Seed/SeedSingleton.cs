@@ -49,7 +49,6 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
             CompareFiles(address.ToString());
         });
         Receive<AgentNews>(news => _actors.Membership.Tell(Read(news), Self));
-        Receive<RefusedPeer>(refused => _actors.Membership.Tell(new PeerRefused(refused.Name, refused.Who, refused.Reason), Self));
         Receive<SingletonEnds>(_ => EndAsync().PipeTo(Self, Self, () => new Stopped(), _ => new Stopped()));
         Receive<Stopped>(_ => Context.Stop(Self));
 

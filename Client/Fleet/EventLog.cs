@@ -1,9 +1,10 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>Transitions and refused claims, newest first.</summary>
+/// <summary>Changes of state, refused claims and actions on machines, newest first.</summary>
 internal sealed class EventLog(int most = 2000)
 {
     private readonly HashSet<(long TimeMs, string Node, int To)> _known = [];
+    private readonly Dictionary<ulong, MachineAction> _actions = [];
 
     public List<EventLine> Lines { get; } = [];
 
@@ -37,6 +38,36 @@ internal sealed class EventLog(int most = 2000)
             }
         }
 
+        return Add(found);
+    }
+
+    /// <summary>Asks for the actions that are new, or had not ended.</summary>
+    public AlertsQuery AskForActions(long fromMs, long toMs)
+    {
+        var from = _actions.Values.Where(a => a.EndedMs == 0).MinBy(a => a.Word.TimeMs) ?? _actions.Values.MaxBy(a => a.Word.TimeMs);
+        return new AlertsQuery { FromMs = Math.Min(from?.Word.TimeMs ?? fromMs, toMs), ToMs = toMs, Limit = 1 };
+    }
+
+    /// <summary>Adds the actions that are new. The outcome of an action replaces its beginning.</summary>
+    /// <returns>The lines that are new, oldest first.</returns>
+    public IReadOnlyList<EventLine> Take(AlertsAnswer answer)
+    {
+        var found = new List<EventLine>();
+        foreach (var action in answer.Deeds.Select(d => d.Action).Where(a => a is not null && !a.Equals(_actions.GetValueOrDefault(a.Id))))
+        {
+            _actions[action.Id] = action;
+            Lines.RemoveAll(l => l.Action?.Id == action.Id);
+            found.Add(new EventLine(action.Word.TimeMs, action.NodeId, action.Node, 0, 0, ActionWords.Sentence(action), Refused: false)
+            {
+                Action = action,
+            });
+        }
+
+        return Add(found);
+    }
+
+    private List<EventLine> Add(List<EventLine> found)
+    {
         // Several steps of a node may share a millisecond: their order must survive each sort.
         List<EventLine> news = [.. found.OrderBy(l => l.TimeMs)];
         if (news.Count > 0)
@@ -62,7 +93,12 @@ internal sealed record EventLine(
     bool Refused,
     bool IsService = false)
 {
-    public string ToWord => Refused ? "refused" : To.Word();
+    /// <summary>Null: it is no action on a machine.</summary>
+    public MachineAction? Action { get; init; }
+
+    public bool IsChange => !Refused && Action is null;
+
+    public string ToWord => IsChange ? To.Word() : Refused ? "refused" : "action";
 
     /// <summary>The state before a change; "none" before the first one, which differs from a time in which nobody watched.</summary>
     public static string Before(AvailabilityState state) => state == AvailabilityState.AvailabilityUnspecified ? "none" : state.Word();

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Client;
 /// <see cref="Take"/>, and go on until there is no request. A page lists <see cref="Question"/> among its questions instead.
 /// </summary>
 /// <param name="order">All but its ticket.</param>
-internal sealed class ActionTalk(DoAction order)
+internal sealed class ActionTalk(DoAction order, TimeProvider time)
 {
     /// <summary>For each request. The seed may first have to find out whether the machine allows it.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
@@ -14,6 +14,7 @@ internal sealed class ActionTalk(DoAction order)
     private const int MostSilences = 3;
 
     private readonly DoAction _order = order.Clone();
+    private readonly DateTimeOffset _ordered = time.GetUtcNow();
     private long _next;
     private int _steps;
     private int _silences;
@@ -61,6 +62,9 @@ internal sealed class ActionTalk(DoAction order)
         _steps++;
         switch (answer)
         {
+            case ActionsAllowed when time.GetUtcNow() - _ordered > ActionTickets.Life:
+                Problem = "the seed answered too late, so nothing was done: try again";
+                break;
             case ActionsAllowed allowed:
                 _order.Ticket = allowed.Ticket;
                 break;

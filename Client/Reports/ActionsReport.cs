@@ -14,6 +14,23 @@ internal readonly struct ActionsReport(ActionsAllowed allowed)
 
 internal readonly record struct AllowedReport(string Verb, string Target, string State);
 
+/// <summary>An action on a machine, as it is recorded.</summary>
+internal readonly struct ActionReport(MachineAction action)
+{
+    public string Id => action.Id.ToString(CultureInfo.InvariantCulture);
+    public string Who => action.Word.Who;
+    public DateTimeOffset? Time => Json.Time(action.Word.TimeMs);
+    public string Node => action.Node;
+    public string Verb => action.Verb;
+    public string Target => action.Target;
+    public string? Alert => Json.Known(action.Alert);
+    public DateTimeOffset? Ended => Json.Time(action.EndedMs);
+    public int? ExitCode => action.EndedMs > 0 ? action.ExitCode : null;
+    public string Text => ActionWords.Sentence(action);
+
+    public static ActionReport? Of(MachineAction? action) => action is null ? null : new ActionReport(action);
+}
+
 /// <summary>What an action, or a log, has printed.</summary>
 internal readonly struct OutputReport(ActionOutput output)
 {

@@ -40,6 +40,7 @@ internal readonly struct AlertReport(AlertInfo alert)
     public IEnumerable<string> Told => alert.Told;
     public SortedList<string, string> Attributes => Json.Map(alert.Attributes);
     public SortedList<string, string> Labels => Json.Map(alert.Labels);
+    public IEnumerable<ActionReport> Actions => alert.Actions.Select(a => new ActionReport(a));
 }
 
 internal readonly struct WordReport(AlertWord word)

@@ -11,6 +11,8 @@ internal sealed class Clock(TimeProvider time)
     /// <summary>Of this machine.</summary>
     public TimeZoneInfo Zone => time.LocalTimeZone;
 
+    public TimeProvider Time => time;
+
     public DateTimeOffset Now => time.GetUtcNow();
 
     /// <summary>The seed's clock, Unix milliseconds.</summary>

@@ -59,10 +59,11 @@ internal readonly struct EventReport(EventLine line)
 {
     public DateTimeOffset? Time => Json.Time(line.TimeMs);
     public string Node => line.Name;
-    public string? From => line.Refused ? null : EventLine.Before(line.From);
+    public string? From => line.IsChange ? EventLine.Before(line.From) : null;
     public string To => line.ToWord;
     public string Reason => line.Reason;
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool Service => line.IsService;
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionReport? Action => ActionReport.Of(line.Action);
 }
 
 internal readonly struct DeedReport(AlertDeed deed)
@@ -71,4 +72,5 @@ internal readonly struct DeedReport(AlertDeed deed)
     public string Who => deed.Word.Who;
     public string What => deed.What;
     public string Why => deed.Word.Why;
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionReport? Action => ActionReport.Of(deed.Action);
 }

@@ -94,7 +94,7 @@ internal static class ReportTables
         {
             clock.Exact(l.TimeMs, buffer).ToString(),
             l.Name,
-            l.Refused ? "" : EventLine.Before(l.From),
+            l.IsChange ? EventLine.Before(l.From) : "",
             l.ToWord,
             l.Reason,
         }).ToList();

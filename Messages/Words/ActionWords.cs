@@ -3,6 +3,10 @@ namespace ClusterMonitor.Messages;
 /// <summary>Writes actions on machines for people.</summary>
 public static class ActionWords
 {
+    /// <summary>With the person and the reason: ann restarted nginx.service on web-3: active (running).</summary>
+    public static string Sentence(MachineAction action) =>
+        $"{action.Word.Who} {Say(action)}{(action.Word.Why.Length > 0 ? $" ({action.Word.Why})" : "")}";
+
     /// <summary>A sentence without its subject: restarted nginx.service on web-3: active (running).</summary>
     public static string Say(MachineAction action)
     {

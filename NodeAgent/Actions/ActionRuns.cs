@@ -52,17 +52,21 @@ internal sealed class ActionRuns(HelperClient helper, TimeProvider time)
         var allowed = new ActionsAllowed { Ticket = _tickets.Issue() };
         if (!helper.IsThere)
         {
-            allowed.Problem = "this machine allows no actions: its helper is not installed";
+            allowed.Problem = "this machine allows no actions: they need the helper of the agent's package for Linux";
             return allowed;
         }
 
         try
         {
-            allowed.Actions.Add((await helper.AskAsync(HelperCatalog.ListActions).ConfigureAwait(false))
+            var lines = (await helper.AskAsync(HelperCatalog.ListActions).ConfigureAwait(false))
                 .Select(line => line.Split('\t'))
                 .Where(fields => fields.Length >= 3)
-                .Select(fields => new AllowedAction { Verb = fields[0], Target = fields[1], State = fields[2] }));
-            allowed.Problem = allowed.Actions.Count > 0 ? "" : $"this machine allows no actions: its owner can set {ActionRights.Key}";
+                .Select(fields => new AllowedAction { Verb = fields[0], Target = fields[1], State = fields[2] })
+                .ToList();
+            allowed.Actions.Add(lines.Where(line => line.Verb.Length > 0));
+            allowed.Problem = lines.Count > 0
+                ? string.Join("; ", lines.Where(line => line.Verb.Length == 0).Select(line => line.State))
+                : $"this machine allows no actions: its owner can set {ActionRights.Key}";
         }
         catch (IOException e)
         {
@@ -115,7 +119,7 @@ internal sealed class ActionRuns(HelperClient helper, TimeProvider time)
         var open = _runs.Values.Where(r => !r.HasEnded).ToList();
         if (open.Find(r => !r.IsLog && action.Verb != ActionVerbs.Log && r.Action.Target == action.Target) is { Action: var other })
         {
-            throw new IOException($"{other.Who} is at it already: {other.Verb} {other.Target}");
+            throw new IOException($"{other.Who} has begun another action on it: {other.Verb} {other.Target}");
         }
 
         if (open.Count >= Most)
@@ -167,7 +171,11 @@ internal sealed class ActionRuns(HelperClient helper, TimeProvider time)
     private async Task<ActionOutput> StopAsync(ulong id)
     {
         var run = Find(id);
-        await run.Stop.CancelAsync().ConfigureAwait(false);
+        if (run.IsLog)
+        {
+            await run.Stop.CancelAsync().ConfigureAwait(false);
+        }
+
         return await run.ReadAsync(-1, Patience).ConfigureAwait(false);
     }
 

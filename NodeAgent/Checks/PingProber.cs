@@ -3,9 +3,9 @@ using System.Buffers.Binary;
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>
-/// A machine that answers an ICMP echo request (RFC 792, RFC 4443). On Linux by a datagram socket, icmp(7), for which no privilege is needed where
-/// the kernel allows it to the agent's group; it writes the identifier and the checksum, and passes on only what answers this socket. Where
-/// the kernel does not, another agent is knocked at instead.
+/// A machine that answers an ICMP echo request (RFC 792, RFC 4443). On Linux by a datagram socket, icmp(7), which needs no privilege
+/// where the kernel allows it to the agent's group; it writes the identifier and the checksum, and passes on only what answers this socket.
+/// Where the kernel does not, another agent is knocked at instead.
 /// </summary>
 /// <param name="ping">See <see cref="Collectors.IMachine.Ping"/>.</param>
 internal sealed class PingProber(Dialler dialler, Func<IPAddress, TimeSpan, Task<bool>>? ping) : IProber

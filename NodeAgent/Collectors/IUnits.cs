@@ -7,7 +7,7 @@ internal record ServiceUnit(string Name, string Active);
 /// <summary>The services of a machine.</summary>
 internal interface IUnits : IDisposable
 {
-    /// <summary>The same list as before until there is a newer one; empty: nothing here runs services, or it has not answered yet.</summary>
+    /// <summary>The same list until there is a newer one; empty: nothing here runs services, or it has not answered yet.</summary>
     IReadOnlyList<ServiceUnit> Units { get; }
 
     /// <summary>Why the last question failed; null: it did not.</summary>

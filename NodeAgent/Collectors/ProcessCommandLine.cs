@@ -36,8 +36,8 @@ internal sealed class ProcessCommandLine
     }
 
     /// <summary>
-    /// Reads a command line of Windows. There <c>\</c> is as good as <c>/</c>, the ending <c>.exe</c> may be left out, and letter case means
-    /// nothing; all of this is so in patterns too.
+    /// Reads a command line of Windows. There <c>\</c> is as good as <c>/</c>, the ending <c>.exe</c> may be left out, and letter case
+    /// is ignored; all of this is so in patterns too.
     /// </summary>
     /// <param name="program">The file that runs, without its folder: the command may name it without quotes, and with blanks.</param>
     public static ProcessCommandLine OfWindows(string commandLine, string program)

@@ -64,7 +64,7 @@ internal sealed class HelperClient(string root, TimeProvider time)
             yield return line.StartsWith(' ') ? line[1..] : throw new HelperException(line);
         }
 
-        throw new IOException("the helper's answer was cut off");
+        throw new IOException("the helper's answer was cut off: journalctl -u 'clustermonitor-helper@*' on its machine has the reason");
     }
 }
 

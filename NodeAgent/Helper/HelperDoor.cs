@@ -18,8 +18,8 @@ internal sealed class HelperDoor(IReadOnlyCollection<string> allowed, string roo
     /// <summary>The most bytes of a request.</summary>
     private const int Longest = 4096;
 
-    /// <summary>What operators may do here.</summary>
-    public ActionRights Actions { get; init; } = ActionRights.None;
+    /// <summary>Reads what operators may do here. A fault in that setting fails their requests, and no others.</summary>
+    public Func<ActionRights> Actions { get; init; } = () => ActionRights.None;
 
     public async Task AnswerAsync(Stream agent, CancellationToken stop)
     {
@@ -58,7 +58,7 @@ internal sealed class HelperDoor(IReadOnlyCollection<string> allowed, string roo
         {
             var request = new HelperRequest([.. words[1..]], root, AnswerLineAsync, task.GoesOn ? end.Token : gone.Token)
             {
-                Rights = Actions,
+                Rights = forOperators is null ? ActionRights.None : Actions(),
                 Time = time,
                 Log = log,
             };
@@ -94,7 +94,7 @@ internal sealed class HelperDoor(IReadOnlyCollection<string> allowed, string roo
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            return; // the connection is broken, which the next line of the answer shows, or the task is done
+            // The connection is broken, or the task is done.
         }
 
         await gone.CancelAsync().ConfigureAwait(false);

@@ -14,20 +14,13 @@ internal sealed partial class AlertSupervisor
 
         var asker = Sender;
         Write(action, () => asker.Tell(new OperatorDone()));
-        _engine.Touch();
     }
 
     /// <summary>Rules act before people are notified.</summary>
     private void Repair(Moment now)
     {
-        if (Trouble is not null)
+        foreach (var action in Trouble is null ? _engine.Repair(now) : [])
         {
-            return;
-        }
-
-        foreach (var action in _engine.Repair(now))
-        {
-            _log.Info("{Who} {Action}", action.Word.Who, ActionWords.Say(action));
             Write(action, () => _needs.Actions.Tell(new RepairBegun(action), Self));
         }
     }
@@ -43,8 +36,10 @@ internal sealed partial class AlertSupervisor
 
     private void Write(MachineAction action, Action then)
     {
+        _log.Info("{Who} {Action}", action.Word.Who, ActionWords.Say(action));
         WriteEvents();
         _engine.Life.Do(action, Now);
+        _engine.Touch();
         var events = _engine.TakeEvents();
         _needs.Peers.Tell(new ToPeers(AlertSteps.Of(events)), Self);
         Commit(events, then);

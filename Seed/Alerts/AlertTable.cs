@@ -29,7 +29,7 @@ internal sealed class AlertTable(ulong seedIncarnation)
         var book = situation.Book;
         var open = book.Open.Values.Select(situation.Show).ToList();
         var pending = situation.Pending.Take(MostPending).Select(p => p.Alert).ToList();
-        var over = book.Over.Reverse().TakeWhile(a => a.ResolvedMs >= nowMs - OverShownMs).Take(MostOver);
+        var over = book.Over.Reverse().TakeWhile(a => a.ResolvedMs >= nowMs - OverShownMs).Take(MostOver).Select(situation.ShowOver);
         var rest = new AlertsFrame { RulesProblem = rulesProblem, Counts = Count(open.Concat(pending)) };
         rest.Silences.Add(book.Silences.Values.Select(s => s.Info));
         rest.Troubles.Add(troubles);

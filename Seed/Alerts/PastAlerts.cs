@@ -15,7 +15,7 @@ internal static class PastAlerts
 
         var book = situation.Book;
         var limit = query.Limit > 0 ? query.Limit : DefaultLimit;
-        var found = book.Over.Concat(book.Open.Values.Select(situation.Show))
+        var found = book.Over.Select(situation.ShowOver).Concat(book.Open.Values.Select(situation.Show))
             .Where(a => query.Id.Length > 0
                 ? a.Id == query.Id
                 : a.FiredMs < query.ToMs && (a.ResolvedMs == 0 || a.ResolvedMs >= query.FromMs))
@@ -27,7 +27,7 @@ internal static class PastAlerts
         answer.Deeds.Add(
             book.Deeds.Where(d => d.Word.TimeMs >= query.FromMs && d.Word.TimeMs < query.ToMs
                 && (query.Id.Length == 0 || d.AlertId == query.Id)
-                && (query.Node.Length == 0 || d.Action is not { } a || IsOn(query.Node, a.Node, a.NodeId))));
+                && (query.Node.Length == 0 || (d.Action is { } a && IsOn(query.Node, a.Node, a.NodeId)))));
         return answer;
     }
 

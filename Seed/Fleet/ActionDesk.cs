@@ -41,17 +41,16 @@ internal sealed class ActionDesk : ReceiveActor
         });
         Receive<RepairBegun>(repair =>
         {
-            if (_followed.TryAdd(repair.Action.Id, repair.Action))
+            // It may be followed already: the book has it before the journal does.
+            _followed[repair.Action.Id] = repair.Action;
+            _ = CarryOutAsync(repair.Action, new DoAction
             {
-                _ = CarryOutAsync(repair.Action, new DoAction
-                {
-                    Ticket = repair.Action.Id,
-                    Verb = repair.Action.Verb,
-                    Target = repair.Action.Target,
-                    Who = repair.Action.Word.Who,
-                    Alert = repair.Action.Alert,
-                });
-            }
+                Ticket = repair.Action.Id,
+                Verb = repair.Action.Verb,
+                Target = repair.Action.Target,
+                Who = repair.Action.Word.Who,
+                Alert = repair.Action.Alert,
+            });
         });
         ReceiveWith<ActionsQuery>(ListAsync);
         ReceiveWith<DoAction>(BeginAsync);
@@ -85,7 +84,10 @@ internal sealed class ActionDesk : ReceiveActor
     {
         if (!_tickets.Use(action.Ticket))
         {
-            return Refused("this arrived too late or twice, so it was not done: try again");
+            // A link or a proxy may repeat a request: the second one gets the output of the first.
+            return _followed.ContainsKey(action.Ticket)
+                ? new ActionOutput { Id = action.Ticket }
+                : Refused("this arrived too late, so it was not done: try again");
         }
 
         foreach (var old in _followed.Values.Where(a => a.EndedMs > 0 && a.EndedMs < NowMs - LongestSilence.TotalMilliseconds))

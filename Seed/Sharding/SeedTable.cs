@@ -77,7 +77,9 @@ internal sealed class SeedTable(HistoryDatabase database)
     {
         var seed = new StoredSeed(name, "", 0);
         using var names = Command(
-            connection, $"SELECT string_agg(name, ', ' ORDER BY name) FROM seed_member WHERE {Fresh} AND NOT removed AND name <> @name", seed);
+            connection,
+            $"SELECT string_agg(name, ', ' ORDER BY name) FROM seed_member WHERE {Fresh} AND NOT removed AND name <> @name",
+            seed);
         var others = names.ExecuteScalar() as string;
         var isThere = Change(connection, $"UPDATE seed_member SET drained = TRUE WHERE name = @name AND {Fresh} AND NOT removed", seed) > 0;
         return !isThere ? throw new UserError($"no seed {name} runs with this database; there are: {others ?? "none"}")

@@ -26,9 +26,12 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
     public IReadOnlyList<(string File, string Place)> FilesUnlike(string place)
     {
         var files = _seeds.Values.FirstOrDefault(s => s.Place == place)?.Files.ToList() ?? [];
-        return [.. files
-            .SelectMany(f => _seeds.Values.Where(s => s.Files.TryGetValue(f.Key, out var hash) && hash != f.Value).Select(s => (f.Key, s.Place)))
-            .Order()];
+        var unlike =
+            from file in files
+            from seed in _seeds.Values
+            where seed.Files.TryGetValue(file.Key, out var hash) && hash != file.Value
+            select (file.Key, seed.Place);
+        return [.. unlike.Order()];
     }
 
     /// <summary>The actor that speaks for the seed to which the agent is linked; null: that seed is gone.</summary>

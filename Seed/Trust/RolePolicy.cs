@@ -74,7 +74,7 @@ internal static class RolePolicy
         SetMaintenance or ForgetNode or AckAlert or SetSilence or EndSilence or KeepRule or KeepReceiver or KeepMaintenance
             or TestReceiver or MakeToken or TryCheck or ReportJob or ActionsQuery or DoAction or ActionNext
             or ActionStop => peer.Role == PeerRoles.Operator ? null : Refused(
-            $"a dashboard may not send {message.GetType().Name}",
+            $"a dashboard may not {(message is ActionsQuery or DoAction ? "act on machines" : "send " + message.GetType().Name)}",
             "this needs an operator's certificate, and this one is a dashboard's: use the seed's own dashboard or Seed's verbs on its "
                 + "machine, "
                 + "or join again with a token of Seed token create --role operator"),

@@ -48,8 +48,7 @@ internal static class ApiActions
     /// <summary>A log tells more than viewers may know.</summary>
     private static Task<T> AskAsync<T>(ApiRequest request, object question) => request.Guest.IsOperator
         ? request.AskAsync<T>(question, ActionTalk.Patience)
-        : throw new BadHttpRequestException(
-            "Only operators may do that: Seed web invite NAME --role operator.", StatusCodes.Status403Forbidden);
+        : throw new BadHttpRequestException(request.Door.Refuse(request.Guest), StatusCodes.Status403Forbidden);
 
     private static ulong Number(string? text) =>
         ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;

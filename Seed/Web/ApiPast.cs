@@ -84,12 +84,15 @@ internal sealed class ApiPast
             DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
     }
 
-    /// <summary><c>?since=24h</c>: acknowledged alerts, silences and announced maintenance, oldest first.</summary>
+    /// <summary><c>?since=24h&amp;node=web-1</c>: acknowledgements, silences, maintenance and actions, oldest first.</summary>
     public async Task<IEnumerable<DeedReport>> DeedsAsync(ApiRequest request)
     {
         var (from, to) = request.Span("24h");
-        var alerts = await request.AskAsync<AlertsAnswer>(new AlertsQuery { FromMs = from, ToMs = to + 1 }).ConfigureAwait(false);
-        var events = await request.AskAsync<EventsAnswer>(new EventsQuery { FromMs = from, ToMs = to + 1 }).ConfigureAwait(false);
+        var only = request.Query("node");
+        var alerts = await request.AskAsync<AlertsAnswer>(new AlertsQuery { FromMs = from, ToMs = to + 1, Node = only })
+            .ConfigureAwait(false);
+        var events = await request.AskAsync<EventsAnswer>(new EventsQuery { FromMs = from, ToMs = to + 1, Node = only })
+            .ConfigureAwait(false);
         var fleet = FleetState.Of(await request.AskAsync<FleetFrame>(new FleetPull()).ConfigureAwait(false));
         var announced =
             from maintenance in events.Maintenance

@@ -68,6 +68,15 @@ internal static class DoorQuestions
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
 
+    /// <summary>Adds to the events that a viewer tried what only operators may.</summary>
+    /// <returns>The answer to the viewer.</returns>
+    public static string Refuse(this IActorRef door, Guest viewer)
+    {
+        var refused = new RefusedPeer { Name = viewer.Name, Who = "viewer of the pages", Reason = "only operators may change anything" };
+        door.Tell(refused, ActorRefs.NoSender);
+        return "Only operators may do that: Seed web invite NAME --role operator.";
+    }
+
     /// <exception cref="BadHttpRequestException">The seed refuses to answer.</exception>
     public static async Task<T> AskAsync<T>(this IActorRef door, object question, CancellationToken gone, TimeSpan? patience = null) =>
         await door.Ask<object>(question, patience ?? s_patience, gone).ConfigureAwait(false) switch

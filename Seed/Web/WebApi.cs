@@ -46,7 +46,8 @@ internal sealed class WebApi(IActorRef door, TimeProvider time, PublicPage? ever
             since,
             until,
             ("node", "Only events of this node or service"));
-        routes.Get("/deeds", "Actions of operators, oldest first", past.DeedsAsync, since, until);
+        routes.Get(
+            "/deeds", "What operators and rules did, oldest first", past.DeedsAsync, since, until, ("node", "Only on this node"));
         routes.Get("/alerts", "Alerts of now and of the last hour, and silences", async request =>
             new AlertsReport(await request.AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false)));
         routes.Get("/checks", "Services that are checked: state, reason, and what each place sees", async request =>

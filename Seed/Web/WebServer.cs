@@ -28,6 +28,7 @@ internal sealed class WebServer : IAsyncDisposable
             + "'none'; form-action 'self'";
 
     private readonly WebSettings _settings;
+    private readonly IActorRef _door;
     private readonly Visitors _visitors;
     private readonly RenewedCertificate? _certificate;
     private readonly Places _places = new(MostConnections);
@@ -37,6 +38,7 @@ internal sealed class WebServer : IAsyncDisposable
         WebSettings settings, IActorRef door, GuestStore guests, TimeProvider time, PublicPage? everybody, Action<string> warn)
     {
         _settings = settings;
+        _door = door;
         _visitors = new Visitors(settings, guests, time);
         _certificate = settings.Certificate is { } files ? RenewedCertificate.Open(files.Certificate, files.Key) : null;
 
@@ -220,8 +222,7 @@ internal sealed class WebServer : IAsyncDisposable
 
         if (isAct && !guest.IsOperator)
         {
-            return FailureAnswer.SendAsync(
-                http, StatusCodes.Status403Forbidden, "Only operators may do that: Seed web invite NAME --role operator.");
+            return FailureAnswer.SendAsync(http, StatusCodes.Status403Forbidden, _door.Refuse(guest));
         }
 
         http.Items[nameof(Guest)] = guest;

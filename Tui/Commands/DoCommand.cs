@@ -49,7 +49,7 @@ internal static class DoCommand
 
             if (order.Target.Length == 0)
             {
-                throw new UsageError($"{order.Verb} what? Tui do {ShellWord.Of(run.Arguments.GetValue(node)!)} lists what is allowed there");
+                throw new UsageError($"{order.Verb} needs a target: Tui do {ShellWord.Of(order.Node)} lists what is allowed there");
             }
 
             if (order.Verb == "end")
@@ -58,7 +58,7 @@ internal static class DoCommand
             }
 
             return order.Verb == "log" || run.Arguments.GetValue(yes) || await AgreesAsync(run, link, order).ConfigureAwait(false)
-                ? await ActAsync(run, link, new ActionTalk(order)).ConfigureAwait(false)
+                ? await ActAsync(run, link, new ActionTalk(order, run.Context.Time)).ConfigureAwait(false)
                 : ExitCodes.Failed;
         });
     }
@@ -69,6 +69,11 @@ internal static class DoCommand
         if (allowed.Actions.Count == 0)
         {
             throw new UserError(allowed.Problem);
+        }
+
+        if (allowed.Problem.Length > 0)
+        {
+            run.Context.Complain(allowed.Problem);
         }
 
         ReportTables.Write(

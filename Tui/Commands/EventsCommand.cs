@@ -6,7 +6,7 @@ internal static class EventsCommand
 {
     public static void Add(ProgramRunner runner)
     {
-        var verb = runner.Root.Verb("events", "Lists changes of state, oldest first");
+        var verb = runner.Root.Verb("events", "Lists changes of state and actions on machines, oldest first");
         var json = JsonLines.Option();
         var span = new TimeSpanOptions();
         var follow = new Option<bool>("--follow", "-f") { Description = "Keep printing new events" };
@@ -25,11 +25,21 @@ internal static class EventsCommand
             var clock = new Clock(run.Context.Time);
             var isJson = run.Arguments.GetValue(json);
             var query = new EventsQuery { FromMs = from, ToMs = follows ? long.MaxValue : to };
-            Task<EventsAnswer> ReadAsync() =>
-                EventPages.ReadAllAsync(async page => await link.AskAsync<EventsAnswer>(page).ConfigureAwait(false), query);
+            async Task<IReadOnlyList<EventLine>> ReadAsync()
+            {
+                var changes = await EventPages.ReadAllAsync(page => link.AskAsync<EventsAnswer>(page), query).ConfigureAwait(false);
+                var actions = await link.AskAsync<object>(log.AskForActions(from, query.ToMs)).ConfigureAwait(false);
+                if (actions is QueryRefused refused)
+                {
+                    run.Context.Complain($"actions on machines are missing: {refused.Text}");
+                }
+
+                return [.. log.Take(changes).Concat(log.Take(actions as AlertsAnswer ?? new())).OrderBy(l => l.TimeMs)];
+            }
+
             if (!follows)
             {
-                var lines = log.Take(await ReadAsync().ConfigureAwait(false));
+                var lines = await ReadAsync().ConfigureAwait(false);
                 if (isJson)
                 {
                     JsonLines.Write(run, lines.Select(line => new EventReport(line)));
@@ -44,8 +54,8 @@ internal static class EventsCommand
 
             return await Following.RunAsync(run, async () =>
             {
-                var news = log.Take(await ReadAsync().ConfigureAwait(false));
-                query.FromMs = log.Lines.Count > 0 ? log.Lines[0].TimeMs : query.FromMs;
+                var news = await ReadAsync().ConfigureAwait(false);
+                query.FromMs = log.Lines.Find(l => l.Action is null)?.TimeMs ?? query.FromMs;
                 if (isJson)
                 {
                     JsonLines.Write(run, news.Select(line => new EventReport(line)));

@@ -10,6 +10,7 @@ internal sealed class BadLine : IDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly int _to;
     private readonly int _bytesPerSecond;
+    private TaskCompletionSource _closed = new();
     private int _cuts;
 
     public BadLine(int to, int bytesPerSecond = int.MaxValue)
@@ -25,6 +26,9 @@ internal sealed class BadLine : IDisposable
     /// Like a firewall that forgets the connections there are: it passes nothing on any more and tells nobody. New connections work.
     /// </summary>
     public void Cut() => Interlocked.Increment(ref _cuts);
+
+    /// <summary>Closes the connections there are. New connections work.</summary>
+    public void Close() => Interlocked.Exchange(ref _closed, new TaskCompletionSource()).SetResult();
 
     public void Dispose()
     {
@@ -48,7 +52,9 @@ internal sealed class BadLine : IDisposable
         {
             await far.ConnectAsync(IPAddress.Loopback, _to, _end.Token);
             await Task.WhenAny(
-                CopyAsync(near.GetStream(), far.GetStream(), int.MaxValue), CopyAsync(far.GetStream(), near.GetStream(), _bytesPerSecond));
+                _closed.Task,
+                CopyAsync(near.GetStream(), far.GetStream(), int.MaxValue),
+                CopyAsync(far.GetStream(), near.GetStream(), _bytesPerSecond));
         }
 
         async Task CopyAsync(NetworkStream from, NetworkStream to, int bytesPerSecond)
@@ -56,7 +62,7 @@ internal sealed class BadLine : IDisposable
             var buffer = new byte[Math.Min(16 << 10, bytesPerSecond / 20)];
             for (int count; (count = await from.ReadAsync(buffer, _end.Token)) > 0 || cuts != _cuts;)
             {
-                var wait = cuts == _cuts ? TimeSpan.FromSeconds((double)count / bytesPerSecond) : Timeout.InfiniteTimeSpan;
+                var wait = cuts == _cuts ? TimeSpan.FromMilliseconds(count * 1000L / bytesPerSecond) : Timeout.InfiniteTimeSpan;
                 await Task.Delay(wait, _end.Token);
                 await to.WriteAsync(buffer.AsMemory(0, count), _end.Token);
             }

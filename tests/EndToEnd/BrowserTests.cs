@@ -1,14 +1,11 @@
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
-using Deque.AxeCore.Commons;
-using PuppeteerSharp;
-using PuppeteerSharp.Media;
-
 namespace ClusterMonitor.EndToEnd;
 
 /// <summary>All pages, by each way in which a seed serves them.</summary>
 public sealed class BrowserTests : ChromiumTestBase
 {
+    /// <summary>It takes most of the time, and finds the same by each way.</summary>
+    private bool _audits;
+
     [FactWith("chromium")]
     public Task Whoever_was_invited_sees_the_fleet_live_and_silences_an_alert() => UseAllPagesAsync($"port = {MonitoredFleet.FreePort()}");
 
@@ -23,6 +20,7 @@ public sealed class BrowserTests : ChromiumTestBase
     public async Task All_pages_work_behind_the_nginx_of_the_manual_below_a_path_and_on_another_port()
     {
         var (port, seed) = (MonitoredFleet.FreePort(), MonitoredFleet.FreePort());
+        _audits = true;
         await using var nginx = await ManualNginx.StartAsync(Fleet.Folder, port, seed, await CertifyAsync(Fleet.Folder));
         await UseAllPagesAsync($"port = {seed}, address = \"https://localhost:{port}/monitor/\"");
     }
@@ -138,33 +136,5 @@ public sealed class BrowserTests : ChromiumTestBase
         Assert.Empty(Complaints);
     }
 
-    /// <summary>Makes a certificate for localhost.</summary>
-    private static async Task<(string Certificate, string Key)> CertifyAsync(string folder)
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256);
-        using var site = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
-        var files = (Certificate: Path.Combine(folder, "site.pem"), Key: Path.Combine(folder, "site.key"));
-        await File.WriteAllTextAsync(files.Certificate, site.ExportCertificatePem());
-        await File.WriteAllTextAsync(files.Key, key.ExportPkcs8PrivateKeyPem());
-        return files;
-    }
-
-    /// <summary>
-    /// Everybody can use it: axe finds nothing, light and dark, and nothing is cut off on a phone of 360 px or with a zoom of 200 %.
-    /// </summary>
-    private async Task CheckAsync()
-    {
-        await Page.EvaluateExpressionAsync(new BundledAxeScriptProvider().GetScript());
-        foreach (var colours in new[] { "light", "dark" })
-        {
-            await Page.EmulateMediaFeaturesAsync(
-                [new MediaFeatureValue { MediaFeature = MediaFeature.PrefersColorScheme, Value = colours }]);
-            Assert.Equal("", await Page.EvaluateExpressionAsync<string>("""
-                axe.run().then(found => found.violations.map(rule => `${rule.id}: ${rule.nodes.map(node => node.html)}`).join('\n'))
-                """));
-        }
-
-        await FitsAsync(360, 640);
-    }
+    private Task CheckAsync() => _audits ? AuditAsync() : FitsAsync(360);
 }

@@ -1,5 +1,9 @@
 using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Deque.AxeCore.Commons;
 using PuppeteerSharp;
+using PuppeteerSharp.Media;
 
 namespace ClusterMonitor.EndToEnd;
 
@@ -110,5 +114,35 @@ public abstract class ChromiumTestBase : IAsyncLifetime
         }
 
         await Page.SetViewportAsync(new ViewPortOptions { Width = 1280, Height = 800 });
+    }
+
+    /// <summary>Makes a certificate for localhost.</summary>
+    protected static async Task<(string Certificate, string Key)> CertifyAsync(string folder)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256);
+        using var site = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
+        var files = (Certificate: Path.Combine(folder, "site.pem"), Key: Path.Combine(folder, "site.key"));
+        await File.WriteAllTextAsync(files.Certificate, site.ExportCertificatePem());
+        await File.WriteAllTextAsync(files.Key, key.ExportPkcs8PrivateKeyPem());
+        return files;
+    }
+
+    /// <summary>
+    /// Everybody can use it: axe finds nothing, light and dark, and nothing is cut off on a phone of 360 px or with a zoom of 200 %.
+    /// </summary>
+    protected async Task AuditAsync()
+    {
+        await Page.EvaluateExpressionAsync(new BundledAxeScriptProvider().GetScript());
+        foreach (var colours in new[] { "light", "dark" })
+        {
+            await Page.EmulateMediaFeaturesAsync(
+                [new MediaFeatureValue { MediaFeature = MediaFeature.PrefersColorScheme, Value = colours }]);
+            Assert.Equal("", await Page.EvaluateExpressionAsync<string>("""
+                axe.run().then(found => found.violations.map(rule => `${rule.id}: ${rule.nodes.map(node => node.html)}`).join('\n'))
+                """));
+        }
+
+        await FitsAsync(360, 640);
     }
 }

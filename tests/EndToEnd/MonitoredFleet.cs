@@ -90,6 +90,9 @@ internal sealed class MonitoredFleet : IAsyncDisposable
     public Task<string> SeedAsync(params string[] verb) =>
         Wait.AnswerAsync(() => RunningProgram.RunAsync(Programs.Seed, Folder, [.. verb, "--data", Data]));
 
+    public async Task<string> TokenAsync(string role) =>
+        (await SeedAsync("token", "create", "--role", role)).Split().First(word => word.StartsWith("cm1.", StringComparison.Ordinal));
+
     public Task<Ended> TuiAsync(params string[] args) =>
         RunningProgram.RunAsync(Programs.Tui, Folder, [.. args, "--seed", Address, "--data", Data]);
 

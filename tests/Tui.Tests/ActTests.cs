@@ -101,8 +101,14 @@ public sealed class ActTests : WindowTest
     {
         var alert = new AlertInfo
         {
-            Id = "a70", Rule = "unit-failed", NodeId = _node.Id, Node = _node.Name, Text = "it has failed", State = state,
-            Severity = Severity.Critical, Attributes = { [attribute] = value },
+            Id = "a70",
+            Rule = "unit-failed",
+            NodeId = _node.Id,
+            Node = _node.Name,
+            Text = "it has failed",
+            State = state,
+            Severity = Severity.Critical,
+            Attributes = { [attribute] = value },
         };
         _window.Post(s => s.Alerts.Apply(new AlertsFrame { SeedIncarnation = 77, Version = 1, Full = true, Alerts = { alert } }));
         _ = Text;

@@ -84,7 +84,7 @@ public sealed class InputTests : PageTest
         Press('-');
         Assert.Contains(Asked(), k => k.StartsWith($"chart {_state.Nodes.Rows[0].Id} 0 15m", StringComparison.Ordinal));
         Press('3');
-        Assert.Equal(["fleet", "alerts", "events"], Asked());
+        Assert.Equal(["fleet", "alerts", "events", "actions of all nodes"], Asked());
 
         string[] Asked() => [.. _state.Questions().Select(q => q.Key)];
     }

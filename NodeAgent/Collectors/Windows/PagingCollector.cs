@@ -1,7 +1,9 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
 /// <summary>Page files, pages written to them, and page faults.</summary>
-/// <remarks>Pages that are read have no column: Windows counts those of all mapped files, so starting a program would look like swapping.</remarks>
+/// <remarks>
+/// Pages that are read have no column: Windows counts those of all mapped files, so starting a program would look like swapping.
+/// </remarks>
 internal sealed class PagingCollector(IWindows windows) : ICollector
 {
     // SYSTEM_PERFORMANCE_INFORMATION.

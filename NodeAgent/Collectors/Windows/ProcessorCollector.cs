@@ -29,7 +29,9 @@ internal sealed class ProcessorCollector(IWindows windows) : ICollector
         var times = new long[((answer.Bytes.Length / CoreBytes) + 1) * States.Length];
         for (var at = 0; at + CoreBytes <= answer.Bytes.Length; at += CoreBytes)
         {
-            var (idle, deferred, interrupt) = (answer.At<long>(at + IdleAt), answer.At<long>(at + DeferredAt), answer.At<long>(at + InterruptAt));
+            var idle = answer.At<long>(at + IdleAt);
+            var deferred = answer.At<long>(at + DeferredAt);
+            var interrupt = answer.At<long>(at + InterruptAt);
 
             // Kernel time includes all three.
             var system = Math.Max(0, answer.At<long>(at + KernelAt) - idle - deferred - interrupt);

@@ -10,7 +10,7 @@ internal sealed record ActionOrder(string Verb, string Target, string Who, long 
     private const int UsualLines = 200;
     private const int MostLines = 10_000;
 
-    public string What => $"{Verb} of {Target}";
+    public string What => Verb == ActionVerbs.End ? $"end of process {Target}" : $"{Verb} of {Target}";
 
     public static ActionOrder Of(DoAction action) => new(
         OneWord(action.Verb),

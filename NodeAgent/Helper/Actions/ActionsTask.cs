@@ -1,6 +1,9 @@
 namespace ClusterMonitor.NodeAgent.Helper.Actions;
 
-/// <summary>Lists what the owner allows: a line for each action with verb, target and the state of that, separated by tabs.</summary>
+/// <summary>
+/// Lists what the owner allows: a line for each action with verb, target and state, separated by tabs. A line without a verb has a problem
+/// in place of the state.
+/// </summary>
 internal static class ActionsTask
 {
     public static async Task RunAsync(HelperRequest request)
@@ -25,7 +28,7 @@ internal static class ActionsTask
             }
             catch (IOException e)
             {
-                request.Log(e.Message);
+                await request.AnswerAsync($"\t\t{e.Message}").ConfigureAwait(false);
             }
         }
     }

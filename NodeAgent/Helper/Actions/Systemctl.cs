@@ -5,6 +5,7 @@ internal sealed class Systemctl(HelperRequest request)
 {
     private const string Name = "systemctl";
     public const string NotFound = "not found";
+    public const string Failed = "failed (failed)";
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 

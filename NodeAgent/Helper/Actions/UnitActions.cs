@@ -34,11 +34,18 @@ internal static partial class UnitActions
     {
         var systemctl = new Systemctl(request);
         var unit = await AllowedAsync(order, request, systemctl).ConfigureAwait(false);
-        var code = await systemctl.Tool.FollowAsync(
-            ["--no-ask-password", "--no-pager", order.Verb, "--", unit],
-            line => request.AnswerAsync(ActTask.Output + line),
-            request.Stop).ConfigureAwait(false);
-        return (code, (await systemctl.StatesAsync([unit]).ConfigureAwait(false))[0]);
+        if (order.Verb != ActionVerbs.Stop && await StateAsync().ConfigureAwait(false) == Systemctl.Failed)
+        {
+            // Else systemd refuses to start a unit that has crashed too often: StartLimitBurst in systemd.unit(5).
+            await RunAsync("reset-failed").ConfigureAwait(false);
+        }
+
+        return (await RunAsync(order.Verb).ConfigureAwait(false), await StateAsync().ConfigureAwait(false));
+
+        async Task<string> StateAsync() => (await systemctl.StatesAsync([unit]).ConfigureAwait(false))[0];
+
+        Task<int> RunAsync(string verb) => systemctl.Tool.FollowAsync(
+            ["--no-ask-password", "--no-pager", verb, "--", unit], line => request.AnswerAsync(ActTask.Output + line), request.Stop);
     }
 
     public static async Task ReadLogAsync(ActionOrder order, HelperRequest request, Func<string, Task> print)

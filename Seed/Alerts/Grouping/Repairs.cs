@@ -30,11 +30,10 @@ internal static class Repairs
     [
         .. from alert in situation.Book.Open.Values
            let plan = situation.Rules.Find(alert.Rule)?.Repair
-           where plan is not null && Left(alert.FiredMs, FreshMs, now) > 0 && situation.Speaks(alert)
-               && situation.Book.RepairOf(alert.Id) is null
-           let machine = alert.MachineId.Length > 0 ? alert.MachineId : alert.NodeId
+           where plan is not null && IsFresh(alert, now) && situation.Speaks(alert) && situation.Book.RepairOf(alert.Id) is null
+           let machine = MachineOf(alert)
            let name = nameOf(machine)
-           where name is not null && situation.Book.RepairsSince(alert.Rule, machine, now.WallMs - HourMs) < plan.MostInAnHour
+           where name is not null && !IsAtLimit(alert, plan, situation.Book, now) && StopOf(alert, plan, situation.Book) is null
            select new MachineAction
            {
                Id = IdOf(alert),
@@ -48,12 +47,37 @@ internal static class Repairs
     ];
 
     /// <summary>What to add to the text of an alert that a repair did not end; null: nothing.</summary>
-    public static string? Remark(AlertInfo alert, AlertBook book, RuleSet rules, Moment now) =>
-        alert.State == AlertState.Firing && book.RepairOf(alert.Id) is { } repair && WaitMs(alert, book, rules, now) == 0
-            ? repair.ExitCode == 0 && repair.EndedMs > 0
-                ? $" ({repair.Verb} of {repair.Target} did not help)"
-                : $" ({repair.Verb} of {repair.Target} failed: {(repair.EndedMs == 0 ? "it takes too long" : repair.Outcome)})"
-            : null;
+    public static string? Remark(AlertInfo alert, AlertBook book, RuleSet rules, Moment now)
+    {
+        if (alert.State != AlertState.Firing || rules.Find(alert.Rule)?.Repair is not { } plan || WaitMs(alert, book, rules, now) > 0)
+        {
+            return null;
+        }
+
+        return book.RepairOf(alert.Id) switch
+        {
+            { EndedMs: 0 } repair => $" ({repair.Verb} of {repair.Target} failed: it takes too long)",
+            { ExitCode: 0 } repair => $" ({repair.Verb} of {repair.Target} did not help)",
+            { } repair => $" ({repair.Verb} of {repair.Target} failed: {repair.Outcome})",
+            null when IsFresh(alert, now) && StopOf(alert, plan, book) is { } stop =>
+                $" (no {plan.Verb} of {plan.Target}: {stop.Word.Who} has stopped it)",
+            null when IsFresh(alert, now) && IsAtLimit(alert, plan, book, now) =>
+                $" (no {plan.Verb} of {plan.Target}: the limit of {plan.MostInAnHour} an hour is reached)",
+            null => null,
+        };
+    }
+
+    private static bool IsFresh(AlertInfo alert, Moment now) => Left(alert.FiredMs, FreshMs, now) > 0;
+
+    private static bool IsAtLimit(AlertInfo alert, RepairPlan plan, AlertBook book, Moment now) =>
+        book.RepairsSince(alert.Rule, MachineOf(alert), now.WallMs - HourMs) >= plan.MostInAnHour;
+
+    /// <summary>A rule does not undo an operator's stop, until an operator starts the target again. Null: there is no such stop.</summary>
+    private static MachineAction? StopOf(AlertInfo alert, RepairPlan plan, AlertBook book) =>
+        book.Deeds.Select(d => d.Action).LastOrDefault(a => a is { ExitCode: 0 } && a.NodeId == MachineOf(alert) && plan.IsAbout(a.Target))
+            is { Verb: "stop" } stop && plan.Verb != "stop" ? stop : null;
+
+    private static string MachineOf(AlertInfo alert) => alert.MachineId.Length > 0 ? alert.MachineId : alert.NodeId;
 
     /// <summary>The same for an alert wherever it is computed, so that an agent sees when it is asked twice.</summary>
     private static ulong IdOf(AlertInfo alert) =>

@@ -16,7 +16,10 @@ internal readonly record struct Hush(string Silence, long SilencedUntilMs, bool 
 /// </summary>
 internal sealed class Situation
 {
+    private const int MostActions = 5;
+
     private readonly Dictionary<string, Hush> _hushes = new(StringComparer.Ordinal);
+    private readonly ILookup<string, MachineAction> _actions;
 
     /// <param name="pending">What may fire soon, without ids, and when (steady clock).</param>
     public Situation(
@@ -25,6 +28,7 @@ internal sealed class Situation
         Book = book;
         Rules = rules;
         Pending = pending;
+        _actions = book.Deeds.Select(d => d.Action).OfType<MachineAction>().ToLookup(a => a.Alert, StringComparer.Ordinal);
         var causes = new Causes(rules, book.Open.Values.Concat(pending.Select(p => p.Alert)));
         List<Silence> silences = [.. book.Silences.Values.Where(s => !s.IsOver(now))];
         foreach (var alert in book.Open.Values)
@@ -63,6 +67,11 @@ internal sealed class Situation
         shown.Cause = hush.Cause;
         shown.Told.Add(Book.ToldOf(alert.Id));
         shown.Incident = Book.IncidentsOf(alert.Id) is [.., var newest] ? newest.Id : "";
+        shown.Actions.Add(_actions[alert.Id].TakeLast(MostActions));
         return shown;
     }
+
+    /// <summary>An alert that is over, with the actions that were done for it.</summary>
+    public AlertInfo ShowOver(AlertInfo alert) =>
+        _actions.Contains(alert.Id) ? new AlertInfo(alert) { Actions = { _actions[alert.Id].TakeLast(MostActions) } } : alert;
 }

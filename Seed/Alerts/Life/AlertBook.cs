@@ -12,7 +12,7 @@ internal sealed class AlertBook : IEventBook
     public const int MostOver = 10_000;
     private const int MostDeeds = 1_000;
 
-    /// <summary>Precedes the name of a rule that acts on a machine, where otherwise a person's name stands.</summary>
+    /// <summary>Precedes the name of a rule that acts on a machine, in place of a person's name.</summary>
     public const string RulePrefix = "rule ";
 
     private readonly Dictionary<string, AlertInfo> _open = new(StringComparer.Ordinal);
@@ -365,7 +365,7 @@ internal sealed class AlertBook : IEventBook
         {
             Add(deed);
         }
-        else
+        else if (_deeds[begun].Action.EndedMs == 0) // several seeds may report the outcome: the first one knew most
         {
             _deeds[begun] = deed;
         }

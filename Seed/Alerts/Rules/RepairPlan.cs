@@ -8,6 +8,9 @@ internal sealed record RepairPlan(string Verb, string Target, long WaitMs, int M
 {
     private static readonly string[] Verbs = ["restart", "start", "stop", "run"];
 
+    /// <summary>People may leave out the suffix of a service.</summary>
+    public bool IsAbout(string target) => target == Target || target + ".service" == Target || target == Target + ".service";
+
     /// <exception cref="HoconException">It is malformed.</exception>
     public static RepairPlan? Read(ConfigBlock fields)
     {

@@ -60,12 +60,17 @@ function headOf(alert) {
   );
 }
 
+// The actions that were done for an alert, with their outcomes.
+function actionsOf({ actions }, tag) {
+  return actions.map(({ text }) => make(tag, 'told quiet', ` ${text}`));
+}
+
 // An alert that nobody has acknowledged.
 function causeOf(alert) {
   const about = make('ul', 'parts', make('li', '', subjectOf(alert), make('span', '', alert.rule)));
   const told = make('p', 'told quiet', alert.told.length ? `told ${alert.told.join(', ')}` : 'told to nobody');
   const forms = make('div', 'acts', ...alert.id ? [...formsOf(alert), actOf(alert)] : []);
-  const whole = make('article', 'cause', headOf(alert), make('div', 'body', about, told, forms));
+  const whole = make('article', 'cause', headOf(alert), make('div', 'body', about, told, ...actionsOf(alert, 'p'), forms));
   whole.dataset.id = alert.id;
   return whole;
 }
@@ -109,6 +114,7 @@ const showAcknowledged = notesIn('acknowledged', alert => [
   subjectOf(alert),
   ` ${alert.text} `,
   wordOf(alert.acknowledged),
+  ...actionsOf(alert, 'span'),
   ask('Take back', [], {}, () => act(`alerts/${encodeURIComponent(alert.id)}/unacknowledge`, {})),
 ]);
 const showMuted = notesIn('muted', alert => [subjectOf(alert), ` ${alert.text} `, make('span', 'quiet', reasonOf(alert))]);
@@ -117,7 +123,12 @@ const showSilences = notesIn('silenced', silence => [
   wordOf(silence),
   ask('End', [], {}, () => act(`silences/${encodeURIComponent(silence.id)}/end`, {})),
 ]);
-const showOver = notesIn('over', alert => [`${moment(Date.parse(alert.resolved))} `, subjectOf(alert), ` ${alert.text}`]);
+const showOver = notesIn('over', alert => [
+  `${moment(Date.parse(alert.resolved))} `,
+  subjectOf(alert),
+  ` ${alert.text}`,
+  ...actionsOf(alert, 'span'),
+]);
 
 // The first sentence. loud: alerts that nobody is on; open: all that are not over.
 function answer(loud, open, isLinked) {

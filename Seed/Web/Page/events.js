@@ -12,7 +12,7 @@ const hoursOf = { '1h': 1, '24h': 24, '7d': 168, '30d': 720 }; // of each range
 const lateness = 60_000; // milliseconds; what is noticed late has an earlier time
 const pause = 2000; // milliseconds between two questions
 
-const events = new Map(); // event as JSON -> event
+const events = new Map(); // id of an action, or the event as JSON -> event
 let newestTime = 0; // Unix milliseconds; 0: nothing has been read
 let olderQuery = ''; // for the events before those that are here; empty: there are none
 
@@ -67,15 +67,23 @@ async function readPage(query) {
 
 // Actions of operators, as events.
 async function readDeeds(query) {
-  const deeds = await get(`deeds?${query}`);
-  return deeds.map(({ time, who, what, why }) => ({ time, node: who || 'somebody', to: '', reason: `${what}${why && `: ${why}`}` }));
+  const earlier = new URLSearchParams(query);
+  const running = [...events.values()].filter(({ action }) => action && !action.ended).map(({ time }) => time);
+  earlier.set('since', [query.get('since'), ...running].sort()[0]);
+  const deeds = await get(`deeds?${earlier}`);
+  return deeds.map(({ time, who, what, why, action }) =>
+    ({ time, node: who || 'somebody', to: '', reason: `${what}${why && `: ${why}`}`, action }));
 }
 
-// Keeps events; each is kept once.
+// Keeps each event once; the outcome of an action replaces its beginning. Returns whether anything is new.
 function add(found) {
+  let isNew = false;
   for (const event of found) {
-    events.set(JSON.stringify(event), event);
+    const key = event.action?.id ?? JSON.stringify(event);
+    isNew ||= events.get(key)?.reason !== event.reason;
+    events.set(key, event);
   }
+  return isNew;
 }
 
 // The newest page first; after that only what is new.
@@ -95,14 +103,12 @@ async function read(isNewest) {
   if (!isNewest()) {
     return;
   }
-  const count = events.size;
-  add(found);
-  add(deeds);
+  const isNew = add([...found, ...deeds]);
   if (isFirst) {
     olderQuery = newest.before;
   }
   newestTime = found.reduce((latest, { time }) => Math.max(latest, Date.parse(time)), newestTime);
-  if (isFirst || events.size > count) {
+  if (isFirst || isNew) {
     draw();
   }
 }

@@ -132,6 +132,8 @@ part('charts').append(...figures.map(({ element }) => element));
 showFigures(figures);
 if (!past) {
   part('acts').append(
-    ask('Announce maintenance', ['30m', '2h', '12h'], { why: 'why' }, maintain), endMaintenance, actButton('Act', 'ask', name, { node: name }));
+    ask('Announce maintenance', ['30m', '2h', '12h'], { why: 'why' }, maintain),
+    endMaintenance,
+    actButton('Act', 'ask', name, { node: name }));
 }
 follow(() => past ? `node-at ${past} ${name}` : `node ${name}`, show);

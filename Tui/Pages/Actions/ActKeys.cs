@@ -4,13 +4,17 @@ namespace ClusterMonitor.Tui;
 internal static class ActKeys
 {
     /// <param name="selected">Returns null where there is nothing to act on.</param>
-    public static PageKey Act(Func<AppState, ActSubject?> selected, int place) => new('x', "act", place, state => Open(
-        state, selected(state), subject => state.Form = new ActForm(subject))) { NeedsOperator = true };
+    public static PageKey Act(Func<AppState, ActSubject?> selected, int place) =>
+        new('x', "act", place, state => Open(state, selected(state), Ask)) { NeedsOperator = true };
 
-    public static PageKey Log(Func<AppState, ActSubject?> selected, int place) => new('l', "log", place, state => Open(
-        state, selected(state), subject => OutputView.Begin(state, subject, OutputView.Log))) { NeedsOperator = true };
+    public static PageKey Log(Func<AppState, ActSubject?> selected, int place) =>
+        new('l', "log", place, state => Open(state, selected(state), ShowLog)) { NeedsOperator = true };
 
-    private static void Open(AppState state, ActSubject? subject, Action<ActSubject> act)
+    private static void Ask(AppState state, ActSubject subject) => state.Form = new ActForm(subject);
+
+    private static void ShowLog(AppState state, ActSubject subject) => OutputView.Begin(state, subject, OutputView.Log);
+
+    private static void Open(AppState state, ActSubject? subject, Action<AppState, ActSubject> act)
     {
         if (subject is { Target: "", Process: null })
         {
@@ -18,7 +22,7 @@ internal static class ActKeys
         }
         else if (subject is not null)
         {
-            act(subject);
+            act(state, subject);
         }
     }
 }

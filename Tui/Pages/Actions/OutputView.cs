@@ -32,7 +32,7 @@ internal sealed class OutputView : IView
         var view = state.Views.OfType<OutputView>().First();
         view._before = state.View is OutputView ? view._before : state.View;
         view._subject = subject;
-        view.Talk(new DoAction
+        view.Talk(state, new DoAction
         {
             Node = subject.Node.Id,
             Verb = verb,
@@ -144,7 +144,12 @@ internal sealed class OutputView : IView
         return rows;
     }
 
-    private void Talk(DoAction order) => (_talk, _seen, _back) = (new ActionTalk(order), 0, 0);
+    private void Talk(AppState state, DoAction order)
+    {
+        _talk = new ActionTalk(order, state.Clock.Time);
+        _seen = 0;
+        _back = 0;
+    }
 
     /// <param name="by">Lines down.</param>
     private void Scroll(int by) => _back = Math.Max(0, _back - by);
@@ -153,13 +158,14 @@ internal sealed class OutputView : IView
     {
         if (_talk?.Order is { Verb: Log } order)
         {
-            state.Type(new Prompt("filter", "only lines with these words") { Entered = text => Filter(order, text) }, order.Filter);
+            var prompt = new Prompt("filter", "only lines with these words") { Entered = text => Filter(state, order, text) };
+            state.Type(prompt, order.Filter);
         }
     }
 
-    private string? Filter(DoAction order, string text)
+    private string? Filter(AppState state, DoAction order, string text)
     {
-        Talk(new DoAction(order) { Ticket = 0, Filter = text });
+        Talk(state, new DoAction(order) { Ticket = 0, Filter = text });
         return null;
     }
 

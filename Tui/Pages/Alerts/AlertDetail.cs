@@ -14,6 +14,11 @@ internal static class AlertDetail
         Line(alert.Text, new Style(theme.Text).Bold);
         Line(Condition(alert, state), new Style(theme.Text));
         Line(Handling(alert, state), new Style(theme.Text));
+        if (alert.Actions is [.., var action])
+        {
+            Line(ActionWords.Sentence(action), new Style(action.ExitCode == 0 ? theme.Text : theme.Bad));
+        }
+
         Line(Pairs(alert), new Style(theme.Muted));
 
         void Line(string text, Style style)

@@ -35,6 +35,14 @@ internal sealed class EventsView : IView
             }
         })
         { Every = Every, Patience = Patience };
+        yield return new Question("actions of all nodes", log.AskForActions(now - HistoryMs, query.ToMs), answer =>
+        {
+            if (answer is AlertsAnswer actions)
+            {
+                log.Take(actions);
+            }
+        })
+        { Every = Every, Patience = Patience };
     }
 
     public KeyMap Keys { get; }
@@ -94,7 +102,7 @@ internal sealed class EventsView : IView
     private static void DrawFrom(TableCell cell, EventLine line)
     {
         // Nothing came before a node's first state.
-        if (!line.Refused && line.From != AvailabilityUnspecified)
+        if (line.IsChange && line.From != AvailabilityUnspecified)
         {
             cell.Word(cell.Theme.StateGlyph(line.From), line.From.Word(), cell.Theme.Muted);
         }
@@ -102,13 +110,17 @@ internal sealed class EventsView : IView
 
     private static void DrawTo(TableCell cell, EventLine line)
     {
-        if (line.Refused)
+        if (line.IsChange)
         {
-            cell.Word('!', "refused", cell.Theme.Bad);
+            cell.State(line.To);
+        }
+        else if (line.Action is { ExitCode: 0 })
+        {
+            cell.Word('>', line.ToWord, cell.Theme.Text);
         }
         else
         {
-            cell.State(line.To);
+            cell.Word('!', line.ToWord, cell.Theme.Bad);
         }
     }
 
@@ -119,7 +131,7 @@ internal sealed class EventsView : IView
     {
         return _filter.Length == 0
             ? state.Events.Lines
-            : [.. state.Events.Lines.Where(l => Has(l.Name) || Has(l.Reason) || Has(l.To.Word()) || (l.Refused && Has("refused")))];
+            : [.. state.Events.Lines.Where(l => Has(l.Name) || Has(l.Reason) || Has(l.ToWord))];
 
         bool Has(string part) => part.Contains(_filter, StringComparison.OrdinalIgnoreCase);
     }

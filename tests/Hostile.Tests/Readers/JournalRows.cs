@@ -58,7 +58,7 @@ internal sealed class JournalRows : IHostileInput
         {
             if (field.IsMap)
             {
-                ((System.Collections.IDictionary)field.Accessor.GetValue(message)).Add("key", "value");
+                ((System.Collections.IDictionary)field.Accessor.GetValue(message)).Add("key", ValueOf(field.MessageType.Fields[2], depth));
             }
             else if (ValueOf(field, depth) is { } value)
             {

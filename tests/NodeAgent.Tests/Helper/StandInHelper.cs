@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using ClusterMonitor.NodeAgent.Helper;
+using ClusterMonitor.NodeAgent.Helper.Actions;
 
 namespace ClusterMonitor.NodeAgent.Tests.Helper;
 
@@ -12,12 +13,14 @@ internal sealed class StandInHelper : IDisposable
     /// <param name="root">The machine's root: the socket is made there, and its programs are asked.</param>
     public StandInHelper(string root, params string[] allowed)
     {
-        _door = new HelperDoor(allowed, root, TimeProvider.System, _ => { });
+        _door = new HelperDoor(allowed, root, TimeProvider.System, _ => { }) { Actions = () => Rights };
         Directory.CreateDirectory(Path.Combine(root, "run"));
         _listener.Bind(new UnixDomainSocketEndPoint(Path.Combine(root, "run/clustermonitor-helper")));
         _listener.Listen();
         _ = ServeAsync();
     }
+
+    public ActionRights Rights { get; set; } = ActionRights.None;
 
     /// <summary>Requests that have been answered.</summary>
     public int Answers { get; private set; }
@@ -38,9 +41,14 @@ internal sealed class StandInHelper : IDisposable
                 return; // disposed
             }
 
-            await using var stream = new NetworkStream(agent, ownsSocket: true);
-            await _door.AnswerAsync(stream, CancellationToken.None);
-            Answers++;
+            _ = AnswerAsync(agent);
         }
+    }
+
+    private async Task AnswerAsync(Socket agent)
+    {
+        await using var stream = new NetworkStream(agent, ownsSocket: true);
+        await _door.AnswerAsync(stream, CancellationToken.None);
+        Answers++;
     }
 }

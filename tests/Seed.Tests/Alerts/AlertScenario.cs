@@ -201,6 +201,15 @@ internal sealed class AlertScenario
         return this;
     }
 
+    /// <summary>An operator has acted on a machine.</summary>
+    public AlertScenario Acted(string node, string verb, string target)
+    {
+        var word = new AlertWord { Who = "ann", TimeMs = WallMs };
+        var action = new MachineAction { Id = (ulong)WallMs, Word = word, NodeId = node, Verb = verb, Target = target, EndedMs = WallMs };
+        Life.Do(action, Now);
+        return this;
+    }
+
     public object Ack(string id, bool undo = false) =>
         _engine.Operate(new AckAlert { Id = id, Who = "ann", Why = "on it", Undo = undo }, Now);
 

@@ -60,6 +60,7 @@ public sealed class RepairTests
 
         Assert.Equal(["a1", "a2"], Repairs(s).Select(r => r.Alert));
         Assert.Contains(s.Pages, p => p.Alerts.Contains("a3"));
+        Assert.EndsWith(" (no run of tidy: the limit of 2 an hour is reached)", s.Alert("a4").Text);
         s.Full("a", 0.5).Pass(3600, stepMs: 1000).Full("a", 0.95).Pass(5);
         Assert.Equal(3, Repairs(s).Count);
     }
@@ -90,6 +91,21 @@ public sealed class RepairTests
         var s = AlertScenario.ToOps("rules.web { service = down, repair = restart nginx.service }").Nodes("a").Pass(2);
         s.Service("shop", AvailabilityDown, machine: "a").Pass(2);
         Assert.Equal(("a", "restart", "nginx.service"), (Repairs(s).Single().NodeId, Repairs(s)[0].Verb, Repairs(s)[0].Target));
+    }
+
+    /// <summary>https://github.com/willfarrell/docker-autoheal/issues/22</summary>
+    [Fact]
+    public void A_rule_does_not_start_what_an_operator_has_stopped()
+    {
+        var s = AlertScenario.ToOps("rules.web { service = down, repair = restart nginx.service }").Nodes("a").Pass(2);
+        s.Acted("a", "stop", "nginx").Service("shop", AvailabilityDown, machine: "a").Pass(3);
+        Assert.Empty(Repairs(s));
+        Assert.EndsWith(" (no restart of nginx.service: ann has stopped it)", s.Alert("a1").Text);
+        Assert.Single(s.Pages);
+
+        s.Acted("a", "start", "nginx.service").Service("shop", AvailabilityUp, machine: "a").Pass(3);
+        s.Service("shop", AvailabilityDown, machine: "a").Pass(3);
+        Assert.Single(Repairs(s));
     }
 
     [Theory]
