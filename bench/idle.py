@@ -78,7 +78,7 @@ def measure(measured, seconds):
         old, cpu, wire = before[name]
         woke = {t: (n, count - old.get(t, (n, 0))[1]) for t, (n, count) in threads(pid).items()}
         print(json.dumps({
-            "program": name, "wakes_per_s": round(sum(n for _, n in woke.values()) / took), "cpu_ms_per_s": round((cpu_seconds(pid) - cpu) * 1000 / took, 1),
+            "program": name, "wakes_per_s": round(sum(n for _, n in woke.values()) / took), "cpu_ms_per_s": round((cpu_seconds(pid) - cpu) * 1000 / took, 2),
             "rss_mib": round(rss_mib(pid)), "unpacked_mb": round(unpacked_mb(path)), "bytes_per_s": round((sent() - wire) / took),
         }), flush=True)
         if "--threads" in sys.argv:
@@ -170,4 +170,5 @@ def main():
             name.send("q")
 
 
-main()
+if __name__ == "__main__":
+    main()
