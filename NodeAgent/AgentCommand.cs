@@ -183,7 +183,7 @@ internal static class AgentCommand
             Running = running,
             Checks = checks,
             Jobs = jobs,
-            Actions = OperatingSystem.IsWindows() ? null : new ActionRuns(new HelperClient(RootOf(options.Settings), time), time),
+            Actions = new ActionRuns(new HelperClient(RootOf(options.Settings), time), time),
             JobReports = options.Settings.OptionalText(JobReports.PlaceKey) is { } place
                 ? new JobReports(machine.Programs, place).Listen(jobs, log)
                 : null,

@@ -204,8 +204,9 @@ package() {
 if $windows; then
     if [[ ! -e $programs/windows/NodeAgent.exe ]]; then
         step "compile NodeAgent for Windows"
+        # Wine can't load a single file that is compiled ahead, and only what runs there is tested.
         dotnet publish "$here/NodeAgent" -c Release -r win-x64 --self-contained true --artifacts-path "$here/artifacts/build/windows" -p:ContinuousIntegrationBuild=true \
-            -p:PublishSingleFile=true -o "$programs/windows" -v q --nologo "${options[@]}"
+            -p:PublishSingleFile=true -p:PublishReadyToRun=false -o "$programs/windows" -v q --nologo "${options[@]}"
     fi
     step "pack NodeAgent for Windows"
     "$here/packaging/windows/pack.sh" "$programs/windows/NodeAgent.exe" "$out" "$version"

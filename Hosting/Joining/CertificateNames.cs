@@ -56,16 +56,8 @@ public static class CertificateNames
     public static string NodeId(string uri) => uri.StartsWith(NodeUri, StringComparison.Ordinal) ? uri[NodeUri.Length..] : "";
 
     /// <summary>Whether an authority issued a certificate; the dates are not checked.</summary>
-    public static bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 authority)
-    {
-        using var chain = new X509Chain();
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.Add(authority);
-        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        chain.ChainPolicy.DisableCertificateDownloads = true;
-        chain.ChainPolicy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
-        return chain.Build(certificate) && chain.ChainElements.Count == 2;
-    }
+    public static bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 authority) =>
+        Links.LinkSecurity.OfThisSystem.IsIssuedBy(certificate, authority);
 
     /// <summary>A request for a certificate (PKCS #10, DER), signed by the key.</summary>
     public static byte[] Request(ECDsa key, string name) =>

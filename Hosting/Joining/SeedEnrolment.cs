@@ -102,7 +102,7 @@ public static class SeedEnrolment
             }
 
             var certificate = X509CertificateLoader.LoadCertificate(answer.Certificate.Span);
-            return CertificateNames.IsIssuedBy(certificate, authority)
+            return wish.Security.IsIssuedBy(certificate, authority)
                 ? new Enrolled(certificate, key, authority, answer.Role)
                 : throw new InvalidDataException("the certificate that came is not of this cluster's authority");
         }
@@ -174,7 +174,7 @@ public static class SeedEnrolment
 
         var authority = X509CertificateLoader.LoadCertificate(greeting.Authority.Span);
         using var leaf = X509CertificateLoader.LoadCertificate(shown);
-        if (CertificateNames.IsIssuedBy(leaf, authority) && CertificateNames.Role(leaf) == AkkaConfig.SeedRole)
+        if (wish.Security.IsIssuedBy(leaf, authority) && CertificateNames.Role(leaf) == AkkaConfig.SeedRole)
         {
             return authority;
         }

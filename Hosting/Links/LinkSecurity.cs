@@ -18,6 +18,9 @@ public abstract class LinkSecurity
     /// <exception cref="System.Security.Cryptography.CryptographicException">It is damaged.</exception>
     public abstract X509Certificate2 CertificateIn(byte[] file);
 
+    /// <summary>Whether an authority issued a certificate; the dates are not checked.</summary>
+    public abstract bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 authority);
+
     /// <param name="own">PKCS #12 file with the certificate to show and its key; null: none is shown.</param>
     /// <param name="authorities">The issuers of the certificate.</param>
     /// <exception cref="System.Security.Cryptography.CryptographicException">It is damaged, or has no key.</exception>

@@ -13,6 +13,17 @@ internal sealed class SystemSecurity : LinkSecurity
     public override X509Certificate2 CertificateIn(byte[] file) =>
         X509CertificateLoader.LoadPkcs12(file, "", X509KeyStorageFlags.EphemeralKeySet);
 
+    public override bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 authority)
+    {
+        using var chain = new X509Chain();
+        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+        chain.ChainPolicy.CustomTrustStore.Add(authority);
+        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
+        chain.ChainPolicy.DisableCertificateDownloads = true;
+        chain.ChainPolicy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
+        return chain.Build(certificate) && chain.ChainElements.Count == 2;
+    }
+
     internal override TlsClient Client(byte[]? own, X509Certificate2Collection authorities)
     {
         if (own is null)

@@ -28,6 +28,23 @@ internal sealed class ManagedSecurity : LinkSecurity
     public override X509Certificate2 CertificateIn(byte[] file) =>
         X509CertificateLoader.LoadCertificate(Read(file).Certificate.GetEncoded());
 
+    public override bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 authority) => IsSignedBy(certificate, authority);
+
+    /// <summary>Not by the system's chains: those of Wine refuse one signature in a hundred, when a number in it starts with 0.</summary>
+    internal static bool IsSignedBy(X509Certificate2 certificate, X509Certificate2 authority)
+    {
+        try
+        {
+            var leaf = new Org.BouncyCastle.X509.X509Certificate(certificate.RawData);
+            var root = new Org.BouncyCastle.X509.X509Certificate(authority.RawData);
+            return !leaf.Equals(root) && leaf.IssuerDN.Equivalent(root.SubjectDN) && leaf.IsSignatureValid(root.GetPublicKey());
+        }
+        catch (Exception e) when (e is GeneralSecurityException or SecurityUtilityException or ArgumentException or InvalidCastException)
+        {
+            return false; // signed with another kind of key
+        }
+    }
+
     internal override TlsClient Client(byte[]? own, X509Certificate2Collection authorities) =>
         new ManagedTls(own is null ? null : Read(own));
 

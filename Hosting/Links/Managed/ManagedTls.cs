@@ -34,14 +34,13 @@ internal sealed class ManagedTls(ManagedIdentity? own) : TlsClient
     private static bool IsTrusted(byte[] der, X509ChainPolicy? policy, RemoteCertificateValidationCallback judge)
     {
         using var shown = X509CertificateLoader.LoadCertificate(der);
-        using var chain = new X509Chain();
-        if (policy is null)
-        {
-            return judge(chain, shown, null, SslPolicyErrors.RemoteCertificateChainErrors);
-        }
+        var isValid = policy is not null && IsInTime(shown)
+            && policy.CustomTrustStore.Any(authority => IsInTime(authority) && ManagedSecurity.IsSignedBy(shown, authority));
+        return judge(shown, shown, null, isValid ? SslPolicyErrors.None : SslPolicyErrors.RemoteCertificateChainErrors);
 
-        chain.ChainPolicy = policy;
-        return judge(chain, shown, chain, chain.Build(shown) ? SslPolicyErrors.None : SslPolicyErrors.RemoteCertificateChainErrors);
+        bool IsInTime(X509Certificate2 certificate) =>
+            certificate.NotBefore.ToUniversalTime() <= policy.VerificationTime
+            && policy.VerificationTime <= certificate.NotAfter.ToUniversalTime();
     }
 
     private sealed class Client(string host, ManagedIdentity? own, Func<byte[], bool> isTrusted) : DefaultTlsClient(s_crypto)
