@@ -55,6 +55,10 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("s25", typeof(RefusedPeer), RefusedPeer.Parser),
         ("s26", typeof(StoreWanted), StoreWanted.Parser),
         ("s27", typeof(StoreGiven), StoreGiven.Parser),
+        ("s28", typeof(SampleBatch), SampleBatch.Parser),
+        ("s29", typeof(StreamLost), StreamLost.Parser),
+        ("s30", typeof(InstantWanted), InstantWanted.Parser),
+        ("s31", typeof(InstantSeen), InstantSeen.Parser),
 
         // journal and snapshots
         ("j1", typeof(StateChanged), StateChanged.Parser),

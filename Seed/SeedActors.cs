@@ -58,7 +58,8 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
             Pages = WebCommand.Address(options.Settings) ?? "",
         };
         var later = new LaterActors(place, singleton?.Path ?? LaterActors.User);
-        var history = new NodeHistory(later.Nodes, database, text => system.Log.Warning("{Text}", text));
+        INodeHistory history = new NodeHistory(later.Nodes, database, text => system.Log.Warning("{Text}", text));
+        history = singleton is null ? history : new SharedHistory(history, system);
         var outputs = new OutputStart(
             system, options, singleton is null ? OutputBook.In(options.Folder) : OutputBook.In(database.Database.Open));
         var fleet = place.ActorOf(Props.Create(() => new FleetProjection(facts, later.Membership, clock, history)), SeedPaths.Fleet);

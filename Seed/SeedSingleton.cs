@@ -48,6 +48,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
             TellSeeds();
             CompareFiles(address.ToString());
         });
+        Receive<SampleBatch>(batch => Context.Child(SingletonParts.Samples).Forward(batch));
         Receive<AgentNews>(news => _actors.Membership.Tell(Read(news), Self));
         Receive<SingletonEnds>(_ => EndAsync().PipeTo(Self, Self, () => new Stopped(), _ => new Stopped()));
         Receive<Stopped>(_ => Context.Stop(Self));

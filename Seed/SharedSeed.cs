@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Akka.Cluster.Sharding;
 using Akka.Cluster.Tools.Singleton;
+using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.Nodes.Archive;
@@ -18,6 +19,9 @@ internal static class SharedSeed
 {
     /// <summary>Shards of nodes. All seeds must have the same number.</summary>
     private const int Shards = 100;
+
+    /// <summary>The singleton's work for a node is a seventh of that of the node's own seed: bench/seeds-cost.py.</summary>
+    private const int SingletonShards = 15;
 
     private const string SingletonPath = "/user/singleton";
 
@@ -39,7 +43,9 @@ internal static class SharedSeed
         var incarnation = unchecked((ulong)options.Dice.NextInt64(1, long.MaxValue));
         var now = clock.GetUtcNow().ToUnixTimeMilliseconds();
         var facts = new SeedFacts(name, address.ToString(), ProgramContext.Version, now, incarnation);
-        var region = await StartNodesAsync(system, options, database, incarnation).ConfigureAwait(false);
+        var singleton = system.ActorOf(
+            ClusterSingletonProxy.Props(SingletonPath, ClusterSingletonProxySettings.Create(system)), "singleton-proxy");
+        var region = await StartNodesAsync(system, options, database, singleton, incarnation).ConfigureAwait(false);
 
         system.ActorOf(
             ClusterSingletonManager.Props(
@@ -47,8 +53,6 @@ internal static class SharedSeed
                 new SingletonEnds(),
                 ClusterSingletonManagerSettings.Create(system)),
             SingletonPath[6..]);
-        var singleton = system.ActorOf(
-            ClusterSingletonProxy.Props(SingletonPath, ClusterSingletonProxySettings.Create(system)), "singleton-proxy");
 
         var listener = Props.Create(() => new ClusterListener(AkkaConfig.SeedRole));
         var own = options.Name;
@@ -111,18 +115,26 @@ internal static class SharedSeed
         }
     }
 
-    private static async Task<IActorRef> StartNodesAsync(ActorSystem system, SeedOptions options, SqlHistory database, ulong incarnation)
+    private static async Task<IActorRef> StartNodesAsync(
+        ActorSystem system, SeedOptions options, SqlHistory database, IActorRef singleton, ulong incarnation)
     {
         var (clock, archiving, log) = (options.Time, options.Archive, system.Log);
-        var local = system.ActorOf(Props.Create(() => new LocalNodes(new LaterActors(system, LaterActors.User).Archive)), "local-nodes");
+        var instants = new NodeHistory(system.ActorSelection(LocalNodes.Path), database, text => log.Warning("{Text}", text));
+        var archivist = new LaterActors(system).Archive;
+        var local = system.ActorOf(Props.Create(() => new LocalNodes(archivist, instants)), LocalNodes.Name);
+        var (mostBytes, dice) = (FleetParts.MostBytes(system.Settings.Config), options.Dice);
+        var samples = system.ActorOf(Props.Create(() => new SampleSender(singleton, mostBytes, dice)), "samples");
         system.ActorOf(Props.Create(() => new Archivist(archiving, local, ActorRefs.Nobody, database, clock)), SeedPaths.Archive);
         var settings = new NodesSettings(options.Name, incarnation) { KeepRaw = options.KeepRaw, ArchiveLag = TimeSpan.FromHours(6) };
-        var around = new ShardedNodes(settings, database, local, clock);
+        var around = new ShardedNodes(settings, database, local, samples, clock);
         var history = new HistoryReader(database, text => log.Warning("{Text}", text));
-        return await ClusterSharding.Get(system).StartAsync(
+        var (sharding, shards) = (ClusterSharding.Get(system), ClusterShardingSettings.Create(system));
+        return await sharding.StartAsync(
             "nodes",
             id => Props.Create(() => new ShardedNode(id, around, history)),
-            ClusterShardingSettings.Create(system),
-            HashCodeMessageExtractor.Create(Shards, _ => null, message => message)).ConfigureAwait(false); // opens a ShardingEnvelope
+            shards,
+            HashCodeMessageExtractor.Create(Shards, _ => null, message => message), // opens a ShardingEnvelope
+            new ShardSpread(sharding.DefaultShardAllocationStrategy(shards), SingletonShards),
+            PoisonPill.Instance).ConfigureAwait(false);
     }
 }

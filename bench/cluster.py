@@ -88,6 +88,7 @@ class Cluster:
         self.seed_process = None
 
     def __enter__(self):
+        signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
         return self
 
     def __exit__(self, *_):

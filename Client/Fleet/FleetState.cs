@@ -37,8 +37,16 @@ internal sealed class FleetState
 
     /// <summary>Asks for what has changed, or for the next part.</summary>
     /// <param name="maxWaitMs">How long the seed may wait for a change; 0: it answers at once.</param>
-    public FleetPull Pull(int maxWaitMs = 0) =>
-        new() { SeedIncarnation = SeedIncarnation, KnownVersion = Version, MaxWaitMs = maxWaitMs, Parts = true, After = _after };
+    /// <param name="sight">What is shown of a large fleet; null: everything.</param>
+    public FleetPull Pull(int maxWaitMs = 0, FleetSight? sight = null) => new()
+    {
+        SeedIncarnation = SeedIncarnation,
+        KnownVersion = Version,
+        MaxWaitMs = maxWaitMs,
+        Parts = true,
+        After = _after,
+        Sight = sight,
+    };
 
     public bool IsKnown => TimeMs > 0;
     public int Count => _rows.Count;

@@ -63,6 +63,7 @@ internal sealed class Link
     private long _saidMs;
     private long _roundTripUs;
     private long? _measuredMs;
+    private volatile bool _asks;
     private bool _ended;
 
     /// <summary>Makes a link whose hellos have been exchanged.</summary>
@@ -199,8 +200,8 @@ internal sealed class Link
         return true;
     }
 
-    /// <summary>Asks the peer for an answer, however short ago that was.</summary>
-    public void Ask() => Beat(_owner.NowUs);
+    /// <summary>The next heartbeat asks the peer for an answer.</summary>
+    public void Ask() => _asks = true;
 
     public void Beat()
     {
@@ -211,10 +212,16 @@ internal sealed class Link
             _measuredMs = now;
             Beat(_owner.NowUs);
         }
+        else if (_asks)
+        {
+            Beat(_owner.NowUs - LongestRoundTripUs); // measures nothing, as each new round trip is a message to the seed
+        }
         else
         {
             _writer.Send([1, 0, 0, 0, (byte)FrameKind.Heartbeat]);
         }
+
+        _asks = false;
     }
 
     /// <param name="kind"><see cref="FrameKind.Close"/> or <see cref="FrameKind.Refuse"/>.</param>

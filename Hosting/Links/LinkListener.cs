@@ -89,6 +89,12 @@ internal sealed class LinkListener : IDisposable
         {
             LinkSockets.Tune(socket);
             using var late = new CancellationTokenSource(_settings.HandshakePatience);
+            if (await socket.ReceiveAsync(new byte[1], SocketFlags.Peek, late.Token).ConfigureAwait(false) == 0)
+            {
+                socket.Dispose(); // a load balancer, or an agent that may move here, has looked whether the port is open
+                return;
+            }
+
             var secure = new SslStream(new NetworkStream(socket, ownsSocket: true));
             (var shown, refusal) = await tls.AcceptAsync(secure, _now(), late.Token).ConfigureAwait(false);
             stream = new LinkStream(socket, secure);

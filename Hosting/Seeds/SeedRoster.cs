@@ -9,12 +9,11 @@ public sealed record KnownSeed(string Name, ImmutableArray<HostPort> Addresses)
     /// <summary>Identifies it as long as it is known, with or without a name.</summary>
     public string Key => Addresses[0].ToString();
 
-    internal KnownSeed Also(IEnumerable<HostPort> more)
+    /// <summary>Keeps the first address, these, and the newest of the others. Seeds with one database are one seed here.</summary>
+    internal KnownSeed Also(IReadOnlyCollection<HostPort> more)
     {
-        var fresh = more.Except(Addresses).ToList();
-
-        // Where it was last is worth more than where it was long ago.
-        return fresh.Count == 0 ? this : this with { Addresses = [Addresses[0], .. Addresses.Skip(1).Concat(fresh).TakeLast(2)] };
+        var former = Addresses.Skip(1).Except(more).TakeLast(1);
+        return more.All(Addresses.Contains) ? this : this with { Addresses = [.. Addresses.Take(1).Union(former).Union(more)] };
     }
 }
 
@@ -89,9 +88,9 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
     public SeedRoster Told(IEnumerable<(string Name, HostPort Address)> others, IReadOnlyCollection<string> gone)
     {
         var next = this;
-        foreach (var (name, address) in others.Where(o => NodeName.IsValid(o.Name) && !gone.Contains(o.Name)))
+        foreach (var seed in others.Where(o => NodeName.IsValid(o.Name) && !gone.Contains(o.Name)).GroupBy(o => o.Name))
         {
-            next = next.With(name, address);
+            next = next.With(seed.Key, [.. seed.Select(o => o.Address).Distinct()]);
         }
 
         foreach (var seed in next.Seeds.Where(s => gone.Contains(s.Name)))
@@ -129,11 +128,11 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
         return new SeedRoster([.. seeds], [.. gone]);
     }
 
-    private SeedRoster With(string name, HostPort address)
+    private SeedRoster With(string name, ImmutableArray<HostPort> addresses)
     {
         var known = Seeds.FirstOrDefault(s => s.Name == name)
-            ?? Seeds.FirstOrDefault(s => s.Name.Length == 0 && s.Addresses.Contains(address));
-        var now = known is null ? new KnownSeed(name, [address]) : known.Also([address]);
+            ?? Seeds.FirstOrDefault(s => s.Name.Length == 0 && s.Addresses.Intersect(addresses).Any());
+        var now = known is null ? new KnownSeed(name, addresses) : known.Also(addresses);
         now = now.Name == name ? now : now with { Name = name };
         var gone = Gone.RemoveAll(s => s.Name == name);
         return known is null ? new SeedRoster(Seeds.Add(now), gone)

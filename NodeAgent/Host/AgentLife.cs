@@ -100,15 +100,17 @@ internal sealed class AgentLife
             Action<string> end = why => ended.TrySetResult(why);
             _end = end;
             system.ActorOf(Props.Create(() => new SystemWatch(seed, end)), "system-watch");
+            var link = patience = new LinkPatience(_around.Time, end) { Silent = _search.Avoid };
             var uplink = new UplinkSettings([$"{seed}{AgentActors.LocalRegistry}"], self.ToString())
             {
                 Seed = _seed,
                 AskSeed = () => PeerLinks.Of(system).Ask(seed),
+                Move = address => _ = _search.MoveAsync(address, () => link.Leave($"{address} keeps this node")),
                 Join = () => cluster.JoinSeedNodes([seed]),
                 RoundTripUs = () => PeerLinks.Of(system).RoundTrips.FirstOrDefault().Microseconds,
             };
-            patience = new LinkPatience(_around.Time, end) { Silent = _search.Avoid };
-            var sender = AgentActors.Start(system, _state, uplink, _around.Time, NewDice(), patience.Hear + _around.Hear);
+            Action<UplinkReport> hear = report => _search.HasOthers |= report == UplinkReport.HasOthers;
+            var sender = AgentActors.Start(system, _state, uplink, _around.Time, NewDice(), hear + patience.Hear + _around.Hear);
             _around.Started?.Invoke(system, sender);
             if (certificate != _options.Data.LocalAgentCertificate)
             {
@@ -211,6 +213,13 @@ internal sealed class LinkPatience(TimeProvider time, Action<string> end)
     /// <summary>The seed's system ended: there is no cluster that could get a goodbye.</summary>
     public bool ClusterIsGone => _clusterIsGone;
 
+    /// <summary>Ends the actor system without leaving its cluster.</summary>
+    public void Leave(string why)
+    {
+        _clusterIsGone = true;
+        end(why);
+    }
+
     public void Hear(UplinkReport report)
     {
         switch (report)
@@ -223,25 +232,21 @@ internal sealed class LinkPatience(TimeProvider time, Action<string> end)
                 _lostAt ??= time.GetTimestamp();
                 break;
             case UplinkReport.SeedReplaced:
-                _clusterIsGone = true;
-                end("the seed was restarted");
+                Leave("the seed was restarted");
                 break;
             case UplinkReport.SeedEnded:
-                _clusterIsGone = true;
-                end("the seed has ended");
+                Leave("the seed has ended");
                 break;
             case UplinkReport.HasOthers:
                 _hasOthers = true;
                 break;
             case UplinkReport.Silent:
-                _clusterIsGone = true;
                 Silent();
-                end("the seed is silent, others may answer");
+                Leave("the seed is silent, others may answer");
                 break;
             case UplinkReport.Unanswered when _hasOthers && _lostAt is { } lost && time.GetElapsedTime(lost) > PatienceWithOthers:
-                _clusterIsGone = true;
                 Silent();
-                end("the seed does not answer, others may");
+                Leave("the seed does not answer, others may");
                 break;
             case UplinkReport.Unanswered when _accepted && _lostAt is { } lost && time.GetElapsedTime(lost) > Patience:
                 end("no seed has answered for a minute");

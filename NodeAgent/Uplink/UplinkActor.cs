@@ -57,6 +57,11 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             {
                 _report(UplinkReport.HasOthers);
             }
+
+            if (HostPort.TryParse(known.MoveTo, null, out var address, out _))
+            {
+                _settings.Move(address);
+            }
         });
         Receive<ProcessesWanted>(wanted => Lister.OfProcesses(Context, _state, _time).Forward(new ListWanted(wanted.Ask)));
         Receive<WorkloadsWanted>(

@@ -20,6 +20,9 @@ internal sealed record UplinkSettings(IReadOnlyList<string> Registries, string S
     /// <summary>Joins the cluster: called once, when the seed has accepted and the time has come that it gives.</summary>
     public Action Join { get; init; } = () => { };
 
+    /// <summary>Called with another address of the seed, to which it asks the agent to move.</summary>
+    public Action<HostPort> Move { get; init; } = _ => { };
+
     /// <summary>Between hellos without an answer.</summary>
     public TimeSpan HelloEvery { get; init; } = TimeSpan.FromSeconds(1);
 

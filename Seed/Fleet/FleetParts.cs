@@ -18,14 +18,7 @@ internal static class FleetParts
             return frame;
         }
 
-        var part = new FleetFrame
-        {
-            SeedIncarnation = frame.SeedIncarnation,
-            Version = frame.Version,
-            Full = frame.Full,
-            Seed = frame.Seed,
-            TimeMs = frame.TimeMs,
-        };
+        var part = WithoutNodes(frame);
         if (after.Length == 0)
         {
             part.Removed.Add(frame.Removed);
@@ -37,6 +30,16 @@ internal static class FleetParts
         part.More = more;
         return part;
     }
+
+    /// <summary>Also without removed nodes and members.</summary>
+    public static FleetFrame WithoutNodes(FleetFrame frame) => new()
+    {
+        SeedIncarnation = frame.SeedIncarnation,
+        Version = frame.Version,
+        Full = frame.Full,
+        Seed = frame.Seed,
+        TimeMs = frame.TimeMs,
+    };
 
     /// <summary>The nodes of the part after a node, and the id to continue from; empty: this was the last part.</summary>
     /// <param name="extra">Bytes that each node still gets.</param>

@@ -23,7 +23,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     private readonly TrailReader? _trails;
     private readonly List<string> _withoutTrail = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly HashSet<IActorRef> _inParts = [];
+    private readonly Dictionary<IActorRef, FleetPull> _pulls = [];
     private readonly int _mostBytes;
     private HistorySized _history = new(0, 0);
     private int _viewerCount;
@@ -110,11 +110,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         }
         else
         {
-            if (pull.Parts)
-            {
-                _inParts.Add(Sender);
-            }
-
+            _pulls[Sender] = pull;
             _viewers.Pull(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _table.Version);
         }
     }
@@ -135,8 +131,9 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         }
     }
 
-    private FleetFrame Fit(IActorRef viewer, FleetFrame frame) =>
-        _inParts.Remove(viewer) ? FleetParts.Of(frame, after: "", _mostBytes) : frame;
+    private FleetFrame Fit(IActorRef viewer, FleetFrame frame) => _pulls.Remove(viewer, out var pull) && pull.Parts
+        ? FleetParts.Of(FleetWindow.Of(frame, pull.Sight, _table), after: "", _mostBytes)
+        : frame;
 
     private void BeginTrails()
     {

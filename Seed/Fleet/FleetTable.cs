@@ -86,6 +86,8 @@ internal sealed class FleetTable
 
     public FleetNode? Find(string nameOrId) => Named(nameOrId)?.ToNode(0, withTrail: true);
 
+    public ByteString TrailOf(string nodeId) => UnsafeByteOperations.UnsafeWrap(_rows[nodeId].Trail.ToArray());
+
     /// <summary>Changes since <paramref name="knownVersion"/>; everything, with trails, when that is 0 or too old.</summary>
     public FleetFrame FrameSince(long knownVersion)
     {

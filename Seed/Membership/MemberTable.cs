@@ -8,6 +8,7 @@ internal sealed class MemberTable
 {
     private readonly Dictionary<Address, Member> _members = [];
     private readonly Dictionary<Address, string> _nodeOf = [];
+    private readonly Dictionary<string, Address> _addressOf = new(StringComparer.Ordinal);
 
     /// <param name="IsSeed">A seed is never removed by another.</param>
     /// <param name="UnreachableMono">Since when its failure detector reports it, steady clock; null: reachable.</param>
@@ -55,18 +56,15 @@ internal sealed class MemberTable
     {
         Unbind(nodeId);
         _nodeOf[address] = nodeId;
+        _addressOf[nodeId] = address;
     }
 
     /// <summary>This node speaks from nowhere.</summary>
     public void Unbind(string nodeId)
     {
-        foreach (var (address, id) in _nodeOf)
+        if (_addressOf.Remove(nodeId, out var address) && NodeOf(address) == nodeId)
         {
-            if (id == nodeId)
-            {
-                _nodeOf.Remove(address);
-                return;
-            }
+            _nodeOf.Remove(address);
         }
     }
 
@@ -74,7 +72,9 @@ internal sealed class MemberTable
     /// <param name="node">The node that speaks from there, or null.</param>
     public bool IsDead(Address address, NodeFacts? node, long monoMs, AvailabilityTiming timing)
     {
-        if (!_members.TryGetValue(address, out var member) || member.IsSeed || monoMs - member.AskedMono < timing.DownAgainMs)
+        // One that is down stays a member until all others have heard of it, which takes minutes.
+        if (!_members.TryGetValue(address, out var member) || member.IsSeed || member.Status == MemberStatus.Down
+            || monoMs - member.AskedMono < timing.DownAgainMs)
         {
             return false;
         }

@@ -59,7 +59,7 @@ internal sealed class SchemaBook
 
         public MetricSchema Schema { get; } = schema;
 
-        public VitalsReader Vitals => _vitals ??= new VitalsReader(Schema);
+        public VitalsReader Vitals => _vitals ??= VitalsReader.Of(Schema);
 
         public long UsedMs { get; set; }
     }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ClusterMonitor.Seed.Nodes.Archive;
 
 namespace ClusterMonitor.Seed.Nodes;
@@ -5,6 +6,9 @@ namespace ClusterMonitor.Seed.Nodes;
 /// <summary>Reads the summary of a node out of samples of one schema. Knows which columns count; pure.</summary>
 internal sealed class VitalsReader
 {
+    // Machines of one kind have one schema.
+    private static readonly ConditionalWeakTable<MetricSchema, VitalsReader> s_readers = [];
+
     private readonly MetricSchema _schema;
 
     /// <summary>Of each column of the summary, the columns of the schema that it is made of.</summary>
@@ -13,8 +17,7 @@ internal sealed class VitalsReader
     private readonly int[] _all;
     private readonly int[] _containers;
 
-    /// <summary>Looks for the columns of the summary.</summary>
-    public VitalsReader(MetricSchema schema)
+    private VitalsReader(MetricSchema schema)
     {
         _schema = schema;
         _columns = [.. SummaryColumn.All.Select(c => c.ColumnsOf(schema))];
@@ -22,6 +25,8 @@ internal sealed class VitalsReader
         _containers = [.. Enumerable.Range(0, schema.Count).Where(i => schema.Descriptors[i].Name == "container.cpu.time")];
         _all = [.. _columns.SelectMany(c => c).Distinct().Order()];
     }
+
+    public static VitalsReader Of(MetricSchema schema) => s_readers.GetValue(schema, s => new VitalsReader(s));
 
     /// <summary>The summary of a sample.</summary>
     /// <param name="previous">The one before it, of the same schema, or null: then there are no rates.</param>

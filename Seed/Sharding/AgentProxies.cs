@@ -27,6 +27,7 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
     private readonly SeedFiles _files;
     private readonly TimeProvider _clock;
     private readonly Dictionary<string, LinkedAgent> _agents = new(StringComparer.Ordinal);
+    private readonly Dictionary<Address, string> _idAt = [];
     private IActorRef? _news;
     private ulong _known;
     private long? _heardAt;
@@ -53,7 +54,7 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
         _links = links;
         _files = files;
         _clock = clock;
-        var system = Context.System;
+        var (system, moves) = (Context.System, new AgentMoves(clock));
         Receive<NodeHello>(hello =>
         {
             if (HelloRules.Problem(hello) is { } problem)
@@ -66,12 +67,12 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
             var known = hello.Clone();
             var address = Sender.Path.Address;
             known.Address = address.Host is null ? hello.Address : address.ToString();
-            _agents[hello.NodeId] = new LinkedAgent(hello.Name, Address.Parse(known.Address));
+            Link(hello.NodeId, new LinkedAgent(hello.Name, Address.Parse(known.Address)));
             var proxy = Context.Child(hello.NodeId);
             if (proxy.IsNobody())
             {
                 var id = hello.NodeId;
-                proxy = Context.ActorOf(Props.Create(() => new AgentProxy(id, self, singleton, region)), id);
+                proxy = Context.ActorOf(Props.Create(() => new AgentProxy(id, self, singleton, region, moves)), id);
             }
 
             proxy.Tell(known, Sender);
@@ -137,12 +138,29 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
                 Pass(n.Address, n.Open ? new AgentNews { Linked = true } : new AgentNews { Unlinked = n.Detail, Left = n.Left });
             }
 
-            if (!n.Open && _agents.FirstOrDefault(a => a.Value.Address.Equals(n.Address)).Key is { } id)
+            if (!n.Open && _idAt.TryGetValue(n.Address, out var id))
             {
                 _agents[id] = _agents[id] with { EndedAt = _clock.GetTimestamp(), StartsAnew = n.StartsAnew };
                 Context.Child(id).Tell(new AgentUnlinked());
             }
         });
+    }
+
+    /// <summary>An address passes to another agent when a machine hands out the same port again.</summary>
+    private void Link(string nodeId, LinkedAgent agent)
+    {
+        Forget(nodeId);
+        Forget(_idAt.GetValueOrDefault(agent.Address, ""));
+        _agents.Add(nodeId, agent);
+        _idAt.Add(agent.Address, nodeId);
+    }
+
+    private void Forget(string nodeId)
+    {
+        if (_agents.Remove(nodeId, out var agent))
+        {
+            _idAt.Remove(agent.Address);
+        }
     }
 
     private void Pass(Address address, AgentNews news)
@@ -163,7 +181,7 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
         {
             if (agent.EndedAt is { } ended && _clock.GetElapsedTime(ended) > Remembered)
             {
-                _agents.Remove(id);
+                Forget(id);
             }
             else if (agent is { StartsAnew: true, EndedAt: { } left } && _clock.GetElapsedTime(left) < Move)
             {

@@ -1,16 +1,20 @@
 using ClusterMonitor.Seed.Nodes.Archive;
+using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Sharding;
 
 /// <summary>sharded node actor -> <see cref="LocalNodes"/>: the aggregate of this node runs on this seed.</summary>
 internal sealed record NodeStarted(string NodeId, IActorRef Node);
 
-/// <summary>The node actors of this seed, whose history its archivist compacts.</summary>
+/// <summary>The node actors of this seed. Its archivist compacts their history, and it reads their part of the fleet's past.</summary>
 internal sealed class LocalNodes : ReceiveActor
 {
+    public const string Name = "local-nodes";
+    public const string Path = "/user/" + Name;
+
     private readonly Dictionary<string, IActorRef> _nodes = new(StringComparer.Ordinal);
 
-    public LocalNodes(ICanTell archivist)
+    public LocalNodes(ICanTell archivist, INodeHistory history)
     {
         Receive<NodeStarted>(started =>
         {
@@ -28,7 +32,19 @@ internal sealed class LocalNodes : ReceiveActor
         Receive<NodeIdsWanted>(_ => Sender.Tell(new NodeIds([.. _nodes.Keys]), Self));
         Receive<CompactionWanted>(wanted => _nodes.GetValueOrDefault(wanted.NodeId)?.Forward(wanted));
         Receive<Compacted>(compacted => _nodes.GetValueOrDefault(compacted.NodeId)?.Forward(compacted));
+        Receive<HistoryWanted>(wanted => _nodes.GetValueOrDefault(wanted.NodeId)?.Forward(wanted));
+        Receive<InstantWanted>(wanted => history.AtAsync([.. wanted.NodeIds.Where(_nodes.ContainsKey)], wanted.TimeMs).PipeTo(
+            Sender, Self, Seen, e => new QueryRefused { Text = e.Message }));
     }
+
+    private static InstantSeen Seen(IReadOnlyDictionary<string, NodeAtInstant> nodes) => new()
+    {
+        Nodes =
+        {
+            from node in nodes
+            select new FleetNode { NodeId = node.Key, Vitals = node.Value.Vitals, CpuTrail = ByteString.CopyFrom(node.Value.Trail) },
+        },
+    };
 
     private sealed record Ended(NodeStarted Of);
 }

@@ -4,9 +4,6 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Sharding;
 
-/// <summary>The actors of the singleton that hear of a node's samples.</summary>
-internal sealed record SampleReaders(ICanTell Fleet, ICanTell Membership, ICanTell Alerts, ICanTell Checks);
-
 /// <summary>
 /// A sharded node actor, as the registry of the singleton sees it: passes on what the registry says, and what comes back. It ends with the
 /// node actor; the registry then starts another one, which finds the node actor at its next place.
@@ -35,8 +32,6 @@ internal sealed class NodeStandIn : ReceiveActor, IWithTimers
         Receive<HistoryQuery>(query => _region.Forward(new ShardingEnvelope(nodeId, query)));
         Receive<HistoryWanted>(Ask);
         Receive<NodeNews>(Hear);
-        Receive<SchemaAnnounced>(Learn);
-        Receive<NodeSampled>(Show);
         Receive<ChecksSeen>(seen => _readers.Checks.Tell(seen, Self));
         Receive<Terminated>(_ => Context.Stop(Self), ended => ended.ActorRef.Equals(_node));
         Receive<Terminated>(_ => { });
@@ -79,13 +74,6 @@ internal sealed class NodeStandIn : ReceiveActor, IWithTimers
                 Timers.Cancel(nameof(Silent));
                 _node = Context.Watch(Sender);
                 break;
-            case NodeNews.NewsOneofCase.Sample when _schemas.TryGetValue(report.Sample.Sample.SchemaHash, out var schema):
-                Show(NodeWire.Read(_nodeId, report.Sample, schema));
-                break;
-            case NodeNews.NewsOneofCase.Sample:
-                // Its schema was lost with a connection.
-                Context.Stop(Self);
-                break;
             case NodeNews.NewsOneofCase.Readable:
                 _readers.Fleet.Tell(new HistoryReadable(_nodeId), Self);
                 break;
@@ -102,19 +90,6 @@ internal sealed class NodeStandIn : ReceiveActor, IWithTimers
                 Answer(report.History);
                 break;
         }
-    }
-
-    private void Show(NodeSampled sampled)
-    {
-        _readers.Fleet.Tell(sampled, Self);
-        _readers.Membership.Tell(sampled, Self);
-        _readers.Alerts.Tell(sampled, Self);
-    }
-
-    private void Learn(SchemaAnnounced announced)
-    {
-        var schema = _pool.Read(announced);
-        _schemas[schema.Hash] = schema;
     }
 
     private void Ask(HistoryWanted wanted)
@@ -135,9 +110,9 @@ internal sealed class NodeStandIn : ReceiveActor, IWithTimers
     {
         if (_asks.Remove(places.Ask, out var asker))
         {
-            foreach (var schema in places.Schemas)
+            foreach (var schema in places.Schemas.Select(_pool.Read))
             {
-                Learn(schema);
+                _schemas[schema.Hash] = schema;
             }
 
             asker.Tell(places.Refusal.Length > 0

@@ -4,32 +4,9 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Sharding;
 
-/// <summary>Samples and places of history, as messages between seeds. Pure.</summary>
+/// <summary>Requests to agents and places of history, as messages between seeds. Pure.</summary>
 internal static class NodeWire
 {
-    public static SampleReport Of(NodeSampled sampled)
-    {
-        var live = Of(sampled.Incarnation, sampled.Schema, sampled.Sample);
-        live.FailedCollectors.Add(sampled.FailedCollectors);
-        return new SampleReport
-        {
-            Sample = live,
-            Vitals = sampled.Vitals,
-            AtMs = sampled.AtMs,
-            SkewMs = sampled.SkewMs,
-            Shed = sampled.Shed,
-        };
-    }
-
-    public static NodeSampled Read(string nodeId, SampleReport report, MetricSchema schema) =>
-        new(nodeId, report.Sample.Incarnation, schema, Read(report.Sample), report.Vitals)
-        {
-            AtMs = report.AtMs,
-            SkewMs = report.SkewMs,
-            FailedCollectors = report.Sample.FailedCollectors,
-            Shed = report.Shed,
-        };
-
     /// <summary>The number of the request is left out: the node's actor gives it another one.</summary>
     public static NodeOrder Of(AgentAsked asked) => asked.Wanted(0) switch
     {
@@ -88,7 +65,7 @@ internal static class NodeWire
             FirstMs = h.FirstMs,
             LastMs = h.LastMs,
         }));
-        places.Tail.Add(context.Tail.Select(e => Of(e.Incarnation, e.Schema, e.Sample)));
+        places.Tail.Add(context.Tail.Where(e => e.Sample.TimeMs < needed.ToMs).Select(e => Of(e.Incarnation, e.Schema, e.Sample)));
         return places;
     }
 

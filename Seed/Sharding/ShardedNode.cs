@@ -7,7 +7,8 @@ namespace ClusterMonitor.Seed.Sharding;
 /// <summary>The parts that the node actors of one seed share.</summary>
 /// <param name="Journal">The database that all seeds share.</param>
 /// <param name="Local">Knows the node actors of this seed.</param>
-internal sealed record ShardedNodes(NodesSettings Settings, INodeJournal Journal, IActorRef Local, TimeProvider Clock)
+/// <param name="Samples">Sends their live samples to the singleton.</param>
+internal sealed record ShardedNodes(NodesSettings Settings, INodeJournal Journal, IActorRef Local, IActorRef Samples, TimeProvider Clock)
 {
     public SchemaPool Schemas { get; } = new();
 }
@@ -19,7 +20,6 @@ internal sealed record ShardedNodes(NodesSettings Settings, INodeJournal Journal
 internal sealed class ShardedNode : ReceiveActor
 {
     private readonly ShardedNodes _around;
-    private readonly HashSet<ulong> _announced = [];
     private readonly IActorRef _node;
     private IActorRef _registry = ActorRefs.Nobody;
     private bool _isReadable;
@@ -40,21 +40,7 @@ internal sealed class ShardedNode : ReceiveActor
     /// <summary>The messages of the aggregate to others.</summary>
     private void Reporting()
     {
-        Receive<NodeSampled>(sampled =>
-        {
-            if (_registry.Path.Address.HasLocalScope)
-            {
-                _registry.Tell(sampled, Self);
-                return;
-            }
-
-            if (_announced.Add(sampled.Schema.Hash))
-            {
-                _registry.Tell(sampled.Schema.ToProto(), Self);
-            }
-
-            _registry.Tell(new NodeNews { Sample = NodeWire.Of(sampled) }, Self);
-        });
+        Receive<NodeSampled>(_around.Samples.Forward);
         Receive<ChecksSeen>(seen => _registry.Tell(seen, Self), _ => Sender.Equals(_node));
         Receive<HistoryReadable>(_ =>
         {
@@ -114,7 +100,6 @@ internal sealed class ShardedNode : ReceiveActor
     private void Report(IActorRef registry)
     {
         _registry = registry;
-        _announced.Clear();
         registry.Tell(new NodeNews { Here = true }, Self);
         if (_isReadable)
         {

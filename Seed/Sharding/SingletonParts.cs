@@ -10,6 +10,9 @@ namespace ClusterMonitor.Seed.Sharding;
 /// <param name="Region">Finds the actor of each node.</param>
 internal sealed record SingletonParts(IActorRefFactory Place, string Path, string Name, IActorRef Region, SightOfSeeds Sight)
 {
+    /// <summary>Name of the <see cref="SampleReceiver"/>.</summary>
+    public const string Samples = "samples";
+
     /// <summary>Since when this seed is one of them, wall clock.</summary>
     public required long SinceMs { get; init; }
 
@@ -30,10 +33,12 @@ internal sealed record SingletonParts(IActorRefFactory Place, string Path, strin
         }
     }
 
-    /// <summary>Makes the registry's child for a node.</summary>
+    /// <summary>Starts the receiver of samples.</summary>
+    /// <returns>Makes the registry's child for a node.</returns>
     public Func<string, Props> StandIns(SampleReaders readers)
     {
         var (region, pool) = (Region, new SchemaPool());
+        Place.ActorOf(Props.Create(() => new SampleReceiver(readers, pool)), Samples);
         return id => Props.Create(() => new NodeStandIn(id, region, readers, pool));
     }
 }

@@ -17,6 +17,9 @@ internal sealed class AppState
 {
     private const int MaxWaitMs = 1000;
 
+    /// <summary>Of more nodes than this the seed sends only some each second.</summary>
+    private const int FewNodes = 1000;
+
     /// <summary>A test message may take its time on the way out.</summary>
     private static readonly TimeSpan OrderPatience = TimeSpan.FromSeconds(40);
 
@@ -133,7 +136,7 @@ internal sealed class AppState
     /// </summary>
     public IEnumerable<Question> Questions()
     {
-        yield return new Question("fleet", Live.Pull(MaxWaitMs), answer =>
+        yield return new Question("fleet", Live.Pull(MaxWaitMs, Live.Count > FewNodes ? Nodes.Sight(Node.Id) : null), answer =>
         {
             if (answer is FleetFrame frame)
             {

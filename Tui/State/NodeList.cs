@@ -109,6 +109,23 @@ internal sealed class NodeList : RowList<FleetRow>
         Show(_sorted);
     }
 
+    /// <summary>The nodes on the screen, and the numbers by which others would come onto it.</summary>
+    /// <param name="open">Id of a node that another page shows.</param>
+    public FleetSight Sight(string? open)
+    {
+        var rows = Rows.Skip(RowOffset).Take(Viewport.Height).ToList();
+        var sight = new FleetSight { NodeIds = { rows.Select(r => r.Id).Union(Marked).Union(open is null ? [] : [open]) } };
+        if (_order.Column.Number is { } column && _filter.Text.Length == 0 && rows is [var first, .., var last])
+        {
+            var top = RowOffset > 0 ? first.ValueOf(column) : Descending ? double.PositiveInfinity : double.NegativeInfinity;
+            sight.SortedBy = column.JsonName;
+            sight.Above = Math.Min(top, last.ValueOf(column));
+            sight.Below = Math.Max(top, last.ValueOf(column));
+        }
+
+        return sight;
+    }
+
     public void Select(string id) => Choose(new FleetRow(id));
 
     private sealed class RowOrder : IComparer<FleetRow>

@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
-"""Several seeds with one PostgreSQL database: ends, stops and restarts them at random, then compares what the agents sampled with the history.
+"""Several seeds with one PostgreSQL database: kills, cuts off, pauses, drains and restarts them at random, and stops the database.
+Then it compares what the agents sampled with the history.
 
 usage: bench/faults/seeds.py [--seeds 3] [--nodes 30] [--seconds 600] [--dice N] [--logs DIR] [--no-publish | --built Release]
 
 A few machines really go down meanwhile. Exit code 1 unless every acked sample is there once, the ledger has their outages and no other,
-and people got one message for each. Needs python3, the .NET SDK and PostgreSQL's programs; as root the server runs as the user postgres.
+and people got one message for each. Needs root, python3, iproute2, the .NET SDK and PostgreSQL's programs. All runs in a network of its own.
 """
 import collections
+import contextlib
 import glob
 import http.server
 import json
@@ -25,6 +27,21 @@ from truth import iso  # noqa: E402
 
 SEEDS, NODES, SECONDS = option("--seeds", 3), option("--nodes", 30), option("--seconds", 600)
 VICTIMS = 3
+OWN_NETWORK = "IN_OWN_NETWORK"
+FAULTS = ["killed", "cut off", "drained", "upgraded", "database away", "killed", "cut off", "paused"]
+
+
+def ip(*arguments):
+    subprocess.run(["ip", *arguments], check=True)
+
+
+def own_network():
+    """Starts this script again in a network of its own, in which rules come before the routes to its own addresses."""
+    if OWN_NETWORK not in os.environ:
+        os.execvpe("unshare", ["unshare", "--net", sys.executable, *sys.argv, "--no-publish"], os.environ | {OWN_NETWORK: "yes"})
+    ip("link", "set", "lo", "up")
+    ip("rule", "add", "priority", "10", "table", "local")
+    ip("rule", "delete", "priority", "0")
 
 
 class Postgres:
@@ -83,11 +100,11 @@ class Mailbox:
 class Store(Cluster):
     """Seeds with one database. Asks whichever of them answers."""
 
-    def __init__(self):
+    def __init__(self, seeds=SEEDS):
         super().__init__()
         self.postgres, self.box = Postgres(os.path.join(self.dir, "postgres")), Mailbox()
         os.environ.update(MONITOR_SEED_WEB_ENABLED="off")
-        self.seeds = {name: [free_port(), None] for name in "abcdefgh"[:SEEDS]}
+        self.seeds = {name: [free_port(), None] for name in "abcdefgh"[:seeds]}
         self.port, self.data = self.seeds["a"][0], self.folder("a")
         os.makedirs(self.data)
         with open(os.path.join(self.data, "rules.conf"), "w") as f:
@@ -99,6 +116,7 @@ class Store(Cluster):
 
     def end(self):
         if "--logs" in sys.argv:
+            os.makedirs(option("--logs", ""), exist_ok=True)
             for log in glob.glob(os.path.join(self.dir, "*.log")):
                 shutil.copy(log, option("--logs", ""))
         super().end()
@@ -119,11 +137,29 @@ class Store(Cluster):
         shutil.copy(os.path.join(self.data, "rules.conf"), self.folder(name))
         self.run_seed(name)
 
+    def user_of(self, name):
+        return 60000 + list(self.seeds).index(name)
+
+    def as_own_user(self, name):
+        """Routing rules tell processes apart by their users. It keeps root's rights to files."""
+        rights = "+dac_override,+fowner,+chown"
+        return ["setpriv", "--reuid", str(self.user_of(name)), "--inh-caps", rights, "--ambient-caps", rights] if OWN_NETWORK in os.environ else []
+
+    @contextlib.contextmanager
+    def cut(self, name):
+        """No packet of this seed gets through, and none reaches its port. It still reaches the database, which is on a Unix socket."""
+        rules = [["uidrange", "{0}-{0}".format(self.user_of(name))], ["ipproto", "tcp", "dport", str(self.seeds[name][0])]]
+        for rule in rules:
+            ip("rule", "add", "priority", "1", *rule, "blackhole")
+        yield
+        for rule in rules:
+            ip("rule", "delete", "priority", "1", *rule, "blackhole")
+
     def run_seed(self, name, **environment):
         port, _ = self.seeds[name]
         environment = {**os.environ, "MONITOR_SEED_STORE": self.postgres.address if name == "a" else "", **environment}
         out = open(os.path.join(self.dir, "seed-%s.log" % name), "ab")
-        process = subprocess.Popen([program("Seed"), "--headless", "--port", str(port), "--data", self.folder(name), "--name", name, "--no-agent"],
+        process = subprocess.Popen([*self.as_own_user(name), program("Seed"), "--headless", "--port", str(port), "--data", self.folder(name), "--name", name, "--no-agent"],
                                    stdin=subprocess.DEVNULL, stdout=out, stderr=out, env={k: v for k, v in environment.items() if v})
         self.seeds[name][1] = process
         self.started.append(process)
@@ -148,10 +184,18 @@ def fault(store, dice, faults):
     """One seed at a time: the others must be able to go on."""
     name = dice.choice(list(store.seeds))
     process = store.seeds[name][1]
-    what = dice.choice(["killed", "killed", "cut off", "upgraded", "drained"])
+    what = FAULTS[sum(faults.values()) % len(FAULTS)]
     faults[what] += 1
     print("%s  %s %s" % (time.strftime("%X"), name, what), file=sys.stderr, flush=True)
     if what == "cut off":
+        with store.cut(name):
+            time.sleep(dice.uniform(3, 20))
+        time.sleep(5)
+    elif what == "database away":
+        store.postgres.stop()
+        time.sleep(dice.uniform(5, 30))
+        store.postgres.start()
+    elif what == "paused":
         process.send_signal(signal.SIGSTOP)
         time.sleep(dice.uniform(3, 12))
         process.send_signal(signal.SIGCONT)
@@ -194,6 +238,7 @@ def outage(store, number, down_for):
 
 def main():
     publish("Seed", "Tui", "Load", "NodeAgent")
+    own_network()
     with Store() as store:
         play = Play(store, NODES)
         play.load()
@@ -207,7 +252,6 @@ def main():
         revive(store)
         up, late = play.all_up(), play.caught_up()
         time.sleep(10)
-        # Who is down stays so when another seed takes over, after a moment in which nobody watched.
         changes = [e for e in store.events() if e["time"] >= iso(began)]
         downs = sorted({e["node"] for e in changes if e["to"] == "down"})
         doubted = collections.Counter(e["to"] for e in changes if e["node"] not in victims)
@@ -224,5 +268,4 @@ def main():
 
 
 if __name__ == "__main__":
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     sys.exit(main())

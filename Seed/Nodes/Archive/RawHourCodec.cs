@@ -15,7 +15,7 @@ internal static class RawHourCodec
         var rest = new RawHour();
         foreach (var run in runs.SelectMany(Parts))
         {
-            var summary = new VitalsReader(run.Schema).Columns();
+            var summary = VitalsReader.Of(run.Schema).Columns();
             if (summary.Length > 0)
             {
                 lead.Runs.Add(Lead(run, summary));

@@ -121,7 +121,7 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
 
         public IEnumerable<HotBlock> Hot(string nodeId, IReadOnlyList<SequenceRange> ranges)
         {
-            var compacted = CompactedTo(nodeId);
+            var compacted = ranges.Count > 0 ? CompactedTo(nodeId) : 0;
             var persistenceId = HistoryContext.PersistenceIdOf(nodeId);
             foreach (var range in ranges.Where(r => r.To > compacted))
             {

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using ClusterMonitor.Seed.Nodes.Archive;
 
 namespace ClusterMonitor.Seed.Nodes.History;
@@ -17,16 +16,13 @@ internal sealed class InstantReader(Action<string> warn)
     /// <summary>Time to read before the instant: the minute of the trail. The displayed sample has one before it for its rates.</summary>
     public const long BeforeMs = CpuTrail.Minute * 1000;
 
-    // Machines of one kind have one schema.
-    private readonly ConditionalWeakTable<MetricSchema, VitalsReader> _vitals = [];
-
     /// <summary>The newest sample at or before the instant, or null.</summary>
     public NodeAtInstant? Read(IHistorySession session, HistoryContext context, long timeMs, CancellationToken cancel)
     {
         (SampleRun Run, int At)? newest = null;
         (SampleRun Run, int At)? before = null;
         var trail = new CpuTrail();
-        var samples = new SampleReader(session, context, warn, schema => VitalsOf(schema).Columns());
+        var samples = new SampleReader(session, context, warn, schema => VitalsReader.Of(schema).Columns());
         foreach (var run in samples.Read(timeMs - BeforeMs, timeMs + 1, cancel))
         {
             if (run.Count > 1)
@@ -35,7 +31,7 @@ internal sealed class InstantReader(Action<string> warn)
             }
 
             Take(run, run.Count - 1);
-            VitalsOf(run.Schema).ReadBusy(run, trail.Add);
+            VitalsReader.Of(run.Schema).ReadBusy(run, trail.Add);
         }
 
         if (newest is not { } found || found.Run.Samples.Times[found.At] <= timeMs - FreshMs)
@@ -45,7 +41,7 @@ internal sealed class InstantReader(Action<string> warn)
 
         var schema = found.Run.Schema;
         var previous = before is { } b && b.Run.Incarnation == found.Run.Incarnation ? Row(b.Run, b.At, schema) : null;
-        return new NodeAtInstant(VitalsOf(schema).Read(Row(found.Run, found.At, schema), previous), trail.ToArray());
+        return new NodeAtInstant(VitalsReader.Of(schema).Read(Row(found.Run, found.At, schema), previous), trail.ToArray());
 
         // By time: of columns that come and go, an archived hour has those of before and after in one run.
         void Take(SampleRun run, int at)
@@ -62,8 +58,6 @@ internal sealed class InstantReader(Action<string> warn)
             }
         }
     }
-
-    private VitalsReader VitalsOf(MetricSchema schema) => _vitals.GetValue(schema, s => new VitalsReader(s));
 
     /// <summary>A sample in the columns of a schema; what was not read is missing.</summary>
     private static Sample Row(SampleRun run, int at, MetricSchema schema)

@@ -16,6 +16,8 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
     /// </summary>
     private const int MostOfSession = 64;
 
+    private const int MostAsked = 1_024;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly HistoryReader _reader = new(journal, warn);
@@ -51,13 +53,19 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
         CancellationToken cancel)
         where T : class
     {
-        // The aggregates first, then the database: blocks stored in between are read twice, and returned once.
-        var contexts = await Task.WhenAll(nodeIds.Select(id => Known(new HistoryWanted(id, fromMs, toMs), cancel))).ConfigureAwait(false);
-        var known = contexts.OfType<HistoryContext>().ToArray();
         var found = new ConcurrentDictionary<string, T>(StringComparer.Ordinal);
         var limits = new ParallelOptions { MaxDegreeOfParallelism = SideBySide, CancellationToken = cancel };
-        var parts = known.Chunk(Math.Clamp((known.Length + SideBySide - 1) / SideBySide, 1, MostOfSession));
-        await Task.Run(() => Parallel.ForEach(parts, limits, part => Read(part, read, found, cancel)), cancel).ConfigureAwait(false);
+
+        // Asking all aggregates of a large fleet at once would keep the last ones waiting for longer than anybody waits.
+        foreach (var ids in nodeIds.Chunk(MostAsked))
+        {
+            // The aggregates first, then the database: blocks stored in between are read twice, and returned once.
+            var contexts = await Task.WhenAll(ids.Select(id => Known(new HistoryWanted(id, fromMs, toMs), cancel))).ConfigureAwait(false);
+            var known = contexts.OfType<HistoryContext>().ToArray();
+            var parts = known.Chunk(Math.Clamp((known.Length + SideBySide - 1) / SideBySide, 1, MostOfSession));
+            await Task.Run(() => Parallel.ForEach(parts, limits, part => Read(part, read, found, cancel)), cancel).ConfigureAwait(false);
+        }
+
         return found;
     }
 

@@ -2,7 +2,7 @@ namespace ClusterMonitor.Seed.Tests.Nodes;
 
 public sealed class VitalsReaderTests
 {
-    private readonly VitalsReader _reader = new(NodeData.Schema);
+    private readonly VitalsReader _reader = VitalsReader.Of(NodeData.Schema);
 
     [Fact]
     public void Cpu_is_all_states_but_idle_and_iowait_of_the_whole_machine() =>

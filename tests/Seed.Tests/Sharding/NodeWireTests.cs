@@ -16,25 +16,6 @@ public sealed class NodeWireTests
         1_800_000_000_000, [long.MinValue, 7], [new ProcessSample(1, "init", 20, 4096, 3)], SampleFlags.None);
 
     [Fact]
-    public void A_sample_is_the_same_at_the_singleton()
-    {
-        var sampled = new NodeSampled("n1", 5, Schema, Taken, new NodeVitals { Cpu = 0.5f })
-        {
-            AtMs = 1_800_000_000_010,
-            SkewMs = -3,
-            FailedCollectors = ["disk"],
-            Shed = 2,
-        };
-        var read = NodeWire.Read("n1", SampleReport.Parser.ParseFrom(NodeWire.Of(sampled).ToByteArray()), Schema);
-        AssertSame(sampled.Sample, read.Sample);
-        Assert.Equal(sampled.Vitals, read.Vitals);
-        Assert.Equal(
-            (sampled.NodeId, sampled.Incarnation, sampled.Schema, sampled.AtMs, sampled.SkewMs, sampled.Shed),
-            (read.NodeId, read.Incarnation, read.Schema, read.AtMs, read.SkewMs, read.Shed));
-        Assert.Equal(sampled.FailedCollectors, read.FailedCollectors);
-    }
-
-    [Fact]
     public void Places_of_history_are_the_same_and_known_schemas_are_not_sent_again()
     {
         var context = new HistoryContext(
@@ -51,9 +32,9 @@ public sealed class NodeWireTests
         };
         var known = new Dictionary<ulong, MetricSchema> { [Schema.Hash] = Schema };
 
-        var first = NodeWire.Of(new HistoryNeeded { Ask = 1 }, context);
+        var first = NodeWire.Of(new HistoryNeeded { Ask = 1, ToMs = long.MaxValue }, context);
         Assert.Equal(Schema.Hash, Assert.Single(first.Schemas).Hash);
-        var again = NodeWire.Of(new HistoryNeeded { Ask = 2, Schemas = { Schema.Hash } }, context);
+        var again = NodeWire.Of(new HistoryNeeded { Ask = 2, ToMs = long.MaxValue, Schemas = { Schema.Hash } }, context);
         Assert.Empty(again.Schemas);
 
         var read = NodeWire.Read("n1", HistoryPlaces.Parser.ParseFrom(again.ToByteArray()), known);
