@@ -20,7 +20,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "fau
 from cluster import Cluster, cpu_seconds, publish, rss_mib, until  # noqa: E402
 from play import option  # noqa: E402
 from seeds import Store  # noqa: E402
-from truth import fields  # noqa: E402
+from truth import fields, iso  # noqa: E402
 
 EACH, CORES = option("--each", 600), option("--cores", 0.3)
 UNIX_EPOCH = 62135596800  # seconds since the year 1, from which the journal counts
@@ -91,7 +91,7 @@ def measure(store, nodes, seconds):
     finally:
         for limit in limits:
             limit.end()
-    doubted = [e for e in store.events() if e["to"] not in ("joining", "up")]
+    doubted = [e for e in store.events() if e["to"] != "up" and e["time"] >= iso(began)]
     return {
         "seeds": len(pids), "agents": nodes, "links": links, "cores": [round(c, 3) for c in cores], "agents_per_core": round(nodes / max(cores)),
         "rss_mib": [round(rss_mib(pid)) for pid in pids], "database_cores": round(database, 3), "kb_per_s_between_two": round(most / 1000),

@@ -73,7 +73,7 @@ internal sealed class Link
         _stream = stream;
         IsDialled = dialled;
         _last = dialled ? -1 : 0;
-        _heardMs = owner.NowMs;
+        MadeMs = _heardMs = owner.NowMs;
         _limit = peer.Role == PeerRoles.Seed ? null : new RateLimit(owner.NowMs);
         _writer = new FrameWriter(stream.Stream, why => _ = BreakAsync(why));
         Peer = peer;
@@ -85,6 +85,9 @@ internal sealed class Link
     public Address Address { get; }
 
     public bool IsDialled { get; }
+
+    /// <summary>Milliseconds on the owner's clock.</summary>
+    public long MadeMs { get; }
 
     /// <summary>Time of the last frame; milliseconds on the owner's clock.</summary>
     public long HeardMs => Volatile.Read(ref _heardMs);

@@ -273,6 +273,10 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
         {
             return await dialling.Value.ConfigureAwait(false);
         }
+        catch (LinkException) when (Dialled(seed) is { } address && Find(address) is { } accepted)
+        {
+            return accepted;
+        }
         finally
         {
             _dialling.TryRemove(new KeyValuePair<HostPort, Lazy<Task<Link>>>(seed, dialling));
@@ -346,6 +350,12 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
         {
             Refusals.Add($"connection from {peer.Name} ({peer.Who}) refused: {why}");
             await stream.GoodbyeAsync(GoodbyeCode.Refused, why).ConfigureAwait(false);
+            return;
+        }
+
+        if (peer.Role == PeerRoles.Seed && await IsCrossedAsync(address).ConfigureAwait(false))
+        {
+            await stream.GoodbyeAsync(GoodbyeCode.Refused, "this seed has just dialled you").ConfigureAwait(false);
             return;
         }
 

@@ -65,8 +65,18 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
     public long? SilentMs(Address address) =>
         _seedOf.TryGetValue(address, out var seed) && _seeds.TryGetValue(seed, out var sight)
             && sight.Silent.GetValueOrDefault(address) is var silent && silent < long.MaxValue
-            ? silent + Counted(clock.GetElapsedTime(sight.At))
+            ? Math.Max(0, silent + Counted(clock.GetElapsedTime(sight.At)) - (seed.HasLocalScope ? CutOffMs() : 0))
             : null;
+
+    /// <summary>
+    /// A seed that hears no other one may be cut off itself, and then hears none of its agents either. It soon learns whether it goes on.
+    /// </summary>
+    /// <returns>Silence that doesn't count against its agents.</returns>
+    private long CutOffMs()
+    {
+        var alone = _seeds.Where(s => s.Key.HasGlobalScope).Select(s => clock.GetElapsedTime(s.Value.At)).DefaultIfEmpty().Min();
+        return alone > Usual && alone < Usual + Move ? (long)(alone - Usual).TotalMilliseconds : 0;
+    }
 
     /// <summary>The silence of a seed says nothing about its agents, until they had time to reach another one.</summary>
     private static long Counted(TimeSpan silence) =>

@@ -47,6 +47,19 @@ public sealed class SightOfSeedsTests : IDisposable
     }
 
     [Fact]
+    public void A_seed_that_hears_no_other_one_waits_with_its_own_agents_as_it_may_be_cut_off()
+    {
+        _sight.Linked(Agent, Seed);
+        _sight.Hear(new Elsewhere(), new SeedSight { Address = "b:4053" });
+        _clock.Move(TimeSpan.FromSeconds(6));
+        Hear(new AgentSilence { Address = Agent.ToString(), Ms = 6_000 });
+        Assert.Equal(1_000, _sight.SilentMs(Agent));
+        _clock.Move(TimeSpan.FromSeconds(6));
+        Hear(new AgentSilence { Address = Agent.ToString(), Ms = 12_000 });
+        Assert.Equal(12_000, _sight.SilentMs(Agent));
+    }
+
+    [Fact]
     public void A_seed_that_is_gone_has_neither_agents_nor_an_address()
     {
         _sight.Linked(Agent, Seed);
