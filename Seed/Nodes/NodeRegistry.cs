@@ -14,6 +14,7 @@ internal sealed class NodeRegistry : ReceiveActor
     private readonly HistoryReader _history;
     private readonly SchemaPool _schemas = new();
     private readonly Dictionary<string, Node> _nodes = new(StringComparer.Ordinal);
+    private readonly HashSet<Node> _failed = [];
     private readonly OpenHellos _hellos;
     private readonly JoinTimes _joins = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -150,6 +151,7 @@ internal sealed class NodeRegistry : ReceiveActor
             {
                 node.Aggregate?.Tell(removed, Self);
                 _needs.Archive?.Tell(removed, Self);
+                _failed.Remove(node);
                 Warn();
             }
         });
@@ -163,6 +165,7 @@ internal sealed class NodeRegistry : ReceiveActor
             if (_nodes.TryGetValue(ready.NodeId, out var node) && node.Why is not null && (ready.Wrote || !node.CouldNotWrite))
             {
                 node.Why = null;
+                _failed.Remove(node);
                 Warn();
                 if (_warning.Length == 0)
                 {
@@ -175,12 +178,13 @@ internal sealed class NodeRegistry : ReceiveActor
             if (_nodes.TryGetValue(failed.NodeId, out var node))
             {
                 // The same disk is full for all of them: one line, not a thousand.
-                if (!_nodes.Values.Any(n => n.Why == failed.Why))
+                if (!_failed.Any(n => n.Why == failed.Why))
                 {
                     _log.Error("Node {Node} is not kept (others with the same trouble are not named): {Why}", node.Name, failed.Why);
                 }
 
                 node.Why = failed.Why;
+                _failed.Add(node);
                 node.CouldNotWrite = failed.Writing;
                 Warn();
             }
@@ -310,13 +314,9 @@ internal sealed class NodeRegistry : ReceiveActor
     /// <summary>One line for the operator, however many nodes the same disk is full for.</summary>
     private void Warn()
     {
-        var failed = _nodes.Values.Where(n => n.Why is not null).ToList();
-        var text = failed.Count switch
-        {
-            0 => "",
-            1 => $"{failed[0].Name} is not kept: {failed[0].Why}",
-            _ => $"{failed.Count} nodes are not kept: {failed[0].Why}",
-        };
+        var text = _failed.FirstOrDefault() is not { } first ? ""
+            : _failed.Count == 1 ? $"{first.Name} is not kept: {first.Why}"
+            : $"{_failed.Count} nodes are not kept: {first.Why}";
         if (text != _warning)
         {
             _warning = text;

@@ -30,7 +30,7 @@ internal static class DoCommand
         {
             var order = new DoAction
             {
-                Node = run.Arguments.GetValue(node),
+                Node = run.Arguments.GetValue(node) ?? "",
                 Verb = run.Arguments.GetValue(action) ?? "",
                 Target = run.Arguments.GetValue(target) ?? "",
                 Who = Viewer.Name(run.Context.Environment.GetValueOrDefault),
