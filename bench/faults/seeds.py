@@ -100,13 +100,18 @@ class Mailbox:
 class Store(Cluster):
     """Seeds with one database. Asks whichever of them answers."""
 
-    def __init__(self, seeds=SEEDS):
+    def __init__(self, seeds=SEEDS, moves=None):
+        """moves: the data folder of a seed with SQLite; a copy of it becomes the first seed."""
         super().__init__()
         self.postgres, self.box = Postgres(os.path.join(self.dir, "postgres")), Mailbox()
         os.environ.update(MONITOR_SEED_WEB_ENABLED="off")
         self.seeds = {name: [free_port(), None] for name in "abcdefgh"[:seeds]}
         self.port, self.data = self.seeds["a"][0], self.folder("a")
-        os.makedirs(self.data)
+        if moves:
+            shutil.copytree(moves, self.data)
+            subprocess.run([program("Seed"), "move", "--data", self.data], check=True, stdout=sys.stderr,
+                           env=os.environ | {"MONITOR_SEED_STORE": self.postgres.address})
+        os.makedirs(self.data, exist_ok=True)
         with open(os.path.join(self.data, "rules.conf"), "w") as f:
             f.write('receivers.ops { type = webhook, url = "%s" }\n' % self.box.address)
         self.run_seed("a", MONITOR_SEED_STORE=self.postgres.address)

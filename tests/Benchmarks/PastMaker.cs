@@ -26,7 +26,8 @@ internal sealed class PastMaker(string database)
 
     /// <summary>Makes it.</summary>
     /// <param name="days">So many days of hours; seconds and minutes are there of the last one.</param>
-    public void Run(int days)
+    /// <param name="lastHourOnly">Nodes get the seconds of the last full hour and no others: a large fleet fits on a disk so.</param>
+    public void Run(int days, bool lastHourOnly)
     {
         var clock = Stopwatch.StartNew();
         var end = ArchiveTimes.Floor(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), ArchiveTimes.HourMs);
@@ -47,7 +48,7 @@ internal sealed class PastMaker(string database)
 
         Console.WriteLine(FormattableString.Invariant($"{days} days of a node after {clock.Elapsed.TotalSeconds:0} s"));
         session.Take(source, end, step: 1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        Copy(end - (28 * ArchiveTimes.HourMs), session.Blocks);
+        Copy(end - ((lastHourOnly ? 1 : 28) * ArchiveTimes.HourMs), lastHourOnly ? [] : session.Blocks);
         Backdate(days);
         Console.WriteLine(FormattableString.Invariant(
             $"the past of all nodes after {clock.Elapsed.TotalSeconds:0} s, {new FileInfo(database).Length / 1e9:0.0} GB"));

@@ -4,18 +4,19 @@ using ClusterMonitor.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks [name part]: figures of the alerts, the best of some rounds each.
 // On a busy machine the rate means little; the processor time of all threads per operation says more.
 //
-// dotnet run -c Release --project tests/Benchmarks history REC.csv [nodes=50] [seconds=all]: bytes at rest, cost, latencies
-// (bench/history.sh). dotnet run -c Release --project tests/Benchmarks series REC.csv nodes seconds influx|openmetrics: the same samples as
-// text (bench/rivals.py). dotnet run -c Release --project tests/Benchmarks past JOURNAL.DB [days=30]: gives the nodes of a stopped seed a
-// past (bench/past.py). dotnet run -c Release --project tests/Benchmarks ask JOURNAL.DB: what reading the last hour of a node costs, of
-// such a past. dotnet run -c Release --project tests/Benchmarks outbox [metrics=120] [hours=24]: how long an agent without a seed keeps its
-// samples. dotnet run -c Release --project tests/Benchmarks collectors [root]: the processor time that each collector of an agent takes.
+// Other words after `tests/Benchmarks`:
+//   history REC.csv [nodes=50] [seconds=all]         bytes at rest, cost, latencies (bench/history.sh)
+//   series REC.csv nodes seconds influx|openmetrics  the same samples as text (bench/rivals.py)
+//   past JOURNAL.DB [days=30] [last-hour]            gives the nodes of a stopped seed a past (bench/past.py, bench/fleet-at.py)
+//   ask JOURNAL.DB                                   what reading the last hour of a node costs, of such a past
+//   outbox [metrics=120] [hours=24]                  how long an agent without a seed keeps its samples
+//   collectors [root]                                the processor time that each collector of an agent takes
 const int Rounds = 5;
 var invariant = System.Globalization.CultureInfo.InvariantCulture;
 switch (args)
 {
     case ["past", var database, ..]:
-        new PastMaker(database).Run(args.Length > 2 ? int.Parse(args[2], invariant) : 30);
+        new PastMaker(database).Run(args.Length > 2 ? int.Parse(args[2], invariant) : 30, args.Contains("last-hour"));
         return;
     case ["ask", var database]:
         await new AskBenchmark(database).Run();

@@ -25,6 +25,7 @@ internal static class AskVerb
         var only = verb.Command.Add("--only", "KIND", "One kind of questions: last_hour_1s, day_1min, month_1h or fleet_at", "");
         var count = verb.Command.Add("--count", "N", "Questions of each kind", 100);
         var within = verb.Command.Add("--within", "S", "Instants are within the last S seconds", 60);
+        var ago = verb.Command.Add("--ago", "S", "Instants are at least S seconds old", 1);
         var prefix = verb.Command.Add("--prefix", "TEXT", "Nodes whose history is asked for begin with this", "");
         verb.OnRun(async run =>
         {
@@ -35,7 +36,7 @@ internal static class AskVerb
             var asker = new Asker(door, run.Context.Time, new Random(1));
             var report = await asker.Run(
                 run.Arguments.GetValue(count),
-                run.Arguments.GetValue(within),
+                (run.Arguments.GetValue(ago), run.Arguments.GetValue(within)),
                 run.Arguments.GetRequiredValue(prefix),
                 run.Arguments.GetRequiredValue(only)).ConfigureAwait(false);
             await run.Context.Out.WriteLineAsync(report).ConfigureAwait(false);
@@ -46,7 +47,7 @@ internal static class AskVerb
 
     private sealed class Asker(ICanTell door, TimeProvider time, Random dice)
     {
-        public async Task<string> Run(int count, int withinSeconds, string prefix, string only)
+        public async Task<string> Run(int count, (int Newest, int Oldest) secondsAgo, string prefix, string only)
         {
             var fleet = (FleetFrame)await door.Ask<object>(new FleetPull(), Patience).ConfigureAwait(false);
             var names = fleet.Nodes.Select(n => n.Identity.Name).Where(n => n.StartsWith(prefix, StringComparison.Ordinal)).ToArray();
@@ -55,7 +56,7 @@ internal static class AskVerb
                 ("last_hour_1s", () => History(names, Hour, 1000)),
                 ("day_1min", () => History(names, 24 * Hour, Minute)),
                 ("month_1h", () => History(names, 30 * 24 * Hour, Hour)),
-                ("fleet_at", () => new FleetAtQuery { TimeMs = Now() - dice.NextInt64(1000, Math.Max(2, withinSeconds) * 1000L) }),
+                ("fleet_at", () => new FleetAtQuery { TimeMs = Now() - dice.NextInt64(secondsAgo.Newest * 1000L, secondsAgo.Oldest * 1000L) }),
             };
             var report = new Dictionary<string, object> { ["nodes"] = fleet.Nodes.Count, ["asked_nodes"] = names.Length };
             foreach (var (name, question) in kinds.Where(k => only.Length == 0 || k.Name == only))
