@@ -91,7 +91,7 @@ internal sealed class LinkListener : IDisposable
             using var late = new CancellationTokenSource(_settings.HandshakePatience);
             if (await socket.ReceiveAsync(new byte[1], SocketFlags.Peek, late.Token).ConfigureAwait(false) == 0)
             {
-                socket.Dispose(); // a load balancer, or an agent that may move here, has looked whether the port is open
+                socket.Dispose(); // a load balancer, or an agent that may move here, has checked that the port is open
                 return;
             }
 

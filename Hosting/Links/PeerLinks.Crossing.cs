@@ -14,7 +14,7 @@ public sealed partial class PeerLinks
             && _dialled.TryGetValue(caller, out var seed)
             && _dialling.TryGetValue(seed, out var dialling))
         {
-            // Whoever dialled gets the error.
+            // The caller of that dial gets its error.
             await ((Task)dialling.Value).WaitAsync(s_ownDialFirst).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 

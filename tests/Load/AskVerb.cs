@@ -47,7 +47,7 @@ internal static class AskVerb
 
     private sealed class Asker(ICanTell door, TimeProvider time, Random dice)
     {
-        public async Task<string> Run(int count, (int Newest, int Oldest) secondsAgo, string prefix, string only)
+        public async Task<string> Run(int count, (int Min, int Max) ageSeconds, string prefix, string only)
         {
             var fleet = (FleetFrame)await door.Ask<object>(new FleetPull(), Patience).ConfigureAwait(false);
             var names = fleet.Nodes.Select(n => n.Identity.Name).Where(n => n.StartsWith(prefix, StringComparison.Ordinal)).ToArray();
@@ -56,7 +56,7 @@ internal static class AskVerb
                 ("last_hour_1s", () => History(names, Hour, 1000)),
                 ("day_1min", () => History(names, 24 * Hour, Minute)),
                 ("month_1h", () => History(names, 30 * 24 * Hour, Hour)),
-                ("fleet_at", () => new FleetAtQuery { TimeMs = Now() - dice.NextInt64(secondsAgo.Newest * 1000L, secondsAgo.Oldest * 1000L) }),
+                ("fleet_at", () => new FleetAtQuery { TimeMs = Now() - dice.NextInt64(ageSeconds.Min * 1000L, ageSeconds.Max * 1000L) }),
             };
             var report = new Dictionary<string, object> { ["nodes"] = fleet.Nodes.Count, ["asked_nodes"] = names.Length };
             foreach (var (name, question) in kinds.Where(k => only.Length == 0 || k.Name == only))
