@@ -45,7 +45,7 @@ public sealed class ActionTickets(TimeProvider time)
         }
     }
 
-    /// <summary>By both clocks: the steady one stands still while a machine sleeps, and the other one can be set back.</summary>
+    /// <summary>Checks both clocks: the steady one stops while a machine sleeps, and the other one can be set back.</summary>
     private bool IsFresh((DateTimeOffset Wall, long Steady) issued) =>
         time.GetElapsedTime(issued.Steady) <= Life && time.GetUtcNow() - issued.Wall <= Life;
 }

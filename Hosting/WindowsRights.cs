@@ -4,7 +4,7 @@ using System.Security.Principal;
 
 namespace ClusterMonitor.Hosting;
 
-/// <summary>What file modes are on Linux. Folders that Windows makes elsewhere than below a user's own can be read by everybody.</summary>
+/// <summary>Windows' counterpart of file modes. By default everybody can read a folder outside a user's profile.</summary>
 [SupportedOSPlatform("windows")]
 public static class WindowsRights
 {

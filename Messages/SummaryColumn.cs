@@ -91,7 +91,7 @@ public sealed record SummaryColumn(
     /// </summary>
     public int? ListRank { get; init; }
 
-    /// <summary>Of several series the highest counts, not their sum.</summary>
+    /// <summary>The highest of several series counts, not their sum.</summary>
     public bool IsHighest { get; private init; }
 
     /// <summary>Its word in filters: <c>load</c>, <c>rx</c>.</summary>

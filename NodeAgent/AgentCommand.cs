@@ -12,7 +12,7 @@ namespace ClusterMonitor.NodeAgent;
 
 internal static class AgentCommand
 {
-    /// <summary>By then it has joined, and sealed its first blocks.</summary>
+    /// <summary>After this time an agent has joined and sealed its first blocks.</summary>
     private static readonly TimeSpan SettledAfter = TimeSpan.FromSeconds(25);
 
     public static ProgramRunner Build(ProgramContext context)

@@ -74,7 +74,7 @@ class Alerts(Cluster):
 
 RULES = """
 receivers.ops { type = command, command = ["SCRIPT"] }
-# What is played again and again would count as flapping.
+# A fault that is played again and again would count as flapping.
 flapping.fires = 1000
 rules {
   node-unreachable.for = 3s
@@ -239,7 +239,7 @@ def play_cost():
         for _ in range(rounds):
             for name, text in (("off", off), ("on", on)):
                 c.rules(text)
-                # It is read within 2 s, and every node's columns are looked up anew.
+                # It is read within 2 s, and every node's columns are matched again.
                 time.sleep(5)
                 cpu, began = cpu_seconds(seed.pid), time.time()
                 time.sleep(window)

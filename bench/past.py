@@ -43,7 +43,7 @@ def told(cluster, then):
 
 def restart(cluster, seed, nodes, load=None):
     """Seconds from the start of a new seed until it answers, until all aggregates do, and until all agents, if there are any, are up."""
-    # What was measured in the last seconds may be with the agents only, who send it when they are back.
+    # The last seconds may be with the agents only, which send them when they are back.
     then = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - 60))
     known = told(cluster, then)
     end(seed)

@@ -173,7 +173,7 @@ archive() {
     mkdir -p "$root/programs" "$root/hocon" "$root/docs" "$root/packaging"
     for part in seed agent tui; do cp -r "$programs/$1/$(program_of $part)" "$root/programs/"; done
     find "$root/programs" \( -name '*.xml' -o -name '*.dbg' \) -delete
-    # What the seed has too is there once, under several names.
+    # Files that the seed has too are stored once, as hard links.
     for file in "$root"/programs/{NodeAgent,Tui}/*; do
         same=$root/programs/Seed/${file##*/}
         if cmp -s "$file" "$same"; then ln -f "$same" "$file"; fi

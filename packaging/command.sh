@@ -1,5 +1,5 @@
 #!/bin/sh
-# @PROGRAM@ for this machine's service. Whoever may read the service's state (root, and its group) works on the service;
+# @PROGRAM@ for this machine's service. A user who may read the service's state (root, and its group) works on the service;
 # for others this is the plain program. --config, --data and MONITOR_CONFIG go over that.
 set -eu
 program=@PREFIX@/lib/clustermonitor/@PROGRAM@/@PROGRAM@
@@ -7,7 +7,7 @@ if [ -z "${MONITOR_CONFIG+set}" ] && [ -r @STATE@ ]; then
     export MONITOR_CONFIG=@CONFIG@/@PART@.conf
     case "@PART@ ${1-} ${2-}" in
         "agent join "[!-]* | "seed join "[!-]*)
-            # What has joined is run by systemd, where there is one.
+            # After joining, systemd runs the program, if the machine has systemd.
             if [ -d /run/systemd/system ]; then
                 "$program" "$@" --no-run
                 exec systemctl enable --now clustermonitor-@PART@.service

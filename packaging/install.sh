@@ -117,7 +117,7 @@ for c in "${commands[@]}"; do
     [[ -x $programs/$name/$name ]] || { echo "install.sh: $programs/$name/$name is not a published program" >&2; exit 1; }
     rm -rf -- "$root$lib/$name"
     cp -r "$programs/$name" "$root$lib/$name"
-    # What is there for who writes programs, not for who runs them.
+    # These files are for developers only.
     find "$root$lib/$name" \( -name '*.xml' -o -name '*.dbg' \) -delete
     # Libraries and data have a suffix, programs none.
     find "$root$lib/$name" -type f -name '*.*' -exec chmod 0644 {} + -o -type f -exec chmod 0755 {} +

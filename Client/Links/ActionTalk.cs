@@ -20,7 +20,7 @@ internal sealed class ActionTalk(DoAction order, TimeProvider time)
     private int _silences;
     private bool _isStopping;
 
-    /// <summary>What it has printed so far; of much the newest.</summary>
+    /// <summary>The output so far; only the newest lines if it is long.</summary>
     public List<string> Lines { get; } = [];
 
     /// <summary>Lines that came, also those that are no longer in <see cref="Lines"/>.</summary>
@@ -36,7 +36,7 @@ internal sealed class ActionTalk(DoAction order, TimeProvider time)
 
     public bool HasBegun { get; private set; }
 
-    /// <summary>What to ask the seed now; null: it is over.</summary>
+    /// <summary>The next request to the seed; null: the action has ended.</summary>
     public object? Request => End is not null || Problem.Length > 0 ? null
         : _order.Ticket == 0 ? new ActionsQuery { Node = _order.Node }
         : !HasBegun ? _order

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>What the owner of a machine allows operators to do on it.</summary>
+/// <summary>The actions that a machine's owner allows.</summary>
 internal readonly struct ActionsReport(ActionsAllowed allowed)
 {
     /// <summary>For one action within 30 s.</summary>
@@ -31,7 +31,7 @@ internal readonly struct ActionReport(MachineAction action)
     public static ActionReport? Of(MachineAction? action) => action is null ? null : new ActionReport(action);
 }
 
-/// <summary>What an action, or a log, has printed.</summary>
+/// <summary>The output of an action or a log.</summary>
 internal readonly struct OutputReport(ActionOutput output)
 {
     public string Id => output.Id.ToString(CultureInfo.InvariantCulture);

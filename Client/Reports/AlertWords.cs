@@ -1,9 +1,9 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>What alerts and silences are called everywhere.</summary>
+/// <summary>Words for alerts and silences, the same on all screens.</summary>
 internal static class AlertWords
 {
-    /// <summary>Its name on the tab.</summary>
+    /// <summary>The name on the tab.</summary>
     public static string Of(AlertShelf shelf) => shelf.ToString().ToLowerInvariant();
 
     /// <summary>The number that a menu shows: critical alerts and warnings that nobody has acknowledged.</summary>

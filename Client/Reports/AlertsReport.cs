@@ -19,7 +19,7 @@ internal readonly struct AlertReport(AlertInfo alert)
     public string Node => alert.Node;
     public string NodeId => alert.NodeId;
 
-    /// <summary>Of a service: the node it runs on.</summary>
+    /// <summary>The node that the service runs on.</summary>
     public string? MachineId => Json.Known(alert.MachineId);
 
     public string Text => alert.Text;

@@ -8,7 +8,7 @@ internal sealed class Clock(TimeProvider time)
     /// <summary>The viewer may be in another time zone than this machine, so the header names this machine's.</summary>
     public bool NamesZone { get; init; }
 
-    /// <summary>Of this machine.</summary>
+    /// <summary>The time zone of this machine.</summary>
     public TimeZoneInfo Zone => time.LocalTimeZone;
 
     public TimeProvider Time => time;

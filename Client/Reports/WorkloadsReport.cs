@@ -23,7 +23,7 @@ internal readonly struct WorkloadReport(WorkloadLine line)
     public DateTimeOffset? Started => Json.Time(line.StartedMs);
     public bool Trouble => line.InTrouble;
 
-    /// <summary>Of a job's last run, in seconds.</summary>
+    /// <summary>Duration of a job's last run, in seconds.</summary>
     public double? Duration => line.DurationMs > 0 ? line.DurationMs / 1000.0 : null;
 
     /// <summary>A job's next start.</summary>
@@ -32,7 +32,7 @@ internal readonly struct WorkloadReport(WorkloadLine line)
     /// <summary>The last line that a failed job printed.</summary>
     public string? Output => Json.Known(line.Output);
 
-    /// <summary>Of one core.</summary>
+    /// <summary>In cores.</summary>
     public double Cpu => line.CpuPermyriad / 10_000.0;
 
     public double Throttled => line.ThrottledPermyriad / 10_000.0;

@@ -73,7 +73,7 @@ internal sealed class ActionRun(DoAction action, TimeProvider time)
         }
     }
 
-    /// <summary>What follows line number <paramref name="after"/>. Waits for news, but not for long.</summary>
+    /// <summary>The output after line <paramref name="after"/>. Waits a short time for more.</summary>
     /// <param name="after">-1: only the end.</param>
     public async Task<ActionOutput> ReadAsync(long after, TimeSpan patience)
     {

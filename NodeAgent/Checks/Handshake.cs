@@ -10,7 +10,7 @@ internal sealed class Handshake(Authorities authorities, TimeProvider time)
     private static readonly TlsExpected Usual = new();
 
     /// <summary>
-    /// What browsers take. .NET's own choice on Linux leaves out what old devices have: CBC with SHA-1, and keys sent by RSA.
+    /// The ciphers that browsers accept. .NET's default on Linux lacks those of old devices: CBC with SHA-1, and keys sent by RSA.
     /// </summary>
     private static readonly CipherSuitesPolicy? Ciphers = OperatingSystem.IsWindows() ? null : new(
     [

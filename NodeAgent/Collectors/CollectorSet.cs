@@ -164,7 +164,7 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
 
         public ImmutableArray<MetricDescriptor> Columns { get; set; } = [];
 
-        /// <summary>As the collector has them, to notice another list.</summary>
+        /// <summary>The collector's own list, kept to notice when it changes.</summary>
         public IReadOnlyList<string> KnownFaults { get; set; } = [];
 
         public string[] Faults { get; set; } = [];

@@ -3,10 +3,10 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ClusterMonitor.NodeAgent.Collectors;
 
-/// <summary>How an agent runs the programs of its machine's owner, and hears from them: checks, jobs, metrics of his own.</summary>
+/// <summary>Runs the programs of the machine's owner and gets their results: checks, jobs, own metrics.</summary>
 internal interface ILocalPrograms
 {
-    /// <summary>Where a path of the settings is on this machine.</summary>
+    /// <summary>Resolves a path of the settings on this machine.</summary>
     string Locate(string path);
 
     /// <summary>Opens a file for reading, whoever writes to it.</summary>

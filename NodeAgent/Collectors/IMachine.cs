@@ -1,6 +1,6 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
-/// <summary>The machine that an agent samples. What depends on the operating system is behind it.</summary>
+/// <summary>The machine that an agent samples. It hides everything that depends on the operating system.</summary>
 internal interface IMachine
 {
     ILocalPrograms Programs { get; }

@@ -20,7 +20,7 @@ internal static class HelperCatalog
         new("updates", UpdatesTask.RunAsync),
     ];
 
-    /// <summary>Tasks for operators. What they may do has a setting of its own: <see cref="ActionRights.Key"/>.</summary>
+    /// <summary>Tasks for operators. They have a setting of their own: <see cref="ActionRights.Key"/>.</summary>
     public static ImmutableArray<HelperTask> ForOperators { get; } =
     [
         new(ListActions, ActionsTask.RunAsync),

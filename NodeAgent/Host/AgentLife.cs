@@ -29,7 +29,7 @@ internal sealed class AgentLife
     /// <summary>Called when there is a new certificate on disk.</summary>
     public Action Renewed { get; init; } = () => { };
 
-    /// <summary>Its current addresses: it may have moved.</summary>
+    /// <summary>The seed's current addresses: it may have moved.</summary>
     private IReadOnlyList<HostPort> Addresses => _state.Seeds.Now.Seeds.FirstOrDefault(s => s.Key == _seed)?.Addresses ?? [];
 
     /// <summary>Runs until it is asked to leave, and then does so in good order.</summary>

@@ -32,7 +32,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
     /// <summary>Null: it takes no reports of jobs.</summary>
     public JobBook? Jobs { get; init; }
 
-    /// <summary>What operators do on this machine; null: they can't.</summary>
+    /// <summary>Runs the actions of operators; null: this agent has none.</summary>
     public ActionRuns? Actions { get; init; }
 
     /// <summary>Takes reports of jobs on this machine; null: only over a seed.</summary>

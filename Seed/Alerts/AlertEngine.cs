@@ -191,7 +191,7 @@ internal sealed class AlertEngine
         return _isChanged || now.MonoMs >= _planner.NextMs;
     }
 
-    /// <summary>What rules do about alerts that have just fired. The events come first, then the actions that they allow.</summary>
+    /// <summary>Starts the repairs of alerts that have just fired. The events come first, then the actions that they allow.</summary>
     public IReadOnlyList<MachineAction> Repair(Moment now) =>
         Evaluator.Rules.Rules.Any(r => r.Repair is not null) ? Repairs.Begin(Look(now), Evaluator.NameOf, now) : [];
 

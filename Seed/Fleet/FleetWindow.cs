@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Fleet;
 /// </summary>
 internal static class FleetWindow
 {
-    /// <summary>Of a fleet up to this size viewers get everything.</summary>
+    /// <summary>Viewers get every change of a fleet up to this size.</summary>
     private const int MostWhole = 1_000;
 
     /// <summary>Nodes out of sight whose numbers a viewer gets in a second.</summary>

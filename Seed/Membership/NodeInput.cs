@@ -7,7 +7,7 @@ internal abstract record NodeInput
     {
     }
 
-    /// <summary>Its agent's hello was accepted.</summary>
+    /// <summary>The agent's hello was accepted.</summary>
     internal sealed record Hello(ulong Incarnation) : NodeInput;
 
     /// <summary>A live sample arrived: first-hand evidence.</summary>

@@ -95,7 +95,7 @@ internal sealed class NodeRecord
         };
     }
 
-    /// <summary>Its part of a snapshot.</summary>
+    /// <summary>The node's part of a snapshot.</summary>
     public NodeLedger ToLedger() => new()
     {
         Hello = Hello,
@@ -105,7 +105,7 @@ internal sealed class NodeRecord
         UntilMs = UntilMs,
     };
 
-    /// <summary>Its identity for lists.</summary>
+    /// <summary>The identity that lists show.</summary>
     public NodeIdentity ToIdentity()
     {
         var identity = new NodeIdentity

@@ -48,7 +48,7 @@ internal sealed record NodesDependencies(ICanTell Membership, ICanTell Fleet, IN
     /// <summary>Judges what agents see of services.</summary>
     public ICanTell Checks { get; init; } = ActorRefs.Nobody;
 
-    /// <summary>Makes what stands for the aggregate of a node that runs elsewhere; null: all run here.</summary>
+    /// <summary>Makes the stand-in for an aggregate on another seed; null: all run here.</summary>
     public Func<string, Props>? StandIn { get; init; }
 }
 

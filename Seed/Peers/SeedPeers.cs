@@ -236,7 +236,7 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
         _needs.Setup.Tell(known, Self);
     }
 
-    /// <summary>Its most recent address.</summary>
+    /// <summary>The seed's most recent address.</summary>
     private static SeedPlace PlaceOf(KnownSeed seed) => new() { Name = seed.Name, Address = seed.Addresses[^1].ToString() };
 
     private sealed record Peer(string Name, IActorRef Speaks, ulong Incarnation, long StartedMs, long HeardAt)

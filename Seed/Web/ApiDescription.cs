@@ -112,7 +112,7 @@ internal static class ApiDescription
     private static JsonObject Map<T>(IEnumerable<T> items, Func<T, string> key, Func<T, JsonNode?> value) =>
         new(items.Select(item => KeyValuePair.Create(key(item), value(item))));
 
-    /// <summary>By method and path; of several requests to a path the first.</summary>
+    /// <summary>The first request for each method and path.</summary>
     private static Dictionary<string, (JsonNode? Body, JsonNode? Answer)> ReadExamples()
     {
         using var file = new StreamReader(typeof(ApiDescription).Assembly.GetManifestResourceStream(Examples)!);

@@ -17,7 +17,7 @@ internal readonly record struct ChartRange(string Name, TimeSpan Span, TimeSpan 
         new("30d", TimeSpan.FromDays(30), TimeSpan.FromHours(3)),
     ];
 
-    /// <summary>What an arrow key moves a chart by: a tenth of what it shows, in milliseconds.</summary>
+    /// <summary>The step of an arrow key: a tenth of the chart, in milliseconds.</summary>
     public long TenthMs => Math.Max(1000, (long)Span.TotalMilliseconds / 10);
 
     /// <summary>Asks for a chart that ends at this time, with the step before it, which may not be whole.</summary>

@@ -14,7 +14,7 @@ internal sealed class AlertCurve
 
     public TimeSpan Span { get; private set; }
 
-    /// <summary>Its right edge, Unix milliseconds.</summary>
+    /// <summary>The chart's right edge, Unix milliseconds.</summary>
     public long EndMs { get; private set; }
 
     /// <summary>The query for the seed; null when the alert has no metric in the history.</summary>

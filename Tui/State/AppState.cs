@@ -17,7 +17,7 @@ internal sealed class AppState
 {
     private const int MaxWaitMs = 1000;
 
-    /// <summary>Of more nodes than this the seed sends only some each second.</summary>
+    /// <summary>Above this many nodes, the seed sends only some of them each second.</summary>
     private const int FewNodes = 1000;
 
     /// <summary>A test message may take its time on the way out.</summary>

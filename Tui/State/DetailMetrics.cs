@@ -33,7 +33,7 @@ internal sealed class DetailMetrics
     public IReadOnlyList<Sensor> Temperatures { get; }
     public IReadOnlyList<WorkloadUse> Containers { get; }
 
-    /// <summary>Those that rules name.</summary>
+    /// <summary>The metrics that rules name.</summary>
     public IReadOnlyList<WorkloadUse> Units { get; }
     public IReadOnlyList<HardwarePart> Hardware { get; }
 

@@ -130,7 +130,7 @@ internal sealed class NodeList : RowList<FleetRow>
 
     private sealed class RowOrder : IComparer<FleetRow>
     {
-        /// <summary>By how urgently a person is needed.</summary>
+        /// <summary>Orders by how urgently a person is needed.</summary>
         private static readonly AvailabilityState[] MostUrgentLast =
         [
             AvailabilityLeft, AvailabilityExpectedOff, AvailabilityUp, AvailabilityJoining, AvailabilityUnknown, AvailabilitySuspect,

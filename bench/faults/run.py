@@ -72,7 +72,7 @@ def both_kill():
             p.start_seed()
             p.load()
             p.all_up()
-        # What was in no block yet, and a block on its way, are lost with both.
+        # Samples that were in no block yet, and a block on its way, are lost with both.
         return p.end("both-kill", "%d kills of both, %d agents" % (rounds, p.nodes), may_lose=20)
 
 

@@ -27,7 +27,7 @@ msi=$out/clustermonitor-agent-$release-windows-x64.msi
 rm -f "$msi"
 (cd "$files" && wixl --arch x64 -D Product="$product" -D Version="$version" -D Release="$release" -o "$msi" "$here/packaging/windows/agent.wxs")
 
-# What wixl has no words for: upgrades between commits of the same half hour, the PATH, and that Windows starts a service again that dies.
+# wixl can't express these: upgrades between commits of the same half hour, the PATH, and restarting a service that dies.
 msibuild "$msi" \
     -q "DELETE FROM \`Upgrade\` WHERE \`ActionProperty\` = 'WIX_UPGRADE_DETECTED'" \
     -q "INSERT INTO \`Upgrade\` (\`UpgradeCode\`, \`VersionMax\`, \`Attributes\`, \`ActionProperty\`) VALUES ('{2B7E2F0C-6C0B-4B0E-9C5D-5B1E6F3A7D41}', '$version', 513, 'WIX_UPGRADE_DETECTED')" \

@@ -33,7 +33,7 @@ internal sealed record Job(string Name, ImmutableArray<JobRun> Runs)
     /// </summary>
     public long UsualPauseMs { get; init; }
 
-    /// <summary>When a timer of systemd starts it next; 0: not known.</summary>
+    /// <summary>Next start by a timer of systemd; 0: unknown.</summary>
     public long NextMs { get; init; }
 
     /// <summary>systemd starts it; else its runs are reported.</summary>
@@ -96,6 +96,6 @@ internal sealed record Job(string Name, ImmutableArray<JobRun> Runs)
         : Last is null ? "waiting"
         : "good";
 
-    /// <summary>As in the default rule job-short.</summary>
+    /// <summary>The same limit as in the default rule job-short.</summary>
     private const double ShortShare = 0.1;
 }

@@ -14,7 +14,7 @@ internal sealed class MetricFile(string path, ILocalPrograms programs, TimeProvi
     private (DateTime Written, long Length) _known;
     private OwnSource? _latest;
 
-    /// <summary>Its metrics, and how old they are in whole minutes.</summary>
+    /// <summary>The file's metrics, and their age in whole minutes.</summary>
     public OwnSource Read()
     {
         try

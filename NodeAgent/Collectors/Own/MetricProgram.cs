@@ -39,7 +39,7 @@ internal sealed class MetricProgram
         _every = Interval(Path.GetFileName(path));
     }
 
-    /// <summary>Its last output; null before its first end.</summary>
+    /// <summary>The last output; null until the first run has ended.</summary>
     public OwnSource? Latest => Volatile.Read(ref _latest);
 
     /// <summary>How often a program of this name runs.</summary>

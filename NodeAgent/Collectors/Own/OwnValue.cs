@@ -2,7 +2,7 @@ using ClusterMonitor.NodeAgent.Collectors.Linux;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Own;
 
-/// <summary>One of the metrics that people add themselves, with its value.</summary>
+/// <summary>A metric that a user added, with its value.</summary>
 /// <param name="Metric">Its name, unit, kind and attributes. The scale is chosen with the columns.</param>
 /// <param name="Value">NaN: none at present.</param>
 internal readonly record struct OwnValue(MetricDescriptor Metric, double Value);

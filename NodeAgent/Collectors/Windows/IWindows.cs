@@ -27,7 +27,7 @@ internal enum WindowsQuestion
     Services,
 }
 
-/// <summary>What an agent asks Windows. Every user may. Tests have recorded answers.</summary>
+/// <summary>The agent's calls to Windows; none needs special rights. Tests replay recorded answers.</summary>
 internal interface IWindows
 {
     /// <summary>Time since the machine started.</summary>

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-// Nobody can put a library of his own before the system's.
+// Libraries are loaded from the system's folder only.
 [assembly: DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
 
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;

@@ -271,7 +271,7 @@ internal sealed unsafe partial class WindowsCalls : IWindows
 
     private static IOException Failed(int error) => new(Marshal.GetPInvokeErrorMessage(error), new Win32Exception(error));
 
-    /// <summary>One that stays where it is, as answers point into themselves.</summary>
+    /// <summary>A pinned buffer, as answers contain pointers into themselves.</summary>
     private static byte[] NewBuffer(int length) => GC.AllocateUninitializedArray<byte>(length, pinned: true);
 
     private static SafeProcessHandle Open(int process) => new(OpenProcess(QueryLimitedInformation, 0, process), ownsHandle: true);

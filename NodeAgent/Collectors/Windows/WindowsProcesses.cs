@@ -73,7 +73,7 @@ internal sealed class WindowsProcesses(IWindows windows)
     private Dictionary<int, WindowsProcess> _before = [];
     private byte[] _buffer = [];
 
-    /// <summary>As of the last look, by id.</summary>
+    /// <summary>The processes of the last look, by id.</summary>
     public IReadOnlyDictionary<int, WindowsProcess> All => _all;
 
     public void Look() => Take(windows.Ask(WindowsQuestion.Processes, ref _buffer));

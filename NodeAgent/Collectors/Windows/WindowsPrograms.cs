@@ -11,7 +11,7 @@ internal sealed class WindowsPrograms : ILocalPrograms
 
     private static readonly string s_system = Environment.SystemDirectory;
 
-    /// <summary>What belongs to this program is in one folder.</summary>
+    /// <summary>All files of this program are in one folder.</summary>
     public string Locate(string path) => path.StartsWith(OnLinux, StringComparison.Ordinal)
         ? Path.Combine(
             Environment.GetFolderPath(Environment.SpecialFolder.CommonApplicationData), "ClusterMonitor", path[OnLinux.Length..])

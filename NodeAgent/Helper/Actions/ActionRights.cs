@@ -2,7 +2,7 @@ using System.IO.Enumeration;
 
 namespace ClusterMonitor.NodeAgent.Helper.Actions;
 
-/// <summary>What the owner of the machine allows operators to do on it; by default nothing.</summary>
+/// <summary>The actions that the machine's owner allows; none by default.</summary>
 internal sealed record ActionRights
 {
     public const string Key = "monitor.agent.deeds";
@@ -60,7 +60,7 @@ internal sealed record ActionRights
     public static bool Fits(string pattern, string name) =>
         FileSystemName.MatchesSimpleExpression(pattern.Replace("\\", "\\\\", StringComparison.Ordinal), name, ignoreCase: false);
 
-    /// <summary>As systemctl has it: without a suffix it is a service.</summary>
+    /// <summary>A name without a suffix is a service, as for systemctl.</summary>
     public static string UnitName(string name) =>
         Suffixes.Any(s => name.EndsWith(s, StringComparison.Ordinal)) ? name : name + Suffixes[0];
 

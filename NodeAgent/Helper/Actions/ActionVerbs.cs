@@ -14,6 +14,6 @@ internal static class ActionVerbs
     /// <summary>Runs a command of the owner's.</summary>
     public const string Run = "run";
 
-    /// <summary>Those of units and containers.</summary>
+    /// <summary>The verbs for units and containers.</summary>
     public static readonly ImmutableArray<string> OfTargets = [Restart, Start, Stop, Log];
 }

@@ -16,7 +16,7 @@ internal static class ActionsTask
             await request.AnswerAsync($"{ActionVerbs.End}\t\tany process").ConfigureAwait(false);
         }
 
-        // What fails here, such as an engine that does not answer, must not hide the rest.
+        // A failure here, such as an engine that does not answer, must not hide the rest.
         async Task ListAsync(Task<IReadOnlyList<(string Verb, string Target, string State)>> list)
         {
             try

@@ -12,7 +12,7 @@ internal abstract record Condition
     /// <summary>The text of an alert that is over, when the rule has none of its own.</summary>
     public abstract string ClearText { get; }
 
-    /// <summary>What <c>{limit}</c> stands for in texts; null: the condition has no limit.</summary>
+    /// <summary>The text for <c>{limit}</c>; null: the condition has no limit.</summary>
     public virtual double? Limit => null;
 
     /// <summary>The level whose time <c>{trend}</c> predicts.</summary>

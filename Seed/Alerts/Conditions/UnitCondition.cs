@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Alerts.Conditions;
 /// <summary>
 /// <c>unit = nginx.service</c>: a unit of systemd, or a service of Windows, does not run. The seed asks agents to watch it.
 /// </summary>
-/// <param name="Written">The name as it stands in the rule.</param>
+/// <param name="Written">The name as the rule spells it.</param>
 internal sealed record UnitCondition(string Unit, string Written)
     : ThresholdCondition(
         ActiveMetric,

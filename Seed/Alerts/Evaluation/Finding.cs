@@ -45,7 +45,7 @@ internal sealed record NodeFace(string Id, string Name, ImmutableSortedDictionar
 
     public bool IsService => Id.StartsWith(ServicePrefix, StringComparison.Ordinal);
 
-    /// <summary>Of a service: id of the node it runs on; empty: unknown.</summary>
+    /// <summary>Id of the node that the service runs on; empty: unknown.</summary>
     public string MachineId { get; init; } = "";
 
     public static NodeFace Seed { get; } = new(AlertKey.SeedNode, AlertKey.SeedNode, ImmutableSortedDictionary<string, string>.Empty);

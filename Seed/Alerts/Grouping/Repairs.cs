@@ -46,7 +46,7 @@ internal static class Repairs
            },
     ];
 
-    /// <summary>What to add to the text of an alert that a repair did not end; null: nothing.</summary>
+    /// <summary>A sentence for an alert that a repair did not end; null: there was no repair.</summary>
     public static string? Remark(AlertInfo alert, AlertBook book, RuleSet rules, Moment now)
     {
         if (alert.State != AlertState.Firing || rules.Find(alert.Rule)?.Repair is not { } plan || WaitMs(alert, book, rules, now) > 0)

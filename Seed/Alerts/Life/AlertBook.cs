@@ -46,7 +46,7 @@ internal sealed class AlertBook : IEventBook
     /// <summary>By receiver: the alerts of quiet hours, of which it was not notified.</summary>
     public IReadOnlyDictionary<string, HashSet<string>> Held => _held;
 
-    /// <summary>By receiver: the end of the last report, Unix milliseconds.</summary>
+    /// <summary>End of the last report for each receiver, Unix milliseconds.</summary>
     public IReadOnlyDictionary<string, long> ReportsUntil => _reportsUntil;
 
     public FireTimes Fires => _fires;
@@ -67,7 +67,7 @@ internal sealed class AlertBook : IEventBook
         .Distinct(StringComparer.Ordinal)
         .Order(StringComparer.Ordinal);
 
-    /// <summary>What its rule did about an alert; null: nothing.</summary>
+    /// <summary>The repair that a rule tried for an alert; null: none.</summary>
     public MachineAction? RepairOf(string alertId) => _deeds.FindLast(d => IsRepair(d) && d.AlertId == alertId)?.Action;
 
     /// <summary>How often a rule has acted on a node.</summary>

@@ -9,7 +9,7 @@ internal sealed record Delivery(DeliveryOutcome Outcome, string Why)
     /// <summary><see cref="Why"/> without the words of the other side, for those who may not read them; null: it has none.</summary>
     public string? Status { get; init; }
 
-    /// <summary>What the receiver's service calls the message, so that later ones can answer it; empty: it has no name.</summary>
+    /// <summary>The service's id of the message, so that later ones can answer it; empty: it has none.</summary>
     public string MessageId { get; init; } = "";
 
     public static Delivery Delivered(string remark = "") => new(DeliveryOutcome.Delivered, remark);

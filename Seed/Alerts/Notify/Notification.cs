@@ -42,7 +42,7 @@ internal sealed record Notification(
     /// <summary>The id that acknowledges all of its alerts at once.</summary>
     public string Incident { get; init; } = "";
 
-    /// <summary>What the receiver's service calls its first message about the incident, which this one answers; may be empty.</summary>
+    /// <summary>The service's id of the first message about the incident, which this one answers; may be empty.</summary>
     public string FirstMessage { get; init; } = "";
 
     /// <summary>Address of the page that shows its alerts; empty: the seed doesn't know how people reach its pages.</summary>

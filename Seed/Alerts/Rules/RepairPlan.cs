@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
-/// <summary>What a rule does about an alert before people are notified.</summary>
+/// <summary>The action that a rule tries before people are notified.</summary>
 /// <param name="Verb">As in <see cref="AllowedAction"/>.</param>
 /// <param name="WaitMs">Time for the alert to end after it.</param>
 /// <param name="MostInAnHour">On one node.</param>

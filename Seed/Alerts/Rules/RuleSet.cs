@@ -18,7 +18,7 @@ internal sealed record RuleSet(
 
     public ImmutableArray<string> Doubts { get; init; } = [];
 
-    /// <summary>By receiver.</summary>
+    /// <summary>The key is the receiver's name.</summary>
     public ImmutableSortedDictionary<string, ReportPlan> Reports { get; init; } = ImmutableSortedDictionary<string, ReportPlan>.Empty;
 
     public ImmutableArray<MaintenancePlan> Maintenance { get; init; } = [];

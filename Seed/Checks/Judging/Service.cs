@@ -38,7 +38,7 @@ internal sealed class Service(Check check, Ledger ledger)
         MaintenanceUntilMs = ledger.MaintenanceAt(nowMs)?.ToMs ?? 0,
     };
 
-    /// <summary>Its state at an instant, as of a node.</summary>
+    /// <summary>The state at an instant, in the same form as a node's.</summary>
     public FleetNode ToNode(long timeMs) => new()
     {
         NodeId = Check.Name,

@@ -23,7 +23,7 @@ internal sealed record Incident(
     DateTimeOffset? Ended,
     ImmutableArray<IncidentUpdate> Updates)
 {
-    /// <summary>Its end, which may be in the future; null: unknown.</summary>
+    /// <summary>The end, which may be in the future; null: unknown.</summary>
     [JsonIgnore]
     public DateTimeOffset? End => Ended ?? Until;
 

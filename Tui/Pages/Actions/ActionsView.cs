@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>What the owner of the open node's machine allows operators to do on it.</summary>
+/// <summary>Lists the actions that are allowed on the open node.</summary>
 internal sealed class ActionsView : IView
 {
     /// <summary>Each look starts the machine's helper.</summary>
@@ -120,7 +120,7 @@ internal sealed class ActionsView : IView
         Arrange();
     }
 
-    /// <summary>What the alert names comes first.</summary>
+    /// <summary>The target that the alert names comes first.</summary>
     private void Arrange() => _rows.Show(
     [
         .. (_allowed?.Actions ?? [])

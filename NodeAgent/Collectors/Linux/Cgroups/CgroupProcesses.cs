@@ -24,7 +24,7 @@ internal sealed class CgroupProcesses(string proc)
         return stat[(stat.LastIndexOf(')') + 1)..].Split(' ') is [_, _, var parent, ..] ? parent : null;
     }
 
-    /// <summary>Its arguments, of which the first is the program.</summary>
+    /// <summary>The command line; the first word is the program.</summary>
     public string[] CommandOf(string? process) =>
         process is null ? [""] : Encoding.UTF8.GetString(Bytes($"{proc}/{process}/cmdline")).Split('\0');
 

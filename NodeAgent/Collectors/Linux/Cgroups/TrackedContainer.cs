@@ -32,7 +32,7 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long sinc
 
     public long Restarts { get; private set; }
 
-    /// <summary>Of all its lives; missing where the kernel doesn't count them.</summary>
+    /// <summary>Counted across restarts; missing where the kernel doesn't count them.</summary>
     public long OomKills => Usage.OomKills != MetricValue.Missing ? _killsBefore + Usage.OomKills
         : _killsBefore > 0 ? _killsBefore
         : MetricValue.Missing;

@@ -153,7 +153,7 @@ internal static class HttpPost
         var pause => pause.Delta,
     };
 
-    /// <summary>What chats write into the answer itself: seconds as Telegram and Discord have them, or milliseconds as Matrix.</summary>
+    /// <summary>The delay in the body of an answer: seconds for Telegram and Discord, milliseconds for Matrix.</summary>
     private static TimeSpan? Pause(string said)
     {
         return Seconds("parameters.retry_after") ?? Seconds("retry_after") ?? Seconds("retry_after_ms") / 1000;
