@@ -9,7 +9,7 @@ namespace ClusterMonitor.Seed;
 internal sealed record SingletonEnds;
 
 /// <summary>
-/// The work that is done once for all seeds with one database: ledger, alerts and messages, checks, and the fleet as dashboards see it. Its children
+/// Runs once for all seeds with one database: ledger, alerts and messages, checks, and the fleet as dashboards see it. Its children
 /// are the actors that a seed of its own has. Akka's cluster singleton runs it on the seed that has been there longest.
 /// </summary>
 internal sealed class SeedSingleton : ReceiveActor, IWithTimers
