@@ -195,7 +195,7 @@ internal sealed class SystemWatch : ReceiveActor
 
 /// <summary>
 /// Decides from the uplink's reports when an actor system has no future: its seed has ended (a member of Akka's cluster can't follow it
-/// into its next cluster), or no seed has answered for a minute after one had: after a long cut, a fresh start is surer than any repair.
+/// into its next cluster), or it has not answered for a minute: then a fresh start, with a new address, is surer than any repair.
 /// </summary>
 internal sealed class LinkPatience(TimeProvider time, Action<string> end)
 {
@@ -203,9 +203,8 @@ internal sealed class LinkPatience(TimeProvider time, Action<string> end)
     private static readonly TimeSpan PatienceWithOthers = TimeSpan.FromSeconds(2);
 
     private volatile bool _clusterIsGone;
-    private bool _accepted;
     private bool _hasOthers;
-    private long? _lostAt;
+    private long? _lostAt = time.GetTimestamp();
 
     /// <summary>Called when a seed does not answer, while others with the same data may.</summary>
     public Action Silent { get; init; } = () => { };
@@ -225,8 +224,10 @@ internal sealed class LinkPatience(TimeProvider time, Action<string> end)
         switch (report)
         {
             case UplinkReport.Accepted:
-                _accepted = true;
                 _lostAt = null;
+                break;
+            case UplinkReport.Refused:
+                _lostAt = time.GetTimestamp();
                 break;
             case UplinkReport.Lost:
                 _lostAt ??= time.GetTimestamp();
@@ -248,7 +249,7 @@ internal sealed class LinkPatience(TimeProvider time, Action<string> end)
                 Silent();
                 Leave("the seed does not answer, others may");
                 break;
-            case UplinkReport.Unanswered when _accepted && _lostAt is { } lost && time.GetElapsedTime(lost) > Patience:
+            case UplinkReport.Unanswered when _lostAt is { } lost && time.GetElapsedTime(lost) > Patience:
                 end("no seed has answered for a minute");
                 break;
         }

@@ -134,7 +134,11 @@ internal sealed partial class AvailabilityJudge(MembershipBook book, NodeStateMa
                 Feed(node, NodeInput.Tick.Now, now, effects);
             }
 
-            RemoveDead(node.Address, node.Facts, now, effects);
+            // Another agent may have got the address of one that is gone.
+            if (node.Address is { } last && _members.NodeOf(last) == node.Hello.NodeId)
+            {
+                RemoveDead(last, node.Facts, now, effects);
+            }
         }
 
         foreach (var stranger in _members.Strangers())
@@ -258,9 +262,9 @@ internal sealed partial class AvailabilityJudge(MembershipBook book, NodeStateMa
         }
     }
 
-    private void RemoveDead(Address? address, NodeFacts? node, Moment now, MembershipEffects effects)
+    private void RemoveDead(Address address, NodeFacts? node, Moment now, MembershipEffects effects)
     {
-        if (address is not null && _members.IsDead(address, node, now.MonoMs, machine.Timing))
+        if (_members.IsDead(address, node, now.MonoMs, machine.Timing))
         {
             effects.Down(address);
         }
@@ -282,7 +286,7 @@ internal sealed partial class AvailabilityJudge(MembershipBook book, NodeStateMa
         }
 
         effects.AgentGone(before.NodeId, before.Incarnation);
-        if (before.Address != hello.Address && from is { } old && _members.IsAgent(old))
+        if (before.Address != hello.Address && from is { } old && _members.IsAgent(old) && _members.NodeOf(old) == hello.NodeId)
         {
             // The old process will not be heard of again; its member would block the cluster until it is removed.
             effects.Down(old);

@@ -37,12 +37,15 @@ public sealed class LinkPatienceTests
     }
 
     [Fact]
-    public void A_seed_that_was_never_there_is_waited_for_without_end()
+    public void A_seed_that_never_answers_ends_it_after_a_minute_and_a_refusal_is_an_answer()
     {
-        var patience = New();
-        _clock.Advance(TimeSpan.FromDays(1));
-        patience.Hear(UplinkReport.Unanswered);
+        var (unheard, refused) = (New(), New());
+        _clock.Advance(TimeSpan.FromSeconds(61));
+        refused.Hear(UplinkReport.Refused);
+        refused.Hear(UplinkReport.Unanswered);
         Assert.Empty(_ends);
+        unheard.Hear(UplinkReport.Unanswered);
+        Assert.Single(_ends);
     }
 
     [Fact]

@@ -175,6 +175,19 @@ public sealed class AvailabilityJudgeTests
     }
 
     [Fact]
+    public void An_agent_that_got_the_address_of_a_dead_one_stays_a_member_also_when_that_one_comes_back()
+    {
+        Claim(Hello("id-b", "b"), AtB);
+        Take(_watch.LinkClosed(AtB, "link closed", _now));
+        Claim(Hello("id-c", "c"), AtB);
+        _watch.Members.Set(AtB, MemberStatus.Up, isSeed: false);
+        Wait(60_000, () => Sample("id-c"));
+        Assert.Equal((AvailabilityDown, AvailabilityUp), (StateOf("id-b"), StateOf("id-c")));
+        Assert.Null(Claim(Hello("id-b", "b", incarnation: 2, started: 2_000), AtC));
+        Assert.Empty(_downs);
+    }
+
+    [Fact]
     public void A_copied_key_on_another_machine_is_refused_while_the_first_one_is_connected_and_both_are_shown()
     {
         Claim(Hello("id-b", "b"), AtB);
