@@ -8,7 +8,7 @@ internal sealed record BookPace
     /// <summary>
     /// So many events are remembered while the journal can't be written; beyond that, the whole state is written when it can be.
     /// </summary>
-    public int MostUnwritten { get; init; } = 10_000;
+    public int MostUnwritten { get; init; } = 100_000;
 
     /// <summary>First pause before a journal that failed is tried again; it doubles.</summary>
     public TimeSpan RetryFrom { get; init; } = TimeSpan.FromSeconds(0.5);

@@ -58,11 +58,6 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
         return parameter;
     }
 
-    /// <summary>A row's bytes, where SQLite has them: valid until the next row.</summary>
-    private static ReadOnlySpan<byte> Bytes(DbDataReader reader, int column) => reader is SqliteDataReader { Handle: { } statement }
-        ? SQLitePCL.raw.sqlite3_column_blob(statement, column)
-        : (byte[])reader.GetValue(column);
-
     private static long Number(DbDataReader reader, int column) =>
         reader is SqliteDataReader { Handle: { } statement }
             ? SQLitePCL.raw.sqlite3_column_int64(statement, column)
@@ -129,11 +124,12 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
                     "SELECT sequence_number, message FROM journal WHERE persistence_id = @id AND sequence_number BETWEEN @from AND @to AND "
                         + "deleted = FALSE AND identifier = @serializer AND manifest = @manifest ORDER BY sequence_number",
                     ("@id", persistenceId), ("@from", Math.Max(range.From, compacted + 1)), ("@to", range.To),
-                    ("@serializer", MonitorSerializer.SerializerIdentifier), ("@manifest", BlockManifest)).ExecuteReader();
+                    ("@serializer", MonitorSerializer.SerializerIdentifier), ("@manifest", BlockManifest))
+                    .ExecuteReader(CommandBehavior.SequentialAccess);
                 while (reader.Read())
                 {
                     var sequenceNr = Number(reader, 0);
-                    if (owner.Parse(persistenceId, sequenceNr, _block.Keep(Bytes(reader, 1))) is { } stored)
+                    if (owner.Parse(persistenceId, sequenceNr, _block.Keep(reader, 1)) is { } stored)
                     {
                         yield return new HotBlock(sequenceNr, stored);
                     }
@@ -151,10 +147,10 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
             using var reader = Command(
                 "SELECT start_ms, data FROM history_row WHERE node_id = @id AND tier = @tier AND start_ms >= @from AND start_ms < @to "
                     + "ORDER BY start_ms",
-                ("@id", nodeId), ("@tier", (int)tier), ("@from", fromMs), ("@to", toMs)).ExecuteReader();
+                ("@id", nodeId), ("@tier", (int)tier), ("@from", fromMs), ("@to", toMs)).ExecuteReader(CommandBehavior.SequentialAccess);
             while (reader.Read())
             {
-                yield return new ArchiveRow(Number(reader, 0), _rows[(int)tier].Keep(Bytes(reader, 1)));
+                yield return new ArchiveRow(Number(reader, 0), _rows[(int)tier].Keep(reader, 1));
             }
         }
 
@@ -275,6 +271,7 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
                 }
 
                 _commands.Add(sql, command);
+                command.Prepare();
                 return command;
             }
 
@@ -292,20 +289,35 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
     {
         private byte[] _bytes = [];
 
-        /// <summary>Copies a row to where the last one was.</summary>
-        public ReadOnlyMemory<byte> Keep(ReadOnlySpan<byte> row)
+        /// <summary>Copies a column's bytes to where the last ones were.</summary>
+        public ReadOnlyMemory<byte> Keep(DbDataReader reader, int column)
         {
-            if (_bytes.Length < row.Length)
+            if (reader is SqliteDataReader { Handle: { } statement })
             {
-                ArrayPool<byte>.Shared.Return(_bytes);
-                _bytes = ArrayPool<byte>.Shared.Rent(row.Length);
+                var row = SQLitePCL.raw.sqlite3_column_blob(statement, column);
+                var copy = Room(row.Length);
+                row.CopyTo(copy.Span);
+                return copy;
             }
 
-            row.CopyTo(_bytes);
-            return _bytes.AsMemory(0, row.Length);
+            using var stream = reader.GetStream(column);
+            var read = Room((int)stream.Length);
+            stream.ReadExactly(read.Span);
+            return read;
         }
 
         // Once only, however often this is called: the next to rent it would share it.
         public void Dispose() => ArrayPool<byte>.Shared.Return(Interlocked.Exchange(ref _bytes, []));
+
+        private Memory<byte> Room(int length)
+        {
+            if (_bytes.Length < length)
+            {
+                ArrayPool<byte>.Shared.Return(_bytes);
+                _bytes = ArrayPool<byte>.Shared.Rent(length);
+            }
+
+            return _bytes.AsMemory(0, length);
+        }
     }
 }

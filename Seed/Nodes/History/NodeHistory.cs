@@ -54,7 +54,6 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
         where T : class
     {
         var found = new ConcurrentDictionary<string, T>(StringComparer.Ordinal);
-        var limits = new ParallelOptions { MaxDegreeOfParallelism = SideBySide, CancellationToken = cancel };
 
         // Asking all aggregates of a large fleet at once would keep the last ones waiting for longer than anybody waits.
         foreach (var ids in nodeIds.Chunk(MostAsked))
@@ -62,11 +61,23 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
             // The aggregates first, then the database: blocks stored in between are read twice, and returned once.
             var contexts = await Task.WhenAll(ids.Select(id => Known(new HistoryWanted(id, fromMs, toMs), cancel))).ConfigureAwait(false);
             var known = contexts.OfType<HistoryContext>().ToArray();
-            var parts = known.Chunk(Math.Clamp((known.Length + SideBySide - 1) / SideBySide, 1, MostOfSession));
-            await Task.Run(() => Parallel.ForEach(parts, limits, part => Read(part, read, found, cancel)), cancel).ConfigureAwait(false);
+            var parts = new ConcurrentQueue<HistoryContext[]>(
+                known.Chunk(Math.Clamp((known.Length + SideBySide - 1) / SideBySide, 1, MostOfSession)));
+
+            // Reading blocks its thread. On the pool it would hold up the actors, and with them the heartbeats of the seeds.
+            await Task.WhenAll(Enumerable.Range(0, Math.Min(SideBySide, parts.Count)).Select(_ => Task.Factory.StartNew(
+                () => ReadAll(parts), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default))).ConfigureAwait(false);
         }
 
         return found;
+
+        void ReadAll(ConcurrentQueue<HistoryContext[]> parts)
+        {
+            while (parts.TryDequeue(out var part))
+            {
+                Read(part, read, found, cancel);
+            }
+        }
     }
 
     /// <summary>One session for many nodes: opening it costs more than reading a node.</summary>
