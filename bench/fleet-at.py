@@ -18,6 +18,7 @@ from play import option  # noqa: E402
 from seeds import Store  # noqa: E402
 
 NODES, WAVE = option("--nodes", 10000), 500
+SPREAD = 300  # seconds until nodes have spread over new seeds, a hundredth of them each 5 s
 BENCHMARKS = os.path.join(ROOT, "tests", "Benchmarks")
 
 
@@ -60,8 +61,9 @@ def main():
                 return told.returncode == 0 and sum(n["metrics"]["cpu"] is not None for n in json.loads(told.stdout)["nodes"]) == NODES
 
             until("the numbers of all nodes", has_numbers, 900, 10)
-            time.sleep(option("--warm", 60))
-            report = {"at_first": ask(store, ended), "then": ask(store, ended), "whole": has_numbers()}
+            began, spreading = time.time(), ask(store, ended)
+            time.sleep(max(0, began + SPREAD - time.time()))
+            report = {"while_nodes_move": spreading, "then": ask(store, ended), "whole": has_numbers()}
             print(json.dumps(report | {"rss_mib": [round(rss_mib(process.pid)) for _, process in store.seeds.values()]}))
 
 

@@ -12,6 +12,8 @@ internal sealed class LocalNodes : ReceiveActor
     public const string Name = "local-nodes";
     public const string Path = "/user/" + Name;
 
+    private static readonly QueryRefused Moved = new() { Text = "the node has moved to another seed" };
+
     private readonly Dictionary<string, IActorRef> _nodes = new(StringComparer.Ordinal);
 
     public LocalNodes(ICanTell archivist, INodeHistory history)
@@ -30,11 +32,24 @@ internal sealed class LocalNodes : ReceiveActor
         });
         Receive<NodeRemoved>(removed => archivist.Tell(removed, Self));
         Receive<NodeIdsWanted>(_ => Sender.Tell(new NodeIds([.. _nodes.Keys]), Self));
-        Receive<CompactionWanted>(wanted => _nodes.GetValueOrDefault(wanted.NodeId)?.Forward(wanted));
+        Receive<CompactionWanted>(wanted => Forward(wanted.NodeId, wanted, new NodeMoved(wanted.NodeId)));
         Receive<Compacted>(compacted => _nodes.GetValueOrDefault(compacted.NodeId)?.Forward(compacted));
-        Receive<HistoryWanted>(wanted => _nodes.GetValueOrDefault(wanted.NodeId)?.Forward(wanted));
+        Receive<HistoryWanted>(wanted => Forward(wanted.NodeId, wanted, Moved));
         Receive<InstantWanted>(wanted => history.AtAsync([.. wanted.NodeIds.Where(_nodes.ContainsKey)], wanted.TimeMs).PipeTo(
             Sender, Self, Seen, e => new QueryRefused { Text = e.Message }));
+    }
+
+    /// <summary>Nodes move while an asker goes through its list: it must not wait for each of them in turn.</summary>
+    private void Forward(string nodeId, object question, object moved)
+    {
+        if (_nodes.TryGetValue(nodeId, out var node))
+        {
+            node.Forward(question);
+        }
+        else
+        {
+            Sender.Tell(moved, Self);
+        }
     }
 
     private static InstantSeen Seen(IReadOnlyDictionary<string, NodeAtInstant> nodes) => new()

@@ -32,6 +32,12 @@ internal sealed class SharedHistory(INodeHistory history, ActorSystem system) : 
             }
         }
 
+        // Nodes that were on their way from one seed to another.
+        foreach (var (id, node) in await history.AtAsync([.. nodeIds.Except(found.Keys)], timeMs, cancel).ConfigureAwait(false))
+        {
+            found[id] = node;
+        }
+
         return found;
     }
 }

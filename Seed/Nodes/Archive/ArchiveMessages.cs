@@ -18,6 +18,9 @@ internal sealed record CompactionWanted(string NodeId, long BoundaryMs);
 /// <param name="Schemas">Of its blocks, by hash.</param>
 internal sealed record MayCompact(string NodeId, long ToSequenceNr, IReadOnlyDictionary<ulong, MetricSchema> Schemas);
 
+/// <summary>nodes -> archivist: this node is on another seed, whose archivist compacts it.</summary>
+internal sealed record NodeMoved(string NodeId);
+
 /// <summary>archivist -> aggregate: blocks up to this number are in the archive, the journal may delete them.</summary>
 /// <param name="ToSequenceNr">The last of them.</param>
 /// <param name="BoundaryMs">Everything that starts before this is archived; nothing more to compact until a late block comes.

@@ -64,6 +64,7 @@ internal sealed class Archivist : ReceiveActor, IWithTimers
         Receive<Look>(_ => _nodes.Tell(new NodeIdsWanted(), Self));
         Receive<NodeIds>(ids => Plan(ids.Ids));
         Receive<MayCompact>(Begin);
+        Receive<NodeMoved>(_ => Next(), moved => moved.NodeId == _current);
         Receive<Worked>(Finish);
         Receive<Overdue>(_ => Next());
         Receive<GoOn>(_ => Next());

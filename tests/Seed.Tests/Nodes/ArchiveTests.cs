@@ -1,3 +1,6 @@
+using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Sharding;
+
 namespace ClusterMonitor.Seed.Tests.Nodes;
 
 public sealed class ArchiveTests : ArchiveTestBase
@@ -122,6 +125,22 @@ public sealed class ArchiveTests : ArchiveTestBase
 
         writer.Forget("n1");
         Assert.All(["row", "schema", "node"], table => Assert.Equal(0, Bench.Number($"SELECT COUNT(*) FROM history_{table}")));
+    }
+
+    [Fact]
+    public void The_archivist_and_readers_do_not_wait_for_a_node_that_has_moved_to_another_seed()
+    {
+        var lessThanOverdue = TimeSpan.FromSeconds(25);
+        var (settings, nodes) = (new ArchiveSettings(Retention), Bench.Kit.CreateTestProbe());
+        var (fleet, history, clock) = (Bench.Fleet.Ref, History, Bench.Clock);
+        var archivist = Bench.Kit.Sys.ActorOf(Props.Create(() => new Archivist(settings, nodes.Ref, fleet, history, clock)));
+        var instants = new NodeHistory(nodes.Ref, history, Assert.Fail);
+        var local = Bench.Kit.Sys.ActorOf(Props.Create(() => new LocalNodes(archivist, instants)));
+        archivist.Tell(new NodeIds(["moved", "next"]));
+        local.Tell(nodes.FishForMessage<CompactionWanted>(w => w.NodeId == "moved", lessThanOverdue), archivist);
+        nodes.FishForMessage<CompactionWanted>(w => w.NodeId == "next", lessThanOverdue);
+        local.Tell(new HistoryWanted("moved", 0, 1), nodes);
+        nodes.FishForMessage<QueryRefused>(_ => true, lessThanOverdue);
     }
 
     [Fact]
