@@ -29,6 +29,13 @@ internal sealed class AlarmClock(TimeProvider time)
     /// <summary>Sets an alarm, from any thread.</summary>
     public void Set(Alarm alarm, TimeSpan delay) => Enqueue(alarm, DueAfter(Now, delay, alarm.Every));
 
+    /// <summary>
+    /// An await continues on the thread that wakes it, so Akka's channel-executor runs actors on this one. That saves half of all wake-ups,
+    /// but no alarm rings until the actors are idle. From this call on, they run on the pool.
+    /// </summary>
+    public void StayFree() =>
+        Set(new Alarm(() => SynchronizationContext.SetSynchronizationContext(new NoInlining()), null, () => false), TimeSpan.Zero);
+
     /// <param name="every">Null: it runs once, exactly then.</param>
     internal static TimeSpan DueAfter(TimeSpan from, TimeSpan delay, TimeSpan? every)
     {
@@ -98,4 +105,6 @@ internal sealed class AlarmClock(TimeProvider time)
             }
         }
     }
+
+    private sealed class NoInlining : SynchronizationContext;
 }

@@ -18,6 +18,10 @@ public sealed class TimerScheduler : SchedulerBase, IDisposable
     public TimerScheduler(Config scheduler, ILoggingAdapter log)
         : base(scheduler, log)
     {
+        if (scheduler?.GetBoolean("akka.scheduler.punctual") == true)
+        {
+            s_clock.StayFree();
+        }
     }
 
     public override TimeSpan MonotonicClock => s_clock.Now - _began;

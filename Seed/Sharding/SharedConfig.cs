@@ -13,6 +13,9 @@ internal static class SharedConfig
         akka {
           # Akka's cluster waits for an actor of its own while it starts, and that one for the cluster: not on the same thread.
           actor.internal-dispatcher.executor = thread-pool-executor
+
+          # A busy seed whose heartbeats wait for its actors would be removed by the others.
+          scheduler.punctual = on
           cluster {
             gossip-interval = 0.5s
             gossip-time-to-live = 2s
@@ -32,7 +35,7 @@ internal static class SharedConfig
             downing-provider-class = "Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster"
             split-brain-resolver {
               active-strategy = lease-majority
-              stable-after = 2s
+              stable-after = 1s
               down-all-when-unstable = off
               lease-majority {
                 lease-implementation = monitor-lease

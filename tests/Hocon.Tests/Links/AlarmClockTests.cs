@@ -31,6 +31,25 @@ public sealed class AlarmClockTests
     }
 
     [Fact]
+    public async Task Work_that_an_alarm_wakes_does_not_hold_up_the_next_alarm()
+    {
+        var clock = new AlarmClock(TimeProvider.System);
+        clock.StayFree();
+        var woken = new TaskCompletionSource();
+        using var next = new ManualResetEventSlim();
+        var work = WorkAsync();
+        clock.Set(new Alarm(woken.SetResult, null, () => false), TimeSpan.Zero);
+        clock.Set(new Alarm(next.Set, null, () => false), TimeSpan.FromMilliseconds(20));
+        Assert.True(await work);
+
+        async Task<bool> WorkAsync()
+        {
+            await woken.Task.ConfigureAwait(false);
+            return next.Wait(Patience);
+        }
+    }
+
+    [Fact]
     public async Task Alarms_run_in_the_order_in_which_they_are_due()
     {
         var clock = new AlarmClock(TimeProvider.System);
