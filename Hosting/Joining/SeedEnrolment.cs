@@ -40,8 +40,25 @@ public static class SeedEnrolment
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
+    /// <summary>A seed closes a connection whose handshake takes this long.</summary>
+    private static readonly TimeSpan SlowHandshake = TimeSpan.FromSeconds(5);
+
     /// <exception cref="UserError">It was refused; one line has the reason and the remedy.</exception>
     public static async Task<Enrolled> RunAsync(EnrolmentWish wish, TimeProvider time, CancellationToken stop)
+    {
+        var began = time.GetTimestamp();
+        try
+        {
+            return await TryAsync(wish, time, stop).ConfigureAwait(false);
+        }
+        catch (UserError e) when (e.InnerException is IOException or AuthenticationException && time.GetElapsedTime(began) >= SlowHandshake)
+        {
+            // On a busy machine the first handshake is that slow, as its code is compiled meanwhile.
+            return await TryAsync(wish, time, stop).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task<Enrolled> TryAsync(EnrolmentWish wish, TimeProvider time, CancellationToken stop)
     {
         using var late = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
