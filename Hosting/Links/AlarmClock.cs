@@ -33,7 +33,7 @@ internal sealed class AlarmClock(TimeProvider time)
     /// An await continues on the thread that wakes it, so Akka's channel-executor runs actors on this one. That saves half of all wake-ups,
     /// but no alarm rings until the actors are idle. From this call on, they run on the pool.
     /// </summary>
-    public void StayFree() =>
+    public void StopInlining() =>
         Set(new Alarm(() => SynchronizationContext.SetSynchronizationContext(new NoInlining()), null, () => false), TimeSpan.Zero);
 
     /// <param name="every">Null: it runs once, exactly then.</param>

@@ -83,11 +83,7 @@ internal sealed class AgentLife
         var ended = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // Akka waits for actors of its own while it starts: on a thread of the pool it would take from them what they need.
-        var starting = Task.Factory.StartNew(
-            () => MonitorSystem.Start(config, _around.Log),
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default);
+        var starting = OwnThread.Run(() => MonitorSystem.Start(config, _around.Log));
         await _state.SampleDuring(starting, _around.Time).ConfigureAwait(false);
         var system = await starting.ConfigureAwait(false);
         LinkPatience? patience = null;

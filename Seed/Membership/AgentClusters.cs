@@ -58,11 +58,8 @@ internal sealed class AgentClusters : IExtension
     public async Task<Cluster> OpenAsync()
     {
         // Akka waits for actors of its own while it starts: on a thread of the pool it would take from them what they need.
-        var system = await Task.Factory.StartNew(
-            () => MonitorSystem.Start(AkkaConfig.ForAgentCluster(_config), null, PeerLinks.Of(_own)),
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default).ConfigureAwait(false);
+        var system = await OwnThread.Run(() => MonitorSystem.Start(AkkaConfig.ForAgentCluster(_config), null, PeerLinks.Of(_own)))
+            .ConfigureAwait(false);
         _own.RegisterOnTermination(() => _ = system.Terminate());
         var cluster = Cluster.Get(system);
         cluster.Join(cluster.SelfAddress);

@@ -11,7 +11,7 @@ internal static class PatientThread
     /// <summary>
     /// Does it on a thread of its own, to which the kernel gives the processor after all others. It must hold no lock that those need.
     /// </summary>
-    public static Task<T> Run<T>(Func<T> work) => Task.Factory.StartNew(
+    public static Task<T> Run<T>(Func<T> work) => OwnThread.Run(
         () =>
         {
             if (OperatingSystem.IsLinux())
@@ -21,10 +21,7 @@ internal static class PatientThread
             }
 
             return work();
-        },
-        CancellationToken.None,
-        TaskCreationOptions.LongRunning,
-        TaskScheduler.Default);
+        });
 
     // Blittable throughout.
 #pragma warning disable SYSLIB1054

@@ -65,8 +65,8 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
                 known.Chunk(Math.Clamp((known.Length + SideBySide - 1) / SideBySide, 1, MostOfSession)));
 
             // Reading blocks its thread. On the pool it would hold up the actors, and with them the heartbeats of the seeds.
-            await Task.WhenAll(Enumerable.Range(0, Math.Min(SideBySide, parts.Count)).Select(_ => Task.Factory.StartNew(
-                () => ReadAll(parts), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default))).ConfigureAwait(false);
+            var readers = Enumerable.Range(0, Math.Min(SideBySide, parts.Count)).Select(_ => OwnThread.Run(() => ReadAll(parts)));
+            await Task.WhenAll(readers).ConfigureAwait(false);
         }
 
         return found;

@@ -34,7 +34,7 @@ public sealed class AlarmClockTests
     public async Task Work_that_an_alarm_wakes_does_not_hold_up_the_next_alarm()
     {
         var clock = new AlarmClock(TimeProvider.System);
-        clock.StayFree();
+        clock.StopInlining();
         var woken = new TaskCompletionSource();
         using var next = new ManualResetEventSlim();
         var work = WorkAsync();
