@@ -40,9 +40,6 @@ public static class SeedEnrolment
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    /// <summary>A seed closes a connection whose handshake takes this long.</summary>
-    private static readonly TimeSpan SlowHandshake = TimeSpan.FromSeconds(5);
-
     /// <exception cref="UserError">It was refused; one line has the reason and the remedy.</exception>
     public static async Task<Enrolled> RunAsync(EnrolmentWish wish, TimeProvider time, CancellationToken stop)
     {
@@ -51,9 +48,10 @@ public static class SeedEnrolment
         {
             return await TryAsync(wish, time, stop).ConfigureAwait(false);
         }
-        catch (UserError e) when (e.InnerException is IOException or AuthenticationException && time.GetElapsedTime(began) >= SlowHandshake)
+        catch (UserError e) when (e.InnerException is IOException or AuthenticationException
+            && time.GetElapsedTime(began) >= LinkSettings.UsualHandshakePatience)
         {
-            // On a busy machine the first handshake is that slow, as its code is compiled meanwhile.
+            // The seed has given up: on a busy machine the first handshake waits for its code to be compiled.
             return await TryAsync(wish, time, stop).ConfigureAwait(false);
         }
     }

@@ -19,6 +19,8 @@ public sealed record LinkSettings(
 {
     public const string Section = "akka.remote.link";
 
+    internal static readonly TimeSpan UsualHandshakePatience = TimeSpan.FromSeconds(5);
+
     public static LinkSettings Read(Config config) =>
         new LinkSettings(
             config.GetString("hostname"),
@@ -28,5 +30,5 @@ public sealed record LinkSettings(
             new CertificateFiles(config.GetString("certificate"), config.GetString("authority")),
             config.GetInt("maximum-frame-size"),
             config.GetTimeSpan("heartbeat-interval"),
-            config.GetTimeSpan("handshake-timeout", TimeSpan.FromSeconds(5)));
+            config.GetTimeSpan("handshake-timeout", UsualHandshakePatience));
 }

@@ -41,6 +41,30 @@ public sealed class StrangerTests : TrustTests
     }
 
     [Fact]
+    public async Task A_newcomer_whose_first_handshake_was_too_slow_joins_by_the_second()
+    {
+        using var proxy = new TcpListener(IPAddress.Loopback, 0);
+        proxy.Start();
+        var clock = new HandClock(DateTimeOffset.UtcNow);
+        var at = new HostPort("127.0.0.1", ((IPEndPoint)proxy.LocalEndpoint).Port);
+        var joining = Seed.JoinAsync(await Seed.TokenAsync(), clock: clock, at: at);
+        using (var first = await proxy.AcceptTcpClientAsync())
+        {
+            await first.GetStream().ReadExactlyAsync(new byte[1]);
+            clock.Move(TimeSpan.FromSeconds(5));
+        }
+
+        var again = proxy.AcceptTcpClientAsync();
+        Assert.Same(again, await Task.WhenAny(again, joining));
+        using var second = await again;
+        using var seed = new TcpClient();
+        await seed.ConnectAsync(Seed.Address.Host, Seed.Address.Port);
+        _ = Task.WhenAll(second.GetStream().CopyToAsync(seed.GetStream()), seed.GetStream().CopyToAsync(second.GetStream()));
+        using var joined = await joining;
+        Assert.Equal(PeerRoles.Agent, joined.Role);
+    }
+
+    [Fact]
     public async Task A_hello_without_a_certificate_is_refused_with_the_way_in()
     {
         await using var stranger = await Seed.DialTlsAsync();
