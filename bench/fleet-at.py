@@ -3,7 +3,7 @@
 
 usage: bench/fleet-at.py [--nodes 10000] [--seeds 3] [--count 20] [--keep DIR] [--no-publish]
 The fleet joins a seed with SQLite, 500 at a time, and ends. Each node gets the seconds of the last full hour (`Benchmarks past`), and `Seed move`
-takes all to PostgreSQL. One dashboard then asks for instants of that hour, each timed from its sending to the last part of its answer.
+takes all to PostgreSQL. One dashboard then asks for instants of that hour, each timed from its sending to its answer.
 --keep keeps the SQLite seed's folder for the next run.
 """
 import json
