@@ -10,8 +10,10 @@ namespace ClusterMonitor.Seed.Sharding;
 /// </summary>
 internal sealed class NodeStandIn : ReceiveActor, IWithTimers
 {
-    /// <summary>A message may be lost while its shard moves.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    /// <summary>Until the name is sent again; doubles each time. A region sends to a dead seed until it has heard of its end.</summary>
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(500);
+
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(8);
 
     private readonly string _nodeId;
     private readonly IActorRef _region;
@@ -19,7 +21,9 @@ internal sealed class NodeStandIn : ReceiveActor, IWithTimers
     private readonly SchemaPool _pool;
     private readonly Dictionary<ulong, MetricSchema> _schemas = [];
     private readonly Dictionary<long, IActorRef> _asks = [];
-    private IActorRef _node = ActorRefs.Nobody;
+
+    /// <summary>Orders that wait until the node actor has answered; null: it has.</summary>
+    private List<NodeOrder>? _held = [];
     private long _lastAsk;
 
     public NodeStandIn(string nodeId, IActorRef region, SampleReaders readers, SchemaPool pool)
@@ -33,20 +37,19 @@ internal sealed class NodeStandIn : ReceiveActor, IWithTimers
         Receive<HistoryWanted>(Ask);
         Receive<NodeNews>(Hear);
         Receive<ChecksSeen>(seen => _readers.Checks.Tell(seen, Self));
-        Receive<Terminated>(_ => Context.Stop(Self), ended => ended.ActorRef.Equals(_node));
-        Receive<Terminated>(_ => { });
-        Receive<Silent>(_ => Context.Stop(Self));
+        Receive<Terminated>(_ => Context.Stop(Self));
+        Receive<Unanswered>(last => Call(last.Name, last.Pause < LongestPause ? 2 * last.Pause : last.Pause));
     }
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <inheritdoc/>
-    protected override void PreStart() => Timers.StartSingleTimer(nameof(Silent), new Silent(), Patience);
+    /// <summary>The registry starts another one, and tells it what this one has forgotten.</summary>
+    protected override void PostRestart(Exception reason) => Context.Stop(Self);
 
     private void Orders()
     {
-        Receive<NodeNamed>(named => Order(new NodeOrder { Named = named.Name }));
+        Receive<NodeNamed>(named => Call(named.Name, FirstPause));
         Receive<AgentAdmitted>(admitted => Order(new NodeOrder
         {
             Admitted = new ProxiedAgent
@@ -64,15 +67,37 @@ internal sealed class NodeStandIn : ReceiveActor, IWithTimers
         Receive<AgentAsked>(asked => _region.Forward(new ShardingEnvelope(_nodeId, NodeWire.Of(asked))));
     }
 
-    private void Order(NodeOrder order) => _region.Tell(new ShardingEnvelope(_nodeId, order), Self);
+    /// <summary>Sends the node's name, which the node actor answers.</summary>
+    private void Call(string name, TimeSpan pause)
+    {
+        Send(new NodeOrder { Named = name });
+        Timers.StartSingleTimer(nameof(Unanswered), new Unanswered(name, pause), pause);
+    }
+
+    private void Order(NodeOrder order)
+    {
+        if (_held is null)
+        {
+            Send(order);
+            return;
+        }
+
+        // Only the last of each kind counts, however long the node actor is away.
+        _held.RemoveAll(held => held.OrderCase == order.OrderCase);
+        _held.Add(order);
+    }
+
+    private void Send(NodeOrder order) => _region.Tell(new ShardingEnvelope(_nodeId, order), Self);
 
     private void Hear(NodeNews report)
     {
         switch (report.NewsCase)
         {
             case NodeNews.NewsOneofCase.Here:
-                Timers.Cancel(nameof(Silent));
-                _node = Context.Watch(Sender);
+                Timers.Cancel(nameof(Unanswered));
+                Context.Watch(Sender);
+                _held?.ForEach(Send);
+                _held = null;
                 break;
             case NodeNews.NewsOneofCase.Readable:
                 _readers.Fleet.Tell(new HistoryReadable(_nodeId), Self);
@@ -103,7 +128,7 @@ internal sealed class NodeStandIn : ReceiveActor, IWithTimers
         _asks[++_lastAsk] = Sender;
         var needed = new HistoryNeeded { Ask = _lastAsk, FromMs = wanted.FromMs, ToMs = wanted.ToMs };
         needed.Schemas.Add(_schemas.Keys);
-        Order(new NodeOrder { History = needed });
+        Send(new NodeOrder { History = needed });
     }
 
     private void Answer(HistoryPlaces places)
@@ -121,5 +146,5 @@ internal sealed class NodeStandIn : ReceiveActor, IWithTimers
         }
     }
 
-    private sealed record Silent;
+    private sealed record Unanswered(string Name, TimeSpan Pause);
 }

@@ -35,7 +35,7 @@ internal static class SharedConfig
             downing-provider-class = "Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster"
             split-brain-resolver {
               active-strategy = lease-majority
-              stable-after = 2s
+              stable-after = 1s
               down-all-when-unstable = off
               lease-majority {
                 lease-implementation = monitor-lease
