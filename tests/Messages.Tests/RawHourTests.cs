@@ -51,6 +51,33 @@ public sealed class RawHourTests
             }
         }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(2000));
 
+    [Fact]
+    public void The_index_finds_the_chunks_of_the_wanted_minutes_and_changes_no_run() =>
+        Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed =>
+        {
+            var dice = new Random(seed);
+            var begin = dice.Next(-2, 500_000) * 3_600_000L;
+            var minutes = Enumerable.Range(0, 60).Where(m => m == 30 || dice.Next(4) > 0).Select(m => begin + (m * 60_000L)).ToList();
+            var chunks = minutes.ConvertAll(
+                m => new RawChunk { FirstMs = m + dice.Next(60_000), Block = ByteString.CopyFrom(new byte[dice.Next(300)]) });
+            var run = new RawRun { Incarnation = 7, FirstMs = chunks[0].FirstMs, Columns = { 1, 66, 200 }, Chunks = { chunks } };
+            var row = new RawHour { Runs = { run } }.ToIndexedRow();
+            Assert.Equal([run], RawHour.Parser.ParseFrom(row).Runs);
+
+            var from = begin + dice.Next(-100_000, 3_700_000);
+            var to = from + dice.Next(1, 200_000);
+            var (found, offset, length) = RawHour.Locate(row.AsSpan(0, 200), from, to)!.Value;
+            found.MergeFrom(row.AsSpan(offset, length));
+            run.Chunks.Clear();
+            run.Chunks.Add(chunks.Where((_, i) => minutes[i] < to && minutes[i] + 60_000 > from));
+            Assert.Equal(run, found);
+
+            Assert.Null(RawHour.Locate(row.AsSpan(0, dice.Next(30)), from, to));
+            Assert.Null(RawHour.Locate(new RawHour { Runs = { run, run } }.ToIndexedRow(), from, to));
+            row[dice.Next(200)] = (byte)dice.Next(256);
+            return RawHour.Locate(row.AsSpan(0, 200), from, to) is null or { Offset: >= 0, Length: >= 0 };
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(500));
+
     private static RawHour Hour(Random dice)
     {
         var hour = new RawHour();

@@ -63,7 +63,7 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
             ? SQLitePCL.raw.sqlite3_column_int64(statement, column)
             : reader.GetInt64(column);
 
-    private static string BlockManifest { get; } = MonitorSerializer.ManifestOf(typeof(BlockStored));
+    public static string BlockManifest { get; } = MonitorSerializer.ManifestOf(typeof(BlockStored));
 
     /// <summary>A row that was damaged is a gap and a line in the log; the others are read.</summary>
     private StoredBlock? Parse(string persistenceId, long sequenceNr, ReadOnlyMemory<byte> message)
@@ -152,6 +152,18 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
             {
                 yield return new ArchiveRow(Number(reader, 0), _rows[(int)tier].Keep(reader, 1));
             }
+        }
+
+        public IHistorySession Fetch(IReadOnlyList<HistoryContext> nodes, long fromMs, long toMs)
+        {
+            if (owner.Database.IsSqlite || !hasArchive)
+            {
+                return this;
+            }
+
+            var fetched = new FetchedSession(this, fromMs, toMs);
+            fetched.Fetch(nodes, (sql, values) => Command(sql, values).ExecuteReader(), owner.Parse);
+            return fetched;
         }
 
         public (long First, long Last)? Span(string nodeId, ArchiveTier tier)

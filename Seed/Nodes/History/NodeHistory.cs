@@ -23,6 +23,9 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
     private readonly HistoryReader _reader = new(journal, warn);
     private readonly InstantReader _instants = new(warn);
 
+    /// <summary>Returns what reads each of these nodes in this session.</summary>
+    private delegate Func<HistoryContext, T?> ReaderOf<T>(IHistorySession session, HistoryContext[] nodes);
+
     /// <inheritdoc/>
     public async IAsyncEnumerable<HistoryAnswer> ReadAsync(HistoryQuery query, [EnumeratorCancellation] CancellationToken cancel = default)
     {
@@ -35,22 +38,25 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
 
     /// <inheritdoc/>
     public Task<IReadOnlyDictionary<string, NodeAtInstant>> AtAsync(
-        IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancel = default) =>
-        EachAsync(
-            nodeIds,
-            timeMs - InstantReader.BeforeMs,
-            timeMs + 1,
-            (session, context) => _instants.Read(session, context, timeMs, cancel),
-            cancel);
+        IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancel = default)
+    {
+        var (fromMs, toMs) = (timeMs - InstantReader.BeforeMs, timeMs + 1);
+        return EachAsync(nodeIds, fromMs, toMs, Reader, cancel);
+
+        Func<HistoryContext, NodeAtInstant?> Reader(IHistorySession session, HistoryContext[] nodes)
+        {
+            var fetched = session.Fetch(nodes, fromMs, toMs);
+            return node => _instants.Read(fetched, node, timeMs, cancel);
+        }
+    }
 
     /// <inheritdoc/>
     public Task<IReadOnlyDictionary<string, T>> EachAsync<T>(
         IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodePast, T?> read, CancellationToken cancel = default)
-        where T : class => EachAsync(nodeIds, fromMs, toMs, (session, context) => read(new NodePast(session, context, warn)), cancel);
+        where T : class => EachAsync<T>(nodeIds, fromMs, toMs, (session, _) => node => read(new NodePast(session, node, warn)), cancel);
 
     private async Task<IReadOnlyDictionary<string, T>> EachAsync<T>(
-        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<IHistorySession, HistoryContext, T?> read,
-        CancellationToken cancel)
+        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, ReaderOf<T> read, CancellationToken cancel)
         where T : class
     {
         var found = new ConcurrentDictionary<string, T>(StringComparer.Ordinal);
@@ -81,20 +87,17 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
     }
 
     /// <summary>One session for many nodes: opening it costs more than reading a node.</summary>
-    private void Read<T>(
-        HistoryContext[] contexts,
-        Func<IHistorySession, HistoryContext, T?> read,
-        ConcurrentDictionary<string, T> found,
-        CancellationToken cancel)
+    private void Read<T>(HistoryContext[] contexts, ReaderOf<T> readerOf, ConcurrentDictionary<string, T> found, CancellationToken cancel)
         where T : class
     {
         try
         {
             using var session = journal.Open();
+            var read = readerOf(session, contexts);
             foreach (var context in contexts)
             {
                 cancel.ThrowIfCancellationRequested();
-                if (read(session, context) is { } result)
+                if (read(context) is { } result)
                 {
                     found[context.NodeId] = result;
                 }

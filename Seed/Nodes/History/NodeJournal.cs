@@ -33,6 +33,14 @@ internal interface IHistorySession : IDisposable
     /// <summary>Rows that start within [<paramref name="fromMs"/>, <paramref name="toMs"/>), ascending.</summary>
     IEnumerable<ArchiveRow> Rows(string nodeId, ArchiveTier tier, long fromMs, long toMs);
 
+    /// <summary>The row of an hour with at least the chunks of [<paramref name="fromMs"/>, <paramref name="toMs"/>), or null.</summary>
+    /// <exception cref="InvalidDataException">It is malformed.</exception>
+    RawHour? Hour(string nodeId, ArchiveTier tier, long hourMs, long fromMs, long toMs) =>
+        Rows(nodeId, tier, hourMs, hourMs + 1).Select(row => RawHour.ParseInPlace(row.Data, fromMs, toMs)).FirstOrDefault();
+
+    /// <summary>A view of this session for the summaries of these nodes in this time only. It may fetch them all at once.</summary>
+    IHistorySession Fetch(IReadOnlyList<HistoryContext> nodes, long fromMs, long toMs) => this;
+
     /// <summary>Begin of a node's first and last row of a tier, or null if it has none.</summary>
     (long First, long Last)? Span(string nodeId, ArchiveTier tier);
 

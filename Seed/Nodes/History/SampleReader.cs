@@ -122,15 +122,8 @@ internal sealed class SampleReader(
     private IEnumerable<bool> Has(RawRun run) =>
         SchemaOf(run.SchemaHash) is { } schema ? Columns(schema).Select(run.Columns.Contains) : [false];
 
-    private RawHour? Row(ArchiveTier tier, long hourMs, long fromMs, long toMs)
-    {
-        foreach (var row in session.Rows(context.NodeId, tier, hourMs, hourMs + 1))
-        {
-            return RawHour.ParseInPlace(row.Data, fromMs, toMs);
-        }
-
-        return null;
-    }
+    private RawHour? Row(ArchiveTier tier, long hourMs, long fromMs, long toMs) =>
+        session.Hour(context.NodeId, tier, hourMs, fromMs, toMs);
 
     private MetricSchema? SchemaOf(ulong hash) => context.Schemas.TryGetValue(hash, out var schema) ? schema : session.Schema(hash);
 
