@@ -179,9 +179,9 @@ public static class AkkaConfig
         keys.Add(Cluster + "retry-unsuccessful-join-after", TimeSpan.FromSeconds(1));
         keys.Add(Cluster + "seed-node-timeout", TimeSpan.FromSeconds(2));
 
-        // All gossip passes through the seed, and gossip between agents grows with the square of their number. So the seed gossips most,
-        // and members know each other after minutes. Nothing waits for that: the seed judges by links and samples.
-        keys.Add(Cluster + "gossip-interval", TimeSpan.FromSeconds(role == SeedRole ? 2 : 60));
+        // Gossip between two agents passes through the seed, and costs both an association. So the seed gossips and agents answer, and
+        // members know each other after minutes. Nothing waits for that: the seed judges by links and samples.
+        keys.Add(Cluster + "gossip-interval", role == SeedRole ? TimeSpan.FromSeconds(2) : TimeSpan.FromDays(1));
         keys.Add(Cluster + "gossip-time-to-live", TimeSpan.FromSeconds(role == SeedRole ? 4 : 120));
 
         // To find out whether it leads, a member walks through all others. Where an agent leads, members wait that long to be promoted;
@@ -189,9 +189,9 @@ public static class AkkaConfig
         keys.Add(Cluster + "leader-actions-interval", TimeSpan.FromSeconds(role == SeedRole ? 1 : 30));
         keys.Add(Cluster + "unreachable-nodes-reaper-interval", TimeSpan.FromSeconds(role == SeedRole ? 1 : 60));
 
-        // Only the seed monitors members, so agents exchange nothing but gossip, which is rare.
+        // Only the seed monitors members.
         keys.Add(Cluster + "failure-detector.monitored-by-nr-of-members", role == SeedRole ? 1_000_000 : 1);
-        AddDetector(keys, Cluster + "failure-detector.", role == SeedRole ? TimeSpan.FromSeconds(4) : TimeSpan.FromDays(1));
+        AddDetector(keys, Cluster + "failure-detector.", role == SeedRole ? TimeSpan.FromSeconds(15) : TimeSpan.FromDays(1));
     }
 
     /// <summary>

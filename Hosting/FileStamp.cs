@@ -13,7 +13,11 @@ public readonly record struct FileStamp(long Ticks, long Length)
         try
         {
             var file = new FileInfo(path);
-            file = file.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? file;
+            if (file.Exists && file.Attributes.HasFlag(FileAttributes.ReparsePoint))
+            {
+                file = file.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? file;
+            }
+
             return file.Exists ? new FileStamp(file.LastWriteTimeUtc.Ticks, file.Length) : default;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -61,7 +61,6 @@ internal static class SharedConfig
               distributed-data {
                 majority-min-cap = 1
                 durable.keys = []
-                gossip-interval = 0.5s
                 notify-subscribers-interval = 0.1s
               }
             }
