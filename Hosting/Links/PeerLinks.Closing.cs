@@ -3,12 +3,20 @@ namespace ClusterMonitor.Hosting.Links;
 // Whether peers live, and how the links end with their program.
 public sealed partial class PeerLinks
 {
-    /// <summary>Asks a seed for a sign of life.</summary>
+    /// <summary>An answer to each agent each second would take a tenth of a seed's processor time.</summary>
+    private const long AskAfterMs = 2_000;
+
+    /// <summary>Asks a seed for a sign of life, if the last one is some seconds old.</summary>
     /// <returns>Milliseconds since the last one; null: there is no link to it.</returns>
     public long? Ask(Address seed)
     {
-        Find(seed)?.Ask();
-        return SilentMs(seed);
+        var silent = SilentMs(seed);
+        if (silent >= AskAfterMs)
+        {
+            Find(seed)?.Ask();
+        }
+
+        return silent;
     }
 
     /// <summary>A seed that is about to end, while others go on: keeps only its links to these.</summary>

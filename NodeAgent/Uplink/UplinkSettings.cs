@@ -15,7 +15,7 @@ internal sealed record UplinkSettings(IReadOnlyList<string> Registries, string S
     public Func<long?> AskSeed { get; init; } = () => null;
 
     /// <summary>A seed that is silent for longer is left, if there are others with the same data.</summary>
-    public TimeSpan MostSilent { get; init; } = TimeSpan.FromSeconds(4);
+    public TimeSpan MostSilent { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Joins the cluster: called once, when the seed has accepted and the time has come that it gives.</summary>
     public Action Join { get; init; } = () => { };
