@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A seed restarts (kill -9) under many agents: how long until it has a live sample of each.
 
-usage: bench/reconnect.py [--nodes 1000] [--metrics 120] [--rounds 3] [--limit 60] [--no-publish]
+usage: bench/reconnect.py [--nodes 1000] [--metrics 120] [--rounds 3] [--limit 60] [--profile] [--no-publish]
 The agents live in one process beside the seed's (tests/Load), each with an actor system, a key exchange and a link of its own, so on the same
 cores: what agents on machines of their own would do there is part of the time. Counted from the start of the new seed process.
 """
@@ -12,6 +12,7 @@ import time
 from datetime import datetime
 
 from cluster import Cluster, cpu_seconds, percentile, publish, rss_mib, until
+from shares import shares
 
 
 def option(name, default):
@@ -63,7 +64,10 @@ def main():
         until("%d nodes up" % nodes, lambda: list(c.states().values()).count("up") == nodes, 300, 2)
         time.sleep(10)
         for n in range(rounds):
-            print(json.dumps({"round": n + 1, "nodes": nodes, **restart(c, nodes, load, option("--limit", 60)), "load_average": os.getloadavg()[0]}), flush=True)
+            report = {"round": n + 1, "nodes": nodes}
+            with shares(lambda: {"seed": [c.seed_process.pid], "load": [load.pid]}, report):
+                report.update(restart(c, nodes, load, option("--limit", 60)), load_average=os.getloadavg()[0])
+            print(json.dumps(report), flush=True)
             until("%d nodes up" % nodes, lambda: list(c.states().values()).count("up") == nodes, 120, 2)
             time.sleep(10)
 
