@@ -189,7 +189,7 @@ public static class AkkaConfig
         keys.Add(Cluster + "leader-actions-interval", TimeSpan.FromSeconds(role == SeedRole ? 1 : 30));
         keys.Add(Cluster + "unreachable-nodes-reaper-interval", TimeSpan.FromSeconds(role == SeedRole ? 1 : 60));
 
-        // Only the seed monitors members.
+        // Only the seed monitors members. One that is down is removed when this detector agrees, after about two minutes.
         keys.Add(Cluster + "failure-detector.monitored-by-nr-of-members", role == SeedRole ? 1_000_000 : 1);
         AddDetector(keys, Cluster + "failure-detector.", role == SeedRole ? TimeSpan.FromSeconds(15) : TimeSpan.FromDays(1));
     }

@@ -11,6 +11,10 @@ internal sealed class TrustedSeed : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
+    /// <summary>Akka removes a member that is down when its detector agrees, which takes a real seed two minutes.</summary>
+    private static readonly Config QuickDetector =
+        "akka.cluster.failure-detector { heartbeat-interval = 1s, acceptable-heartbeat-pause = 5s, expected-response-after = 1s }";
+
     private readonly string _path = Directory.CreateTempSubdirectory("trust-").FullName;
     private readonly List<ActorSystem> _systems = [];
     private readonly ConcurrentQueue<object> _seen = new();
@@ -39,7 +43,7 @@ internal sealed class TrustedSeed : IAsyncDisposable
     {
         var seed = new TrustedSeed(time ?? TimeProvider.System);
         await SeedTrust.PrepareAsync(seed.Folder, "north", seed.Time, seed._notes.Enqueue);
-        var system = seed.System = seed.Start(AkkaConfig.ForSeed(Settings(), seed.Folder));
+        var system = seed.System = seed.Start(QuickDetector.WithFallback(AkkaConfig.ForSeed(Settings(), seed.Folder)));
         Action<object> noted = e => seed._notes.Enqueue($"{((LogEvent)e).Message}");
         system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new Reader(noted))), typeof(LogEvent));
         var recorder = system.ActorOf(Props.Create(() => new Recorder(seed._seen)), SeedPaths.Membership);
