@@ -273,8 +273,13 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
         {
             return await dialling.Value.ConfigureAwait(false);
         }
-        catch (LinkException) when (Dialled(seed) is { } address && Find(address) is { } accepted)
+        catch (LinkException)
         {
+            if (await AcceptedAsync(seed).ConfigureAwait(false) is not { } accepted)
+            {
+                throw;
+            }
+
             return accepted;
         }
         finally
@@ -359,10 +364,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
             return;
         }
 
-        await stream.WriteAsync(new LinkHello(Own.ToString(), address.ToString()).ToFrame()).ConfigureAwait(false);
-        var link = new Link(this, stream, peer, address.ToAddress(), dialled: false);
-        var before = Find(address);
-        _links[address] = link;
+        var (link, before) = await AnswerAsync(stream, peer, address).ConfigureAwait(false);
         if (before is not null)
         {
             await before.CloseAsync(GoodbyeCode.Refused, "a newer connection takes its place").ConfigureAwait(false);
