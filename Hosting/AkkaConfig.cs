@@ -223,10 +223,12 @@ public static class AkkaConfig
             keys.Add(prefix + "sql.provider-name", provider);
             keys.Add(prefix + "sql.auto-initialize", "on");
 
-            // An actor that failed to write retries after pauses of its own, so the breaker must not keep a disk waiting that works again.
             // A write that is given up may still be committed later: it gets more time than a database needs to report that it is locked.
             keys.Add(prefix + "sql.circuit-breaker.call-timeout", TimeSpan.FromSeconds(40));
-            keys.Add(prefix + "sql.circuit-breaker.reset-timeout", TimeSpan.FromSeconds(2));
+
+            // The breaker never opens: actors retry after pauses of their own. Half open, it throws inside the snapshot store, which
+            // restarts without an answer, so that a recovery waits for its timeout (Akka.NET 1.5.75).
+            keys.Add(prefix + "sql.circuit-breaker.max-failures", int.MaxValue);
             if (isFile)
             {
                 // Only at this level does SQLite's driver start a transaction without the writer's lock. It still sees only what is

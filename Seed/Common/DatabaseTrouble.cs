@@ -16,7 +16,7 @@ internal static class DatabaseTrouble
     /// <summary>Whether another program writes the same journal: on a server, the number of an event was taken.</summary>
     public static bool IsSecondWriter(Exception e) => Cause(e) is DbException { SqlState: "23505" };
 
-    // The plug-in wraps the driver's exceptions, and a circuit breaker has the failure that opened it as the inner one.
+    // The plug-in wraps the driver's exceptions.
     private static Exception Cause(Exception e)
     {
         for (var inner = e; inner is not null; inner = inner.InnerException)
