@@ -49,11 +49,11 @@ public sealed class AgentHostTests : IAsyncLifetime
         Run();
         var first = await _seed.Hello(0);
         await Until(() => _seed.SeesAgentUp, "the agent is up");
-        _seed.DownAgents();
+        _seed.Down(_seed.AgentsUp.Single());
         await Until(() => _addresses.Count == 2, "its next actor system");
         var second = await _seed.Hello(1);
         Assert.Equal(first.Incarnation, second.Incarnation);
-        await Until(() => _seed.SeesAgentUp, "the agent is up again");
+        await Until(() => _seed.AgentsUp.Contains(_addresses.Last()), "the agent is up again");
         await StopAndCheckThatNothingIsLost();
     }
 
@@ -62,10 +62,13 @@ public sealed class AgentHostTests : IAsyncLifetime
     {
         _seed.Start();
         Run();
-        await Until(() => _addresses.Count == 1, "its actor system");
+        await Until(() => _addresses.Count == 1 && _seed.SeesAgentUp, "the agent is up");
         _ = CoordinatedShutdown.Get(_state.Running.System!).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
         await Until(() => _addresses.Count == 2, "its next actor system");
-        await Until(() => _seed.SeesAgentUp, "the agent is up again");
+
+        // As a real seed does: while the old member is there, the leader promotes no other.
+        _seed.Down(_addresses.First());
+        await Until(() => _seed.AgentsUp.Contains(_addresses.Last()), "the agent is up again");
     }
 
     [Fact]

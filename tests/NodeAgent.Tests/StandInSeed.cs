@@ -71,20 +71,15 @@ internal sealed class StandInSeed : IAsyncDisposable
 
     public bool HeardGoodbye { get; private set; }
 
-    public bool SeesAgentUp =>
-        _system is not null && Cluster.Get(_system).State.Members.Any(m => m.HasRole("agent") && m.Status == MemberStatus.Up);
+    public bool SeesAgentUp => _system is not null && AgentsUp.Any();
+
+    public IEnumerable<Address> AgentsUp =>
+        Cluster.Get(_system!).State.Members.Where(m => m.HasRole("agent") && m.Status == MemberStatus.Up).Select(m => m.Address);
 
     /// <summary>As if it were killed: no goodbye.</summary>
     public Task Kill() => _system!.Terminate();
 
-    public void DownAgents()
-    {
-        var cluster = Cluster.Get(_system!);
-        foreach (var member in cluster.State.Members.Where(m => m.HasRole("agent")))
-        {
-            cluster.Down(member.Address);
-        }
-    }
+    public void Down(Address member) => Cluster.Get(_system!).Down(member);
 
     public async ValueTask DisposeAsync()
     {
