@@ -9,6 +9,7 @@ namespace ClusterMonitor.Seed.Sharding;
 internal sealed class SampleStreamWriter(ulong stream)
 {
     private readonly Dictionary<string, (int Slot, NodeSampled Last)> _nodes = new(StringComparer.Ordinal);
+    private readonly SampleDifferences _differences = new();
     private SampleBatch _batch = new() { Stream = stream, Number = 1 };
 
     public ulong Stream => stream;
@@ -23,7 +24,6 @@ internal sealed class SampleStreamWriter(ulong stream)
             ? known.Last.Sample
             : null;
         _nodes[sampled.NodeId] = (slot, sampled);
-        var values = sampled.Sample.Values;
         var step = new SampleStep
         {
             Slot = slot,
@@ -33,13 +33,8 @@ internal sealed class SampleStreamWriter(ulong stream)
             SkewMs = sampled.SkewMs,
             Shed = sampled.Shed,
             FailedCollectors = { sampled.FailedCollectors },
-            Values = { Capacity = values.Length },
+            Values = _differences.Write(sampled.Sample.Values, before is null ? [] : before.Values),
         };
-        for (var i = 0; i < values.Length; i++)
-        {
-            step.Values.Add(unchecked(values[i] - (before?.Values[i] ?? 0)));
-        }
-
         if (before is null)
         {
             step.Start = new SampleStart
@@ -52,7 +47,7 @@ internal sealed class SampleStreamWriter(ulong stream)
         }
 
         _batch.Samples.Add(step);
-        Bytes += (step.Start?.CalculateSize() ?? 0) + (10 * values.Length) + 100;
+        Bytes += (step.Start?.CalculateSize() ?? 0) + step.Values.Length + 100;
     }
 
     /// <summary>Closes the open batch.</summary>
@@ -92,14 +87,9 @@ internal sealed class SampleStreamReader(SchemaPool schemas)
     private NodeSampled Read(SampleStep step)
     {
         var last = step.Start is null ? _slots[step.Slot] : null;
-        var values = new long[step.Values.Count];
-        for (var i = 0; i < values.Length; i++)
-        {
-            values[i] = unchecked(step.Values[i] + (last?.Sample.Values[i] ?? 0));
-        }
-
-        var sample = new Sample(step.TimeMs + (last?.Sample.TimeMs ?? 0), values, [], (SampleFlags)step.Flags);
         var schema = last?.Schema ?? schemas.Read(step.Start!.Schema);
+        var values = SampleDifferences.Read(step.Values.Span, last is null ? [] : last.Sample.Values, schema.Descriptors.Length);
+        var sample = new Sample(step.TimeMs + (last?.Sample.TimeMs ?? 0), values, [], (SampleFlags)step.Flags);
         var vitals = step.Start?.Vitals ?? VitalsReader.Of(schema).Read(sample, last!.Sample);
         vitals.TakenToSeedMs = step.LateMs;
         var sampled = new NodeSampled(
