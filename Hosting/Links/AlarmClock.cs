@@ -6,12 +6,14 @@ namespace ClusterMonitor.Hosting.Links;
 internal sealed record Alarm(Action Run, TimeSpan? Every, Func<bool> IsCancelled);
 
 /// <summary>
-/// Runs alarms on one thread, which sleeps until the next one is due. Those that repeat run on whole tenths of a second, so that ten of
-/// them wake this thread, and the threads that do the work, once instead of ten times.
+/// Runs alarms on one thread, which sleeps until the next one is due. Those that repeat run on whole quarters or else tenths of a second,
+/// so that ten of them wake this thread, and the threads that do the work, once instead of ten times.
 /// </summary>
 internal sealed class AlarmClock(TimeProvider time)
 {
-    private static readonly TimeSpan s_beat = TimeSpan.FromMilliseconds(100);
+    private const long QuarterTicks = 250 * TimeSpan.TicksPerMillisecond;
+    private const long TenthTicks = 100 * TimeSpan.TicksPerMillisecond;
+
     private static readonly TimeSpan s_longestSleep = TimeSpan.FromHours(1);
 
     private readonly object _gate = new();
@@ -39,8 +41,8 @@ internal sealed class AlarmClock(TimeProvider time)
     /// <param name="every">Null: it runs once, exactly then.</param>
     internal static TimeSpan DueAfter(TimeSpan from, TimeSpan delay, TimeSpan? every)
     {
-        var due = from + delay;
-        return every?.Ticks % s_beat.Ticks == 0 ? new TimeSpan((due.Ticks + s_beat.Ticks - 1) / s_beat.Ticks * s_beat.Ticks) : due;
+        var beat = every?.Ticks % QuarterTicks == 0 ? QuarterTicks : every?.Ticks % TenthTicks == 0 ? TenthTicks : 1;
+        return new TimeSpan(((from + delay).Ticks + beat - 1) / beat * beat);
     }
 
     private void Enqueue(Alarm alarm, TimeSpan due)

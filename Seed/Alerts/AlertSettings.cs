@@ -11,7 +11,7 @@ internal sealed record AlertSettings(ulong SeedIncarnation)
     public string Pages { get; init; } = "";
 
     /// <summary>How often to check whether a time is over, and so the longest delay of what is due.</summary>
-    public TimeSpan TickEvery { get; init; } = TimeSpan.FromMilliseconds(100);
+    public TimeSpan TickEvery { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How often to check whether the rules' file has changed, and to measure the seed itself.</summary>
     public TimeSpan ReadEvery { get; init; } = TimeSpan.FromSeconds(1);

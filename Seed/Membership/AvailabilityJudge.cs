@@ -110,10 +110,14 @@ internal sealed partial class AvailabilityJudge(MembershipBook book, NodeStateMa
     /// <summary>The agent at an address ends, and said so.</summary>
     public MembershipEffects Goodbye(Address address, Moment now) => About(address, new NodeInput.Goodbye(), now);
 
+    /// <summary>At the last tick all nodes were up and had just sampled: none can be overdue within half of that limit.</summary>
+    public bool IsCalm { get; private set; }
+
     /// <summary>Time passed. <paramref name="evidence"/> has the time of the last frame on each link.</summary>
     public MembershipEffects Tick(IPeerEvidence evidence, Moment now)
     {
         var effects = Enter(now);
+        IsCalm = true;
         foreach (var node in book.Nodes.Values)
         {
             // A node that sampled a moment ago needs no other witness.
@@ -123,6 +127,7 @@ internal sealed partial class AvailabilityJudge(MembershipBook book, NodeStateMa
                 continue;
             }
 
+            IsCalm = false;
             if (!sampled
                 && node.Address is { } address
                 && evidence.SilentMs(address) is { } silent)

@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Membership;
 /// <param name="Timing">Time limits of the states.</param>
 internal sealed record MembershipSettings(string SeedName, ulong SeedIncarnation, AvailabilityTiming Timing)
 {
-    /// <summary>Interval of the search for overdue nodes.</summary>
+    /// <summary>Interval of the search for overdue nodes; five times as long while all are well.</summary>
     public TimeSpan TickEvery { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>How often it is written down that a seed watches: the most by which an absence can be misjudged.</summary>
@@ -40,6 +40,7 @@ internal sealed partial class MembershipSupervisor : BookSupervisor<MembershipBo
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private AvailabilityJudge _watch;
     private MembershipQueries _queries;
+    private bool _isCalm;
 
     /// <summary>Makes the supervisor.</summary>
     /// <param name="needs">The actors and functions that it uses.</param>
@@ -104,9 +105,27 @@ internal sealed partial class MembershipSupervisor : BookSupervisor<MembershipBo
         RefreshStandings(Now.WallMs);
 
         Watched(started: true, then: null);
-        Timers.StartPeriodicTimer(Time.Tick, Time.Tick, _settings.TickEvery);
+        StartTicks(isCalm: false);
         Timers.StartPeriodicTimer(Time.Watched, Time.Watched, _settings.WatchedEvery);
         Timers.StartPeriodicTimer(Time.Refresh, Time.Refresh, _settings.RefreshEvery);
+    }
+
+    private void StartTicks(bool isCalm)
+    {
+        _isCalm = isCalm;
+        Timers.StartPeriodicTimer(Time.Tick, Time.Tick, _settings.TickEvery * (isCalm ? 5 : 1));
+    }
+
+    private void Tick()
+    {
+        Do(_watch.Tick(_needs.Evidence, Now));
+        TellPeers();
+
+        // Seeds with databases of their own wait for this one's evidence, which is sent with a tick.
+        if (_isCalm != (_watch.IsCalm && _peers.Count == 0))
+        {
+            StartTicks(!_isCalm);
+        }
     }
 
     private void Watching()
@@ -133,8 +152,7 @@ internal sealed partial class MembershipSupervisor : BookSupervisor<MembershipBo
             switch (time)
             {
                 case Time.Tick:
-                    Do(_watch.Tick(_needs.Evidence, Now));
-                    TellPeers();
+                    Tick();
                     break;
                 case Time.Watched:
                     Watched(started: false, then: null);

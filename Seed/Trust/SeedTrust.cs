@@ -11,7 +11,7 @@ namespace ClusterMonitor.Seed.Trust;
 /// </summary>
 internal sealed partial class SeedTrust : IDisposable
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RenewEvery = TimeSpan.FromHours(1);
     private static readonly TimeSpan CertifyAgain = TimeSpan.FromSeconds(10);
 

@@ -6,9 +6,9 @@ public sealed class AlarmClockTests
 
     [Theory]
     [InlineData(1_234, 100, 1_400)]
-    [InlineData(1_234, 1_000, 2_300)]
-    [InlineData(1_200, 5_000, 6_200)]
-    public void What_repeats_in_tenths_of_a_second_is_due_on_whole_ones(int from, int every, int due) => Assert.Equal(
+    [InlineData(1_234, 1_000, 2_250)]
+    [InlineData(1_200, 5_000, 6_250)]
+    public void What_repeats_in_quarters_or_tenths_of_a_second_is_due_on_whole_ones(int from, int every, int due) => Assert.Equal(
         TimeSpan.FromMilliseconds(due),
         AlarmClock.DueAfter(TimeSpan.FromMilliseconds(from), TimeSpan.FromMilliseconds(every), TimeSpan.FromMilliseconds(every)));
 

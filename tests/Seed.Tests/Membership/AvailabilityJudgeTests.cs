@@ -62,6 +62,24 @@ public sealed class AvailabilityJudgeTests
     }
 
     [Fact]
+    public void The_calm_ends_more_than_a_slow_tick_before_a_silent_node_is_suspect()
+    {
+        Claim(Hello("id-b", "b"), AtB);
+        Sample("id-b");
+        Wait(1_200);
+        Assert.True(_watch.IsCalm);
+        Wait(200);
+        Assert.False(_watch.IsCalm);
+        Wait(1_000);
+        Assert.Equal(AvailabilityUp, StateOf("id-b"));
+        Wait(200, () => Sample("id-b"));
+        Assert.True(_watch.IsCalm);
+        Take(_watch.LinkClosed(AtB, "broken", _now));
+        Wait(200);
+        Assert.False(_watch.IsCalm);
+    }
+
+    [Fact]
     public void A_maintenance_that_was_ended_does_not_come_back_with_a_snapshot()
     {
         Claim(Hello("id-b", "b"), AtB);
