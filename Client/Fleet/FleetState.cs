@@ -4,7 +4,7 @@ namespace ClusterMonitor.Client;
 internal sealed class FleetState
 {
     private readonly Dictionary<string, FleetRow> _rows = new(StringComparer.Ordinal);
-    private readonly int[] _counts = new int[16];
+    private FleetTally? _tally;
 
     // While a frame comes in parts: the node id to go on after, the version of the first part, and the nodes of a full frame so far.
     private string _after = "";
@@ -63,7 +63,10 @@ internal sealed class FleetState
         ?? _rows.Values.FirstOrDefault(r => r.Name == name)
         ?? _rows.Values.FirstOrDefault(r => r.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
-    public int CountOf(AvailabilityState state) => _counts[(int)state & 15];
+    /// <summary>The same object as long as it holds.</summary>
+    public FleetTally Tally => _tally ??= new FleetTally(this);
+
+    public int CountOf(AvailabilityState state) => Tally.CountOf(state);
 
     /// <returns>False: the frame is neither full nor follows the last one, and everything has to be requested again.</returns>
     public bool Apply(FleetFrame frame)
@@ -83,6 +86,7 @@ internal sealed class FleetState
             Members = frame.Members;
         }
 
+        var (shape, release) = (Shape, Seed.Version);
         foreach (var change in frame.Nodes)
         {
             _named?.Add(change.NodeId);
@@ -97,6 +101,12 @@ internal sealed class FleetState
                 Shape++;
             }
 
+            if (change.Identity is not null
+                || (change.Standing is { } standing && (standing.State, standing.SinceMs) != (row.State, row.Standing.SinceMs)))
+            {
+                _tally = null;
+            }
+
             row.Apply(change);
         }
 
@@ -107,16 +117,19 @@ internal sealed class FleetState
 
         SeedIncarnation = frame.SeedIncarnation;
         _after = frame.More;
-        if (IsPartial)
+        if (!IsPartial)
         {
-            return true;
+            ForgetOthers();
+            Version = _partsVersion;
+            TimeMs = frame.TimeMs;
+            Seed = frame.Seed ?? Seed;
         }
 
-        ForgetOthers();
-        Version = _partsVersion;
-        TimeMs = frame.TimeMs;
-        Seed = frame.Seed ?? Seed;
-        CountStates();
+        if (Shape != shape || Seed.Version != release)
+        {
+            _tally = null;
+        }
+
         return true;
     }
 
@@ -130,15 +143,6 @@ internal sealed class FleetState
         }
 
         _named = null;
-    }
-
-    private void CountStates()
-    {
-        Array.Clear(_counts);
-        foreach (var row in _rows.Values)
-        {
-            _counts[(int)row.State & 15]++;
-        }
     }
 }
 
@@ -159,6 +163,8 @@ internal sealed class FleetRow(string id)
 
     public string Name => Identity.Name.Length > 0 ? Identity.Name : Id;
     public AvailabilityState State => Standing.State;
+
+    public bool IsAway => State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
 
     /// <summary>The numbers are of now; of a node that is neither up nor suspect nothing is known.</summary>
     public bool HasNumbers => State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect && Vitals.TimeMs > 0;

@@ -115,35 +115,23 @@ internal readonly record struct VerdictFacts(int Total, int Up, int Away, int Su
     /// <param name="alerts">Null: the fleet is shown as it was.</param>
     public static VerdictFacts Of(FleetState fleet, AlertBoard? alerts)
     {
-        FleetRow? first = null;
-        var (away, since, strangers) = (0, long.MaxValue, 0);
-        foreach (var row in fleet.Rows)
-        {
-            strangers += Release.Differs(row.Identity.AgentVersion, fleet.Seed.Version) ? 1 : 0;
-            if (IsAway(row))
-            {
-                away++;
-                first ??= row;
-                since = Math.Min(since, row.Standing.SinceMs);
-            }
-        }
-
+        var tally = fleet.Tally;
         var facts = new VerdictFacts(
             fleet.Count,
             fleet.CountOf(AvailabilityState.AvailabilityUp),
-            away,
+            tally.Away,
             fleet.CountOf(AvailabilityState.AvailabilitySuspect),
             fleet.CountOf(AvailabilityState.AvailabilityUnknown),
-            strangers)
+            tally.Strangers)
         {
             IsPast = alerts is null,
             HasAlerts = alerts is { IsKnown: true },
-            One = away == 1 ? first!.Name : "",
-            Where = away > 1 ? Common(first!, fleet) : default,
-            SinceMs = away > 0 ? since : 0,
+            One = tally.One,
+            Where = tally.Where,
+            SinceMs = tally.SinceMs,
         };
         return alerts is not { IsKnown: true, Counts: var counts } ? facts
-            : away > 0 ? WithOthers(facts, fleet, alerts)
+            : tally.Away > 0 ? WithOthers(facts, fleet, alerts)
             : facts with
             {
                 Firing = AlertWords.Firing(counts),
@@ -164,7 +152,7 @@ internal readonly record struct VerdictFacts(int Total, int Up, int Away, int Su
                 continue;
             }
 
-            if (fleet.Find(alert.NodeId) is { } row && IsAway(row))
+            if (fleet.Find(alert.NodeId) is { IsAway: true })
             {
                 who = who.Length == 0 ? alert.Acknowledged?.Who ?? "" : who;
             }
@@ -175,30 +163,5 @@ internal readonly record struct VerdictFacts(int Total, int Up, int Away, int Su
         }
 
         return facts with { Who = who, Firing = others };
-    }
-
-    private static bool IsAway(FleetRow row) =>
-        row.State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
-
-    /// <summary>The first label that all nodes share that are away, and that a node that is there does not have.</summary>
-    private static (string? Key, string? Value) Common(FleetRow first, FleetState fleet)
-    {
-        foreach (var (key, value) in first.Identity.Labels)
-        {
-            var (shared, telling) = (true, false);
-            foreach (var row in fleet.Rows)
-            {
-                var same = row.Identity.Labels.TryGetValue(key, out var other) && other == value;
-                shared &= same || !IsAway(row);
-                telling |= !same;
-            }
-
-            if (shared && telling)
-            {
-                return (key, value);
-            }
-        }
-
-        return default;
     }
 }

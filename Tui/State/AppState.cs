@@ -35,7 +35,11 @@ internal sealed class AppState
         Theme = theme;
         AskBeforeQuit = askBeforeQuit;
         Past = new TimeTravel(clock);
-        Nodes = new NodeList { AlertOf = id => Past.Active ? Severity.Unspecified : Alerts.MarkOf(id) };
+        Nodes = new NodeList
+        {
+            AlertOf = id => Past.Active ? Severity.Unspecified : Alerts.MarkOf(id),
+            AlertsVersion = () => Past.Active ? -1 : Alerts.Version,
+        };
         Node = new NodePage(ChartDefinition.For(theme), clock);
         Views = pages.Views;
         Line = new CommandLine(pages.Commands);

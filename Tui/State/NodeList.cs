@@ -8,13 +8,21 @@ namespace ClusterMonitor.Tui;
 /// </remarks>
 internal sealed class NodeList : RowList<FleetRow>
 {
+    /// <summary>Orders by how urgently a person is needed.</summary>
+    private static readonly AvailabilityState[] MostUrgentLast =
+    [
+        AvailabilityLeft, AvailabilityExpectedOff, AvailabilityUp, AvailabilityJoining, AvailabilityUnknown, AvailabilitySuspect,
+        AvailabilityUnreachable, AvailabilityDown,
+    ];
+
+    private readonly List<FleetRow> _byName = [];
+    private readonly List<(double Key, int ByName)> _keys = [];
     private readonly List<FleetRow> _sorted = [];
-    private readonly RowOrder _order = new();
     private NodeFilter _filter = NodeFilter.None;
     private FleetState? _fleet;
     private int _shape = -1;
     private long _second;
-    private int _worst;
+    private (FleetTally? Fleet, int Alerts) _ranked;
     private bool _stale = true;
 
     public NodeList()
@@ -26,14 +34,17 @@ internal sealed class NodeList : RowList<FleetRow>
     public IEnumerable<NodeColumn> Sortable => [NodeColumn.State, .. Columns.Where(c => c.IsNumber), NodeColumn.Name];
 
     /// <summary>The worst alert about a node that nobody has acknowledged: by it, nodes of the same state are sorted.</summary>
-    public Func<string, Severity> AlertOf { get => _order.AlertOf; init => _order.AlertOf = value; }
+    public Func<string, Severity> AlertOf { get; init; } = static _ => Severity.Unspecified;
+
+    /// <summary>Another number whenever <see cref="AlertOf"/> may answer otherwise.</summary>
+    public Func<int> AlertsVersion { get; init; } = static () => 0;
 
     /// <summary>Ids of the nodes that are marked, in the order in which they were.</summary>
     public List<string> Marked { get; } = [];
 
-    public NodeColumn SortColumn => _order.Column;
+    public NodeColumn SortColumn { get; private set; } = NodeColumn.State;
 
-    public bool Descending => _order.Descending;
+    public bool Descending { get; private set; }
 
     public string FilterText
     {
@@ -46,18 +57,13 @@ internal sealed class NodeList : RowList<FleetRow>
     }
 
     /// <summary>Sorts by this column; by the same again, the other way round.</summary>
-    public void SortBy(NodeColumn column)
-    {
-        // Names rise, numbers fall: what people want to see first.
-        _order.Descending = column == _order.Column ? !_order.Descending : column.IsNumber;
-        _order.Column = column;
-        _stale = true;
-    }
+    /// <remarks>Names rise, numbers fall: what people want to see first.</remarks>
+    public void SortBy(NodeColumn column) => SortBy(column, column == SortColumn ? !Descending : column.IsNumber);
 
     public void SortBy(NodeColumn column, bool descending)
     {
-        _order.Column = column;
-        _order.Descending = descending;
+        SortColumn = column;
+        Descending = descending;
         _stale = true;
     }
 
@@ -75,38 +81,33 @@ internal sealed class NodeList : RowList<FleetRow>
         }
     }
 
-    public void Reverse() => SortBy(_order.Column);
+    public void Reverse() => SortBy(SortColumn);
 
     public void Refresh(FleetState fleet)
     {
         var second = fleet.TimeMs / 1000;
         var others = _stale || _fleet != fleet || _shape != fleet.Shape;
-        var worst = _order.Column == NodeColumn.State ? _order.RanksOf(fleet) : 0;
-        var moved = second != _second && (_filter.Text.Length > 0 || worst != _worst || _order.Column.IsNumber);
-        if (!others && !moved)
+        var ranked = (fleet.Tally, AlertsVersion());
+        var moved = _filter.Text.Length > 0 || SortColumn.IsNumber || (SortColumn == NodeColumn.State && ranked != _ranked);
+        if (!others && !(moved && second != _second))
         {
             return;
         }
 
-        if (others || _filter.Text.Length > 0)
+        if (_fleet != fleet || _shape != fleet.Shape)
         {
-            _sorted.Clear();
-            foreach (var row in fleet.Rows)
-            {
-                if (_filter.Matches(row))
-                {
-                    _sorted.Add(row);
-                }
-            }
+            _byName.Clear();
+            _byName.AddRange(fleet.Rows);
+            _byName.Sort(static (x, y) =>
+                NaturalOrder.Compare(x.Name, y.Name) is not 0 and var order ? order : string.CompareOrdinal(x.Id, y.Id));
         }
 
         _fleet = fleet;
         _shape = fleet.Shape;
         _second = second;
-        _worst = worst;
+        _ranked = ranked;
         _stale = false;
-        _sorted.Sort(_order);
-        Show(_sorted);
+        Sort();
     }
 
     /// <summary>The nodes on the screen, and the numbers by which others would come onto it.</summary>
@@ -115,7 +116,7 @@ internal sealed class NodeList : RowList<FleetRow>
     {
         var rows = Rows.Skip(RowOffset).Take(Viewport.Height).ToList();
         var sight = new FleetSight { NodeIds = { rows.Select(r => r.Id).Union(Marked).Union(open is null ? [] : [open]) } };
-        if (_order.Column.Number is { } column && _filter.Text.Length == 0 && rows is [var first, .., var last])
+        if (SortColumn.Number is { } column && _filter.Text.Length == 0 && rows is [var first, .., var last])
         {
             var top = RowOffset > 0 ? first.ValueOf(column) : Descending ? double.PositiveInfinity : double.NegativeInfinity;
             sight.SortedBy = column.JsonName;
@@ -128,69 +129,27 @@ internal sealed class NodeList : RowList<FleetRow>
 
     public void Select(string id) => Choose(new FleetRow(id));
 
-    private sealed class RowOrder : IComparer<FleetRow>
+    /// <summary>Reads each row once: comparing the rows themselves takes several times as long.</summary>
+    private void Sort()
     {
-        /// <summary>Orders by how urgently a person is needed.</summary>
-        private static readonly AvailabilityState[] MostUrgentLast =
-        [
-            AvailabilityLeft, AvailabilityExpectedOff, AvailabilityUp, AvailabilityJoining, AvailabilityUnknown, AvailabilitySuspect,
-            AvailabilityUnreachable, AvailabilityDown,
-        ];
-
-        public NodeColumn Column { get; set; } = NodeColumn.State;
-
-        public bool Descending { get; set; }
-
-        public Func<string, Severity> AlertOf { get; set; } = static _ => Severity.Unspecified;
-
-        /// <summary>Another number when the rank of a node is another one.</summary>
-        public int RanksOf(FleetState fleet)
+        _keys.Clear();
+        for (var i = 0; i < _byName.Count; i++)
         {
-            var hash = default(HashCode);
-            foreach (var row in fleet.Rows)
+            if (_filter.Matches(_byName[i]))
             {
-                hash.Add(Rank(row));
+                // A row without the number comes last, whichever way round.
+                var key = KeyOf(_byName[i], i);
+                _keys.Add((double.IsNaN(key) ? double.PositiveInfinity : Descending ? -key : key, i));
             }
-
-            return hash.ToHashCode();
         }
 
-        public int Compare(FleetRow? x, FleetRow? y)
-        {
-            if (ReferenceEquals(x, y) || x is null || y is null)
-            {
-                return 0;
-            }
-
-            if (Column == NodeColumn.Name)
-            {
-                return Descending ? -ByName(x, y) : ByName(x, y);
-            }
-
-            var order = Column.IsNumber ? Compare(Column.ValueOf(x), Column.ValueOf(y)) : Rank(y).CompareTo(Rank(x));
-            if (order == 0)
-            {
-                return ByName(x, y);
-            }
-
-            return Descending ? -order : order;
-        }
-
-        /// <summary>A row without the number comes last, whichever way round.</summary>
-        private int Compare(double a, double b) => (double.IsNaN(a), double.IsNaN(b)) switch
-        {
-            (true, true) => 0,
-            (true, false) => Descending ? -1 : 1,
-            (false, true) => Descending ? 1 : -1,
-            _ => a.CompareTo(b),
-        };
-
-        private static int ByName(FleetRow x, FleetRow y)
-        {
-            var order = NaturalOrder.Compare(x.Name, y.Name);
-            return order != 0 ? order : string.CompareOrdinal(x.Id, y.Id);
-        }
-
-        private int Rank(FleetRow row) => (Array.IndexOf(MostUrgentLast, row.State) * 8) + (int)AlertOf(row.Id);
+        _keys.Sort();
+        _sorted.Clear();
+        _keys.ForEach(key => _sorted.Add(_byName[key.ByName]));
+        Show(_sorted);
     }
+
+    private double KeyOf(FleetRow row, int byName) => SortColumn == NodeColumn.Name ? byName
+        : SortColumn.IsNumber ? SortColumn.ValueOf(row)
+        : -((Array.IndexOf(MostUrgentLast, row.State) * 8) + (int)AlertOf(row.Id));
 }
