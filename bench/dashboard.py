@@ -1,22 +1,26 @@
 #!/usr/bin/env python3
 """What a dashboard of 1,000 nodes, all of whose numbers change each second, costs its terminal and its machine.
 
-usage: bench/dashboard.py [--nodes 1000] [--seconds 30] [--warm 300] [--line 3000] [--gate FILE] [--no-publish | --built Release]
+usage: bench/dashboard.py [--nodes 1000] [--seconds 30] [--warm 300] [--line 3000] [--gate FILE] [--made-up] [--no-publish | --built Release]
 For 120x40 and 80x24, in 256 colours, each in a pty of this script: time from the program's start to its first screen, bytes a second,
 processor time a second (of all, and of the threads that draw and read keys), and from a key to the first byte of the answer.
 --warm: seconds before it is measured, in which the runtime compiles what is used most. --gate: measure only once this file is there.
+--made-up: the seed makes up the samples, without agents: for more nodes than this machine can run.
 --line: also how long after a key its page stands on a terminal behind a line of so many bytes a second, with large buffers, as ssh has them.
 """
 import codecs
 import os
 import select
+import subprocess
 import sys
 import time
 
-from cluster import Cluster, cpu_seconds, percentile, program, publish, until
+from cluster import ROOT, Cluster, cpu_seconds, percentile, program, publish, until
 from screen import Screen
 
 KEYS = 20
+SORT_BY_CPU = "s"
+BENCHMARKS = os.path.join(ROOT, "tests", "Benchmarks")
 
 
 def option(name, default):
@@ -110,8 +114,12 @@ def main():
     nodes, seconds, warm, gate, rate = option("--nodes", 1000), option("--seconds", 30), option("--warm", 300), option("--gate", ""), option("--line", 0)
     publish("Seed", "Tui", "Load")
     with Cluster() as c:
-        c.seed("--no-agent")
-        c.load("--nodes", str(nodes), "--metrics", "120")
+        if "--made-up" in sys.argv:
+            subprocess.run(["dotnet", "build", BENCHMARKS, "-c", "Release", "-v", "q", "--nologo"], check=True, stdout=sys.stderr)
+            c.start(BENCHMARKS + "/bin/Release/net10.0/Benchmarks", "fleet", c.data, str(c.port), str(nodes))
+        else:
+            c.seed("--no-agent")
+            c.load("--nodes", str(nodes), "--metrics", "120")
         until("most of %d nodes up" % nodes, lambda: list(c.states().values()).count("up") >= nodes * 0.9, 400, 1)
         screens = [start(c, 120, 40)[0], start(c, 80, 24)[0]]
         drain(screens, warm)
@@ -125,6 +133,11 @@ def main():
                 screen.columns, screen.height, (screen.bytes - bytes_before) / took / 1e3,
                 (cpu_seconds(screen.pid) - cpu) / took * 1e3, (drawing_seconds(screen.pid) - drawing) / took * 1e3), flush=True)
         times = answers(screens[0])
+        screens[0].send(SORT_BY_CPU)
+        drain(screens, 3)
+        cpu, began = cpu_seconds(screens[0].pid), time.time()
+        drain(screens, seconds)
+        print("120x40, sorted by CPU: %.1f ms of processor a second" % ((cpu_seconds(screens[0].pid) - cpu) / (time.time() - began) * 1e3), flush=True)
         print("a key: median %.0f ms, p95 %.0f ms" % (percentile(times, 50) * 1e3, percentile(times, 95) * 1e3), flush=True)
         if rate:
             times = on_a_slow_line(c, rate)

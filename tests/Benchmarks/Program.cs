@@ -11,6 +11,7 @@ using ClusterMonitor.Benchmarks;
 //   ask JOURNAL.DB                                   what reading the last hour of a node costs, of such a past
 //   outbox [metrics=120] [hours=24]                  how long an agent without a seed keeps its samples
 //   collectors [root]                                the processor time that each collector of an agent takes
+//   fleet DATA PORT NODES                            a seed with made-up nodes (bench/dashboard.py)
 const int Rounds = 5;
 var invariant = System.Globalization.CultureInfo.InvariantCulture;
 switch (args)
@@ -20,6 +21,9 @@ switch (args)
         return;
     case ["ask", var database]:
         await new AskBenchmark(database).Run();
+        return;
+    case ["fleet", var data, var port, var size]:
+        await MadeUpFleet.Run(data, port, int.Parse(size, invariant));
         return;
     case ["collectors", ..]:
         new CollectorBenchmark(args.Length > 1 ? args[1] : "").Run();
