@@ -240,8 +240,8 @@ public static class AkkaConfig
         // Between two events. The journal is in this process and answers in the end, also on a machine that is very busy.
         keys.Add("akka.persistence.journal.sql.recovery-event-timeout", TimeSpan.FromMinutes(10));
 
-        // A file takes one writer at a time; others would only wait for its lock.
-        keys.Add("akka.persistence.journal.sql.parallelism", isFile ? 1 : 3);
+        // Events that come during a write are written together with the next one. A file takes only one writer anyway.
+        keys.Add("akka.persistence.journal.sql.parallelism", 1);
     }
 
     private static Config Build(ConfigKeys keys, MonitorSettings settings) =>
