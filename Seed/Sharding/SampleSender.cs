@@ -2,7 +2,7 @@ using ClusterMonitor.Seed.Nodes;
 
 namespace ClusterMonitor.Seed.Sharding;
 
-/// <summary>Sends the live samples of this seed's node actors to the singleton, many in one message.</summary>
+/// <summary>Sends the live samples and distances of this seed's nodes to the singleton, many in one message.</summary>
 internal sealed class SampleSender : ReceiveActor, IWithTimers
 {
     /// <summary>Agents sample on the second, so most samples come within a few of these.</summary>
@@ -19,14 +19,12 @@ internal sealed class SampleSender : ReceiveActor, IWithTimers
         Receive<NodeSampled>(sampled =>
         {
             _writer.Add(sampled);
-            if (_writer.Bytes > mostBytes)
-            {
-                Send();
-            }
-            else if (!Timers.IsTimerActive(nameof(Due)))
-            {
-                Timers.StartSingleTimer(nameof(Due), new Due(), Gather);
-            }
+            Added(mostBytes);
+        });
+        Receive<ChecksSeen>(distances =>
+        {
+            _writer.Add(distances);
+            Added(mostBytes);
         });
         Receive<Due>(_ => Send());
         Receive<StreamLost>(lost =>
@@ -39,6 +37,18 @@ internal sealed class SampleSender : ReceiveActor, IWithTimers
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    private void Added(int mostBytes)
+    {
+        if (_writer.Bytes > mostBytes)
+        {
+            Send();
+        }
+        else if (!Timers.IsTimerActive(nameof(Due)))
+        {
+            Timers.StartSingleTimer(nameof(Due), new Due(), Gather);
+        }
+    }
 
     private void Send()
     {
@@ -60,6 +70,11 @@ internal sealed class SampleReceiver : ReceiveActor
         var streams = new Dictionary<Address, SampleStreamReader>();
         Receive<SampleBatch>(batch =>
         {
+            foreach (var distances in batch.Distances)
+            {
+                readers.Checks.Tell(distances, Self);
+            }
+
             if (!streams.TryGetValue(Sender.Path.Address, out var stream))
             {
                 streams.Add(Sender.Path.Address, stream = new SampleStreamReader(schemas));

@@ -50,6 +50,12 @@ internal sealed class SampleStreamWriter(ulong stream)
         Bytes += (step.Start?.CalculateSize() ?? 0) + step.Values.Length + 100;
     }
 
+    public void Add(ChecksSeen distances)
+    {
+        _batch.Distances.Add(distances);
+        Bytes += distances.CalculateSize() + 10;
+    }
+
     /// <summary>Closes the open batch.</summary>
     public SampleBatch Take()
     {

@@ -1,4 +1,5 @@
 using Akka.Cluster.Sharding;
+using ClusterMonitor.Seed.Checks.Mesh;
 using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.Nodes.History;
 
@@ -41,7 +42,11 @@ internal sealed class ShardedNode : ReceiveActor
     private void Reporting()
     {
         Receive<NodeSampled>(_around.Samples.Forward);
-        Receive<ChecksSeen>(seen => _registry.Tell(seen, Self), _ => Sender.Equals(_node));
+
+        // Every node measures distances all the time: as single messages they would cost two seeds more than the samples do.
+        Receive<ChecksSeen>(
+            seen => (seen.Results.All(r => Ping.PeerOf(r) is not null) ? _around.Samples : _registry).Tell(seen, Self),
+            _ => Sender.Equals(_node));
         Receive<HistoryReadable>(_ =>
         {
             _isReadable = true;
