@@ -1,20 +1,22 @@
 #!/usr/bin/env python3
-"""What seeds with one PostgreSQL database cost: one, two and three of them, each time with as many agents more.
+"""What one, two and three seeds with one PostgreSQL database carry. All are measured in the same minute, as the machine's speed varies.
 
-usage: bench/seeds-cost.py [--each 600] [--counts 1,2,3] [--cores 0.3] [--warm 60] [--seconds 60] [--no-publish]
+usage: bench/seeds-cost.py [--each 400] [--counts 1,2,3] [--cores 0.25] [--warm 200] [--seconds 90] [--kill] [--no-publish]
 
 --each   agents of 120 metrics for each seed
 --cores  the limit of each seed while it is measured, by a control group; needs root. 0: none
-A line for each number of seeds. agents_per_core is the fleet divided by the processor time of the busiest seed. The agents that a run
-does not need report to another monitor, so that the machine is equally busy in all runs. At the end of the last
-run one seed is killed, and blocks_again_s is the time until its nodes take blocks again.
+--kill   at the end one seed of the last monitor is killed: blocks_again_s is the time until its nodes take blocks again
+A line for each monitor. agents_per_core is its fleet divided by the processor time of its busiest seed; times_first is that divided by the
+first monitor's.
 """
+import contextlib
 import json
 import os
 import re
 import subprocess
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "faults"))
 from cluster import Cluster, cpu_seconds, publish, rss_mib, until  # noqa: E402
@@ -22,12 +24,15 @@ from play import option  # noqa: E402
 from seeds import Store  # noqa: E402
 from truth import fields, iso  # noqa: E402
 
-EACH, CORES = option("--each", 600), option("--cores", 0.3)
+EACH, CORES = option("--each", 400), option("--cores", 0.25)
 UNIX_EPOCH = 62135596800  # seconds since the year 1, from which the journal counts
 
 
 class Limit:
-    """Holds a process to a share of each second, in version 1 or 2 of control groups."""
+    """Holds a process to a share of each second, in version 1 or 2 of control groups.
+
+    It also lets the agents go first. On machines of their own they all send at the same moment, and a seed wakes once for many.
+    """
 
     def __init__(self, pid):
         is_old = os.path.isdir("/sys/fs/cgroup/cpu")
@@ -37,6 +42,7 @@ class Limit:
         quota = int(CORES * 1e6)
         for name, value in [("cpu.cfs_period_us", 1000000), ("cpu.cfs_quota_us", quota)] if is_old else [("cpu.max", "%d 1000000" % quota)]:
             write(self.group, name, value)
+        write(self.group, *(("cpu.shares", 2) if is_old else ("cpu.weight", 1)))
         write(self.group, "cgroup.procs", pid)
 
     def end(self):
@@ -111,26 +117,26 @@ def blocks_again(store):
     return round(max(at for at, block in stored if not block.get(3) and fields(block[1])[5] / 1000 < killed + 3) - killed, 1)
 
 
+def links(store):
+    return traffic([process.pid for _, process in store.seeds.values()])[1]
+
+
 def main():
     publish("Seed", "Tui", "Load")
-    counts = [int(n) for n in option("--counts", "1,2,3").split(",")]
-    for seeds in counts:
-        with Store(seeds) as store, Cluster() as other:
-            nodes, rest = seeds * EACH, (max(counts) - seeds) * EACH
-            if rest:
-                other.seed("--no-agent")
-                other.load("--nodes", str(rest))
-                until("the other monitor", lambda: list(other.states().values()).count("up") == rest, 600, 5)
-            store.load("--nodes", str(nodes))
-            until("%d nodes up" % nodes, lambda: list(store.states().values()).count("up") == nodes, 600, 5)
-            pids = [process.pid for _, process in store.seeds.values()]
-            links = [[]]
-            until("the agents to spread", lambda: links.append(traffic(pids)[1]) or links[-1] == links[-2], 600, 20)
-            time.sleep(option("--warm", 60))
-            line = measure(store, nodes, option("--seconds", 60))
-            if seeds == counts[-1] > 1:
-                line["blocks_again_s"] = blocks_again(store)
-            print(json.dumps(line), flush=True)
+    with contextlib.ExitStack() as stack, ThreadPoolExecutor() as threads:
+        stores = [stack.enter_context(Store(int(n))) for n in option("--counts", "1,2,3").split(",")]
+        for store in reversed(stores):
+            for n in range(len(store.seeds)):
+                store.load("--nodes", str(EACH), "--prefix", "l%d" % n, "--dice", str(n + 1))
+            until("all nodes up", lambda: list(store.states().values()).count("up") == len(store.seeds) * EACH, 600, 5)
+        seen = [[]]
+        until("the agents to spread", lambda: seen.append(links(stores[-1])) or seen[-1] == seen[-2], 600, 20)
+        time.sleep(option("--warm", 200))
+        lines = list(threads.map(lambda store: measure(store, len(store.seeds) * EACH, option("--seconds", 90)), stores))
+        if "--kill" in sys.argv:
+            lines[-1]["blocks_again_s"] = blocks_again(stores[-1])
+        for line in lines:
+            print(json.dumps({**line, "times_first": round(line["agents_per_core"] / lines[0]["agents_per_core"], 2)}), flush=True)
 
 
 main()
