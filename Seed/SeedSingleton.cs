@@ -65,7 +65,16 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
 
             Timers.StartSingleTimer(nameof(StartAgain), new StartAgain(taken.PersistenceId), Calm);
         });
-        Receive<StartAgain>(again => throw new InvalidOperationException($"another seed wrote the journal of {again.PersistenceId}"));
+        Receive<StartAgain>(again =>
+        {
+            // A seed takes some seconds to end. It must not take the journal back meanwhile, and judge nodes that it no longer hears.
+            if (ProgramShutdown.Get(Context.System).Reason is null)
+            {
+                throw new InvalidOperationException($"another seed wrote the journal of {again.PersistenceId}");
+            }
+
+            Context.Stop(Self);
+        });
         ReceiveAny(_actors.Door.Forward);
     }
 

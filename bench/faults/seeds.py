@@ -261,7 +261,8 @@ def main():
         downs = sorted({e["node"] for e in changes if e["to"] == "down"})
         doubted = collections.Counter(e["to"] for e in changes if e["node"] not in victims)
         if doubted:
-            play.violations.append("nodes that were well changed their states: %s" % dict(doubted))
+            play.violations.append("nodes that were well changed their states: %s, first %s" % (
+                dict(doubted), min((e["time"], e["reason"]) for e in changes if e["node"] not in victims)))
         if downs != victims:
             play.violations.append("the ledger has outages of %s, and %s were down" % (downs, victims))
         told = collections.Counter(a["node"] for m in store.box.got if m["kind"] == "firing" for a in m["alerts"] if a["rule"] == "node-unreachable")
