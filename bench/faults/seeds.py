@@ -218,14 +218,18 @@ def fault(store, dice, faults):
         process.terminate()
         process.wait(60)
     revive(store)
-    time.sleep(dice.uniform(12, 20))
+    for _ in range(round(dice.uniform(12, 20))):
+        time.sleep(1)
+        for ended in revive(store):
+            print("%s  %s has ended by itself, and is started again" % (time.strftime("%X"), ended), file=sys.stderr, flush=True)
 
 
 def revive(store):
-    """As a service manager does it."""
-    for name, (_, process) in store.seeds.items():
-        if process.poll() is not None:
-            store.run_seed(name)
+    """As a service manager does it. Gives the names of those that had ended."""
+    ended = [name for name, (_, process) in store.seeds.items() if process.poll() is not None]
+    for name in ended:
+        store.run_seed(name)
+    return ended
 
 
 def outage(store, number, down_for):
