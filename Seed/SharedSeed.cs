@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Akka.Cluster.Sharding;
 using Akka.Cluster.Tools.Singleton;
+using ClusterMonitor.Seed.Checks.Mesh;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Nodes;
@@ -126,7 +127,7 @@ internal static class SharedSeed
         var samples = system.ActorOf(Props.Create(() => new SampleSender(singleton, mostBytes, dice)), "samples");
         system.ActorOf(Props.Create(() => new Archivist(archiving, local, ActorRefs.Nobody, database, clock)), SeedPaths.Archive);
         var settings = new NodesSettings(options.Name, incarnation) { KeepRaw = options.KeepRaw, ArchiveLag = TimeSpan.FromHours(6) };
-        var around = new ShardedNodes(settings, database, local, samples, clock);
+        var around = new ShardedNodes(settings, database, local, samples, clock) { IsPing = r => Ping.PeerOf(r) is not null };
         var history = new HistoryReader(database, text => log.Warning("{Text}", text));
         var (sharding, shards) = (ClusterSharding.Get(system), ClusterShardingSettings.Create(system));
         return await sharding.StartAsync(

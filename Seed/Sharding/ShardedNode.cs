@@ -1,5 +1,4 @@
 using Akka.Cluster.Sharding;
-using ClusterMonitor.Seed.Checks.Mesh;
 using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.Nodes.History;
 
@@ -12,6 +11,9 @@ namespace ClusterMonitor.Seed.Sharding;
 internal sealed record ShardedNodes(NodesSettings Settings, INodeJournal Journal, IActorRef Local, IActorRef Samples, TimeProvider Clock)
 {
     public SchemaPool Schemas { get; } = new();
+
+    /// <summary>Whether a result is of a ping between agents, and not of a service.</summary>
+    public required Func<CheckResult, bool> IsPing { get; init; }
 }
 
 /// <summary>
@@ -43,9 +45,9 @@ internal sealed class ShardedNode : ReceiveActor
     {
         Receive<NodeSampled>(_around.Samples.Forward);
 
-        // Every node measures distances all the time: as single messages they would cost two seeds more than the samples do.
+        // Every node measures distances all the time: as single messages they would be most of those between two seeds.
         Receive<ChecksSeen>(
-            seen => (seen.Results.All(r => Ping.PeerOf(r) is not null) ? _around.Samples : _registry).Tell(seen, Self),
+            seen => (seen.Results.All(_around.IsPing) ? _around.Samples : _registry).Tell(seen, Self),
             _ => Sender.Equals(_node));
         Receive<HistoryReadable>(_ =>
         {

@@ -41,7 +41,7 @@ public sealed class FolderTests
         ("Seed", "Alerts", ["Common", "Upgrade", "Journal", "Nodes"]),
         ("Seed", "Checks", ["Common", "Journal", "Membership", "Alerts"]),
         ("Seed", "Fleet", ["Common", "Nodes", "Membership", "Alerts"]),
-        ("Seed", "Sharding", ["Common", "Nodes", "Membership", "Checks", "Fleet"]),
+        ("Seed", "Sharding", ["Common", "Nodes", "Membership", "Fleet"]),
         ("Seed", "Setup", ["Common", "Alerts", "Trust"]),
         ("Seed", "Care", ["Common", "Nodes"]),
         ("Seed", "Reports", ["Common", "Nodes", "Alerts"]),
