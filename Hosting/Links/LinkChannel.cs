@@ -15,6 +15,9 @@ internal sealed class LinkChannel(
 
     public int Number { get; set; }
 
+    /// <summary>Called when the peer closes it, or its link ends; before Akka hears of that.</summary>
+    public Action Lost { get; init; } = () => { };
+
     /// <summary>Null: the peer has accepted it; else why it has not.</summary>
     public Task<string?> Answer => _answer.Task;
 
@@ -43,10 +46,18 @@ internal sealed class LinkChannel(
                 Notify(new InboundPayload(ByteString.CopyFrom(content.Span)));
                 break;
             case FrameKind.Close:
+                Lost();
                 _answer.TrySetResult("the link ended");
                 Notify(new Disassociated(DisassociateInfo.Unknown));
                 break;
         }
+    }
+
+    /// <summary>Closes it on both sides.</summary>
+    public void End()
+    {
+        link.Close(Number);
+        Take(FrameKind.Close, default);
     }
 
     public override bool Write(ByteString payload) => link.Send(FrameKind.Data, Number, payload.Span);

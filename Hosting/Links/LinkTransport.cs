@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Akka.Remote;
 using Akka.Remote.Transport;
 
@@ -15,6 +16,7 @@ public sealed class LinkTransport : Transport
     private readonly PeerLinks _links;
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new();
     private readonly ExtendedActorSystem _system;
+    private readonly ConcurrentDictionary<LinkAddress, LinkChannel> _toSeeds = new();
     private LinkAddress _own;
 
     /// <summary>Akka makes it, by its name in the configuration.</summary>
@@ -48,6 +50,11 @@ public sealed class LinkTransport : Transport
             var link = await _links.WayToAsync(remoteAddress).ConfigureAwait(false);
             var channel = new LinkChannel(link, _own.ToAddress(Scheme), remoteAddress, Door(link, LinkAddress.Of(remoteAddress))).Start();
             channel.Number = link.Open(channel, LinkAddress.Of(remoteAddress).ToString(), _own.ToString());
+            if (_links.Settings.Listens && link.Peer.Role == PeerRoles.Seed)
+            {
+                _toSeeds[LinkAddress.Of(remoteAddress)] = channel;
+            }
+
             var refusal = channel.Number == 0
                 ? "the link ended"
                 : await channel.Answer.WaitAsync(_links.Settings.HandshakePatience).ConfigureAwait(false);
@@ -79,6 +86,7 @@ public sealed class LinkTransport : Transport
             var association = new LinkChannel(link, _own.ToAddress(Scheme), from.ToAddress(Scheme), Door(link, from))
             {
                 Number = channel,
+                Lost = () => EndOutbound(from),
             }.Start();
             link.Accept(channel, association);
             link.Send(FrameKind.Accept, channel, default);
@@ -101,6 +109,18 @@ public sealed class LinkTransport : Transport
 
         link.Accept(channel, new Relay(other, number, source, target));
         return null;
+    }
+
+    /// <summary>
+    /// Akka stops reading its outbound association when an inbound one comes, and never resumes. A seed that has given up the inbound one
+    /// writes to the other and would not be heard again, so both end together.
+    /// </summary>
+    private void EndOutbound(LinkAddress seed)
+    {
+        if (_toSeeds.TryRemove(seed, out var outbound))
+        {
+            outbound.End();
+        }
     }
 
     /// <summary>Filters the payloads of peers that are no seeds; null for seeds.</summary>

@@ -6,8 +6,8 @@ namespace Hocon.Tests.Links;
 internal static class AkkaBytes
 {
     /// <summary>A handshake that comes from there.</summary>
-    public static byte[] Associate(Address origin) =>
-        Message((2, Message((1, 1), (2, Message((1, AddressOf(origin, "test")), (2, 7UL))))));
+    public static byte[] Associate(Address origin, ulong uid = 7, string protocol = "test") =>
+        Message((2, Message((1, 1), (2, Message((1, AddressOf(origin, protocol)), (2, uid))))));
 
     /// <summary>A message from one actor to another.</summary>
     /// <param name="recipient">Path with address.</param>

@@ -1,3 +1,6 @@
+using Akka.Actor.Dsl;
+using Akka.Event;
+using Akka.Remote;
 using ClusterMonitor.Tests;
 
 namespace Hocon.Tests.Links;
@@ -5,6 +8,8 @@ namespace Hocon.Tests.Links;
 /// <summary>Seeds dial each other as soon as they know of each other, often at the same moment.</summary>
 public sealed class CrossingDialTests : IAsyncLifetime
 {
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
+
     private readonly TemporaryFolder _folder = new();
     private readonly TestCertificates _certificates = new();
     private readonly List<ActorSystem> _seeds = [];
@@ -27,8 +32,45 @@ public sealed class CrossingDialTests : IAsyncLifetime
         Task<Link>[] dials = [Dial(north, south), Dial(south, north)];
         north.Open(OpenDoor.Guard);
         south.Open(OpenDoor.Guard);
-        var links = await Task.WhenAll(dials).WaitAsync(TimeSpan.FromSeconds(60));
+        var links = await Task.WhenAll(dials).WaitAsync(s_patience);
         Assert.Equal([false, true], links.Select(link => link.IsDialled).Order());
+    }
+
+    /// <summary>Akka drops its own association in this way when it learns from the peer's that the peer has restarted.</summary>
+    [Fact]
+    public async Task A_seed_hears_one_that_gives_up_its_own_association_and_goes_on_with_the_other()
+    {
+        var (north, south) = (Start("north"), Start("south"));
+        north.Open(OpenDoor.Guard);
+        south.Open(OpenDoor.Guard);
+        await AnswerAsync(_seeds[0], north.AddressOf(new HostPort(south.Own.Host, south.Own.Port)));
+
+        var read = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var listener = _seeds[0].ActorOf(actor => actor.Receive<AssociatedEvent>(e => e.IsInbound, (_, _) => read.TrySetResult()));
+        _seeds[0].EventStream.Subscribe<AssociatedEvent>(listener);
+        var link = south.Find(north.Own)!;
+        var second = link.Open(new Unread(), north.Own.ToString(), south.Own.ToString());
+        var uid = unchecked((ulong)AddressUidExtension.Uid(_seeds[1]));
+        link.Send(FrameKind.Data, second, AkkaBytes.Associate(south.Own.ToAddress(), uid, LinkTransport.Scheme));
+        await read.Task.WaitAsync(s_patience);
+        link.Close(second);
+
+        await AnswerAsync(_seeds[1], south.AddressOf(new HostPort(north.Own.Host, north.Own.Port)));
+    }
+
+    private static async Task AnswerAsync(ActorSystem asks, Address asked)
+    {
+        var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var asker = asks.ActorOf(
+            actor => actor.Receive<ActorIdentity>(i => i.Subject is not null, (_, _) => answered.TrySetResult()));
+        using var patience = new CancellationTokenSource(s_patience);
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        while (!answered.Task.IsCompleted)
+        {
+            Assert.False(patience.IsCancellationRequested, $"{asked} does not answer");
+            asks.ActorSelection($"{asked}/user").Tell(new Identify(null), asker);
+            await timer.WaitForNextTickAsync();
+        }
     }
 
     private static Task<Link> Dial(PeerLinks from, PeerLinks to) =>
@@ -41,5 +83,12 @@ public sealed class CrossingDialTests : IAsyncLifetime
         _certificates.Install(data.SeedCertificate, name, PeerRoles.Seed);
         _seeds.Add(MonitorSystem.Start(AkkaConfig.ForSeed(settings, data), null));
         return PeerLinks.Of(_seeds[^1]);
+    }
+
+    private sealed class Unread : IChannelEnd
+    {
+        public void Take(FrameKind kind, ReadOnlyMemory<byte> content)
+        {
+        }
     }
 }
