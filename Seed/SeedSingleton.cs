@@ -49,7 +49,14 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
             CompareFiles(address.ToString());
         });
         Receive<SampleBatch>(batch => Context.Child(SingletonParts.Samples).Forward(batch));
-        Receive<AgentNews>(news => _actors.Membership.Tell(Read(news), Self));
+        Receive<AgentNews>(news =>
+        {
+            var read = Read(news);
+            if (read is not LinkNews { Open: false, Left: false } broken || !_sight.MayBeMoving(broken.Address))
+            {
+                _actors.Membership.Tell(read, Self);
+            }
+        });
         Receive<SingletonEnds>(_ => EndAsync().PipeTo(Self, Self, () => new Stopped(), _ => new Stopped()));
         Receive<Stopped>(_ => Context.Stop(Self));
 

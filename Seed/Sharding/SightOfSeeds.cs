@@ -4,7 +4,8 @@ using ClusterMonitor.Seed.Membership;
 namespace ClusterMonitor.Seed.Sharding;
 
 /// <summary>
-/// Evidence of the seeds of a database about the agents that are linked to them: the singleton's evidence. Thread-safe.
+/// Evidence of the seeds of a database about the agents that are linked to them: the singleton's evidence.
+/// The singleton writes it; any thread may read.
 /// </summary>
 internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
 {
@@ -35,7 +36,7 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
     }
 
     /// <summary>The actor that speaks for the seed to which the agent is linked; null: that seed is gone.</summary>
-    public IActorRef? SpeakerOf(Address agent) => _seedOf.TryGetValue(agent, out var seed) ? _seeds.GetValueOrDefault(seed)?.Speaks : null;
+    public IActorRef? SpeakerOf(Address agent) => SightOf(agent)?.Speaks;
 
     /// <summary>An agent is linked to the seed with this address.</summary>
     public void Linked(Address agent, Address seed) => _seedOf[agent] = seed;
@@ -44,8 +45,21 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
     public void Hear(IActorRef speaks, SeedSight sight)
     {
         var silent = sight.Silent.ToDictionary(s => Address.Parse(s.Address), s => s.Ms);
-        _seeds[speaks.Path.Address] = new Sight(speaks, sight.Address, clock.GetTimestamp(), silent) { Files = sight.Files };
+        NoticeLapses();
+        _seeds[speaks.Path.Address] = new Sight(speaks, sight.Address, clock.GetTimestamp(), silent)
+        {
+            Files = sight.Files,
+            Lapses = _seeds.GetValueOrDefault(speaks.Path.Address)?.Lapses ?? [],
+        };
+        NoticeLapses();
         Forget();
+    }
+
+    /// <summary>Whether the agent may have left its seed for another one, with a goodbye that was lost.</summary>
+    public bool MayBeMoving(Address agent)
+    {
+        NoticeLapses();
+        return SightOf(agent) is { } sight && IsExcused(agent, sight);
     }
 
     /// <summary>Forgets the seeds that are gone, with their agents.</summary>
@@ -62,20 +76,38 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
     }
 
     /// <inheritdoc/>
-    public long? SilentMs(Address address) =>
-        _seedOf.TryGetValue(address, out var seed) && _seeds.TryGetValue(seed, out var sight)
-            && sight.Silent.GetValueOrDefault(address) is var silent && silent < long.MaxValue
-            ? Math.Max(0, silent + Counted(clock.GetElapsedTime(sight.At)) - (seed.HasLocalScope ? CutOffMs() : 0))
-            : null;
-
-    /// <summary>
-    /// A seed that hears no other one may be cut off itself, and then hears none of its agents either. It soon learns whether it goes on.
-    /// </summary>
-    /// <returns>Silence that doesn't count against its agents.</returns>
-    private long CutOffMs()
+    public long? SilentMs(Address address)
     {
-        var alone = _seeds.Where(s => s.Key.HasGlobalScope).Select(s => clock.GetElapsedTime(s.Value.At)).DefaultIfEmpty().Min();
-        return alone > Usual && alone < Usual + Move ? (long)(alone - Usual).TotalMilliseconds : 0;
+        if (SightOf(address) is not { } sight)
+        {
+            return null;
+        }
+
+        var told = sight.Silent.GetValueOrDefault(address);
+        long? silent = told < long.MaxValue ? told + Counted(clock.GetElapsedTime(sight.At)) : null;
+        return IsExcused(address, sight) ? Math.Min(silent ?? long.MaxValue, (long)Usual.TotalMilliseconds) : silent;
+    }
+
+    private Sight? SightOf(Address agent) => _seedOf.TryGetValue(agent, out var seed) ? _seeds.GetValueOrDefault(seed) : null;
+
+    private bool IsExcused(Address agent, Sight sight) => sight.Lapses.Any(l => IsRecent(l.At) && !l.SilentBefore.Contains(agent));
+
+    private bool IsRecent(long at) => clock.GetElapsedTime(at) < Usual + Move;
+
+    /// <summary>The singleton's own seed has a lapse when it hears no other one: it may be the one that is cut off.</summary>
+    private void NoticeLapses()
+    {
+        var others = _seeds.Where(s => s.Key.HasGlobalScope).Max(s => (long?)s.Value.At);
+        foreach (var (seed, sight) in _seeds)
+        {
+            if ((seed.HasLocalScope ? others : sight.At) is { } heard
+                && clock.GetElapsedTime(heard) > Usual && IsRecent(heard) && sight.Lapses.All(l => l.At != heard))
+            {
+                var since = (clock.GetElapsedTime(heard, sight.At) + Usual).TotalMilliseconds;
+                var lapse = new Lapse(heard, [.. sight.Silent.Where(a => a.Value > since).Select(a => a.Key)]);
+                _seeds[seed] = sight with { Lapses = [.. sight.Lapses.Where(l => IsRecent(l.At)), lapse] };
+            }
+        }
     }
 
     /// <summary>The silence of a seed says nothing about its agents, until they had time to reach another one.</summary>
@@ -85,5 +117,12 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
     private sealed record Sight(IActorRef Speaks, string Place, long At, IReadOnlyDictionary<Address, long> Silent)
     {
         public required IReadOnlyDictionary<string, ulong> Files { get; init; }
+
+        public required IReadOnlyList<Lapse> Lapses { get; init; }
     }
+
+    /// <summary>A seed was not heard for a while. Its agents may have left it, and it learns that only when its network is back.</summary>
+    /// <param name="At">When it was heard last.</param>
+    /// <param name="SilentBefore">Agents whose silence has another reason.</param>
+    private sealed record Lapse(long At, HashSet<Address> SilentBefore);
 }

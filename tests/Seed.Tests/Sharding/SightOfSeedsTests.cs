@@ -59,6 +59,45 @@ public sealed class SightOfSeedsTests : IDisposable
         Assert.Equal(12_000, _sight.SilentMs(Agent));
     }
 
+    [Theory]
+    [InlineData(6_000)]
+    [InlineData(long.MaxValue)]
+    public void A_seed_that_is_back_cannot_hold_it_against_an_agent_that_it_went_to_another_one(long silentMs)
+    {
+        var (other, dead) = (new Elsewhere(), Agent.WithPort(40002));
+        _sight.Linked(Agent, other.Path.Address);
+        _sight.Linked(dead, other.Path.Address);
+        _sight.Hear(other, Sight((dead, 4_000)));
+        Assert.False(_sight.MayBeMoving(Agent));
+
+        // The end of a link may be told before the next report.
+        _clock.Move(TimeSpan.FromSeconds(6));
+        Assert.True(_sight.MayBeMoving(Agent));
+        _sight.Hear(other, Sight((Agent, silentMs), (dead, 10_000)));
+        Assert.Equal((1_000, 10_000), (_sight.SilentMs(Agent), _sight.SilentMs(dead)));
+        Assert.Equal((true, false), (_sight.MayBeMoving(Agent), _sight.MayBeMoving(dead)));
+
+        // Further lapses neither shorten its time nor add to it.
+        _clock.Move(TimeSpan.FromSeconds(2));
+        _sight.Hear(other, Sight((Agent, 8_000)));
+        Assert.Equal(1_000, _sight.SilentMs(Agent));
+        _clock.Move(TimeSpan.FromSeconds(4));
+        _sight.Hear(other, Sight((Agent, 12_000)));
+        Assert.Equal((12_000, false), (_sight.SilentMs(Agent), _sight.MayBeMoving(Agent)));
+    }
+
+    [Fact]
+    public void The_agents_of_the_singleton_keep_their_time_when_it_hears_the_others_again()
+    {
+        _sight.Linked(Agent, Seed);
+        Hear();
+        _sight.Hear(new Elsewhere(), Sight());
+        _clock.Move(TimeSpan.FromSeconds(6));
+        _sight.Hear(new Elsewhere(), Sight());
+        Hear(new AgentSilence { Address = Agent.ToString(), Ms = long.MaxValue });
+        Assert.Equal((1_000, true), (_sight.SilentMs(Agent), _sight.MayBeMoving(Agent)));
+    }
+
     [Fact]
     public void A_seed_that_is_gone_has_neither_agents_nor_an_address()
     {
@@ -84,6 +123,9 @@ public sealed class SightOfSeedsTests : IDisposable
         Assert.Equal([("rules.conf", "a:4053")], _sight.FilesUnlike("b:4053"));
         Assert.Empty(_sight.FilesUnlike("c:4053"));
     }
+
+    private static SeedSight Sight(params (Address Agent, long Ms)[] silent) =>
+        new() { Address = "b:4053", Silent = { silent.Select(s => new AgentSilence { Address = s.Agent.ToString(), Ms = s.Ms }) } };
 
     private void Hear(params AgentSilence[] silent)
     {
