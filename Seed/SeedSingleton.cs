@@ -38,7 +38,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
 
         Receive<NodeHello>(hello =>
         {
-            _sight.Linked(Address.Parse(hello.Address), Sender.Path.Address);
+            _sight.Linked(hello.NodeId, Address.Parse(hello.Address), Sender.Path.Address);
             _actors.Nodes.Forward(hello);
         });
         Receive<SeedSight>(sight =>
@@ -52,7 +52,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         Receive<AgentNews>(news =>
         {
             var read = Read(news);
-            if (read is not LinkNews { Open: false, Left: false } broken || !_sight.MayBeMoving(broken.Address))
+            if (read is not LinkNews { Open: false, Left: false } broken || _sight.Broke(broken.Address))
             {
                 _actors.Membership.Tell(read, Self);
             }

@@ -23,6 +23,7 @@ internal sealed partial class AvailabilityJudge(MembershipBook book, NodeStateMa
     private readonly MemberTable _members = new();
     private readonly Dictionary<(string Id, string Name, string Reason), long> _refusedMono = [];
     private Moment _last;
+    private long _arrivalMono = NodeFacts.Never;
 
     /// <summary>Nodes and ledgers.</summary>
     public MembershipBook Book => book;
@@ -66,6 +67,11 @@ internal sealed partial class AvailabilityJudge(MembershipBook book, NodeStateMa
         {
             Refuse(hello, address, refusal, now, effects);
             return effects;
+        }
+
+        if (known is { Facts.Awaited: true })
+        {
+            _arrivalMono = now.MonoMs;
         }
 
         var (before, from) = (known?.Hello, known?.Address);
@@ -128,6 +134,12 @@ internal sealed partial class AvailabilityJudge(MembershipBook book, NodeStateMa
             }
 
             IsCalm = false;
+            if (node.Facts is { Awaited: true, Judged: AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityUnknown }
+                && AvailabilityTiming.StillArriving(now.MonoMs - node.Facts.WatchedSinceMono, now.MonoMs - _arrivalMono))
+            {
+                continue;
+            }
+
             if (!sampled
                 && node.Address is { } address
                 && evidence.SilentMs(address) is { } silent)

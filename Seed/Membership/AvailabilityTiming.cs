@@ -23,6 +23,11 @@ internal sealed record AvailabilityTiming(
     /// </summary>
     public const long MoveMs = 10_000;
 
+    /// <summary>Thousands of agents take longer to connect than one: the wait for the rest goes on while they keep arriving.</summary>
+    /// <param name="waitedMs">Since they lost their seed.</param>
+    /// <param name="sinceArrivalMs">Since the last one of them arrived.</param>
+    public static bool StillArriving(double waitedMs, double sinceArrivalMs) => sinceArrivalMs < 3_000 && waitedMs < 120_000;
+
     /// <summary>The timing of a seed: a node is suspect after 2.7 s of silence, and unreachable after 2.9 s.</summary>
     /// <param name="downAfterMs"><c>monitor.cluster.down-after</c>.</param>
     public static AvailabilityTiming Usual(long downAfterMs) => Of(overdueMs: 2_700, downAfterMs, pauseMs: 1_700);

@@ -17,7 +17,8 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
     /// <summary>After this long without a word a seed has ended, with its links and clusters.</summary>
     private static readonly TimeSpan Gone = TimeSpan.FromSeconds(20);
 
-    private readonly ConcurrentDictionary<Address, Address> _seedOf = [];
+    private readonly ConcurrentDictionary<Address, AgentLink> _links = [];
+    private readonly Dictionary<string, Address> _addressOf = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<Address, Sight> _seeds = [];
 
     /// <summary>HOST:PORT of the seeds that live.</summary>
@@ -38,61 +39,103 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
     /// <summary>The actor that speaks for the seed to which the agent is linked; null: that seed is gone.</summary>
     public IActorRef? SpeakerOf(Address agent) => SightOf(agent)?.Speaks;
 
-    /// <summary>An agent is linked to the seed with this address.</summary>
-    public void Linked(Address agent, Address seed) => _seedOf[agent] = seed;
+    /// <summary>A node's agent is linked to the seed with this address.</summary>
+    public void Linked(string nodeId, Address agent, Address seed)
+    {
+        if (_addressOf.GetValueOrDefault(nodeId) is { } before && !before.Equals(agent))
+        {
+            Left(nodeId, before);
+        }
+
+        _addressOf[nodeId] = agent;
+        _links[agent] = new AgentLink(nodeId, seed, HasEnded: false);
+    }
+
+    /// <summary>An agent's link has ended without a goodbye.</summary>
+    /// <returns>False: that says nothing about the agent. It may have left for another seed, with a goodbye that was lost.</returns>
+    public bool Broke(Address agent)
+    {
+        NoticeLapses();
+        End(agent);
+        return SightOf(agent) is not { } sight || !IsExcused(agent, sight);
+    }
 
     /// <summary>A seed has reported its silent agents.</summary>
     public void Hear(IActorRef speaks, SeedSight sight)
     {
-        var silent = sight.Silent.ToDictionary(s => Address.Parse(s.Address), s => s.Ms);
         NoticeLapses();
-        _seeds[speaks.Path.Address] = new Sight(speaks, sight.Address, clock.GetTimestamp(), silent)
+        var (seed, silent) = (speaks.Path.Address, sight.Silent.ToDictionary(s => Address.Parse(s.Address), s => s.Ms));
+        var before = _seeds.GetValueOrDefault(seed);
+        if (before is not null && !before.Speaks.Equals(speaks))
+        {
+            // The seed has restarted: it would never report the agents of its last process as silent.
+            AgentsOf(seed).ForEach(End);
+        }
+
+        _seeds[seed] = new Sight(speaks, sight.Address, clock.GetTimestamp(), silent)
         {
             Files = sight.Files,
-            Lapses = _seeds.GetValueOrDefault(speaks.Path.Address)?.Lapses ?? [],
+            Lapses = before?.Lapses ?? [],
         };
         NoticeLapses();
         Forget();
     }
 
-    /// <summary>Whether the agent may have left its seed for another one, with a goodbye that was lost.</summary>
-    public bool MayBeMoving(Address agent)
-    {
-        NoticeLapses();
-        return SightOf(agent) is { } sight && IsExcused(agent, sight);
-    }
-
     /// <summary>Forgets the seeds that are gone, with their agents.</summary>
     public void Forget()
     {
-        foreach (var gone in _seeds.Where(s => clock.GetElapsedTime(s.Value.At) >= Gone).Select(s => s.Key).ToList())
+        foreach (var (seed, _) in _seeds.Where(s => clock.GetElapsedTime(s.Value.At) >= Gone && !s.Value.Lapses.Any(Lasts)))
         {
-            _seeds.TryRemove(gone, out _);
-            foreach (var agent in _seedOf.Where(a => a.Value.Equals(gone)).Select(a => a.Key).ToList())
-            {
-                _seedOf.TryRemove(agent, out _);
-            }
+            _seeds.TryRemove(seed, out _);
+            AgentsOf(seed).ForEach(agent => _links.TryRemove(agent, out _));
         }
     }
 
     /// <inheritdoc/>
     public long? SilentMs(Address address)
     {
-        if (SightOf(address) is not { } sight)
+        if (!_links.TryGetValue(address, out var link) || !_seeds.TryGetValue(link.Seed, out var sight))
         {
             return null;
         }
 
-        var told = sight.Silent.GetValueOrDefault(address);
+        var told = link.HasEnded ? long.MaxValue : sight.Silent.GetValueOrDefault(address);
         long? silent = told < long.MaxValue ? told + Counted(clock.GetElapsedTime(sight.At)) : null;
         return IsExcused(address, sight) ? Math.Min(silent ?? long.MaxValue, (long)Usual.TotalMilliseconds) : silent;
     }
 
-    private Sight? SightOf(Address agent) => _seedOf.TryGetValue(agent, out var seed) ? _seeds.GetValueOrDefault(seed) : null;
+    private Sight? SightOf(Address agent) => _links.TryGetValue(agent, out var link) ? _seeds.GetValueOrDefault(link.Seed) : null;
 
-    private bool IsExcused(Address agent, Sight sight) => sight.Lapses.Any(l => IsRecent(l.At) && !l.SilentBefore.Contains(agent));
+    private List<Address> AgentsOf(Address seed) => [.. _links.Where(l => l.Value.Seed.Equals(seed)).Select(l => l.Key)];
+
+    private void End(Address agent)
+    {
+        if (_links.TryGetValue(agent, out var link))
+        {
+            _links[agent] = link with { HasEnded = true };
+        }
+    }
+
+    /// <summary>A node speaks from another address. Another node may have its last one by now.</summary>
+    private void Left(string nodeId, Address agent)
+    {
+        if (_links.TryGetValue(agent, out var link) && link.NodeId == nodeId)
+        {
+            _links.TryRemove(agent, out _);
+            if (_seeds.TryGetValue(link.Seed, out var sight))
+            {
+                var now = clock.GetTimestamp();
+                _seeds[link.Seed] = sight with { Lapses = [.. sight.Lapses.Where(Lasts).Select(l => l with { ArrivalAt = now })] };
+            }
+        }
+    }
+
+    private bool IsExcused(Address agent, Sight sight) => sight.Lapses.Any(l => Lasts(l) && !l.SilentBefore.Contains(agent));
 
     private bool IsRecent(long at) => clock.GetElapsedTime(at) < Usual + Move;
+
+    private bool Lasts(Lapse lapse) => IsRecent(lapse.At) || AvailabilityTiming.StillArriving(
+        clock.GetElapsedTime(lapse.At).TotalMilliseconds, clock.GetElapsedTime(lapse.ArrivalAt).TotalMilliseconds);
 
     /// <summary>The singleton's own seed has a lapse when it hears no other one: it may be the one that is cut off.</summary>
     private void NoticeLapses()
@@ -104,8 +147,8 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
                 && clock.GetElapsedTime(heard) > Usual && IsRecent(heard) && sight.Lapses.All(l => l.At != heard))
             {
                 var since = (clock.GetElapsedTime(heard, sight.At) + Usual).TotalMilliseconds;
-                var lapse = new Lapse(heard, [.. sight.Silent.Where(a => a.Value > since).Select(a => a.Key)]);
-                _seeds[seed] = sight with { Lapses = [.. sight.Lapses.Where(l => IsRecent(l.At)), lapse] };
+                var lapse = new Lapse(heard, heard, [.. sight.Silent.Where(a => a.Value > since).Select(a => a.Key)]);
+                _seeds[seed] = sight with { Lapses = [.. sight.Lapses.Where(Lasts), lapse] };
             }
         }
     }
@@ -113,6 +156,8 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
     /// <summary>The silence of a seed says nothing about its agents, until they had time to reach another one.</summary>
     private static long Counted(TimeSpan silence) =>
         (long)(silence < Usual ? silence : silence < Usual + Move ? Usual : silence - Move).TotalMilliseconds;
+
+    private sealed record AgentLink(string NodeId, Address Seed, bool HasEnded);
 
     private sealed record Sight(IActorRef Speaks, string Place, long At, IReadOnlyDictionary<Address, long> Silent)
     {
@@ -123,6 +168,7 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
 
     /// <summary>A seed was not heard for a while. Its agents may have left it, and it learns that only when its network is back.</summary>
     /// <param name="At">When it was heard last.</param>
+    /// <param name="ArrivalAt">When one of its agents last said hello from another address.</param>
     /// <param name="SilentBefore">Agents whose silence has another reason.</param>
-    private sealed record Lapse(long At, HashSet<Address> SilentBefore);
+    private sealed record Lapse(long At, long ArrivalAt, HashSet<Address> SilentBefore);
 }

@@ -232,14 +232,26 @@ def revive(store):
     return ended
 
 
+def seeds_of(store, agent):
+    """The processes to which it has a link."""
+    sockets = subprocess.run(["ss", "-tnpH"], capture_output=True, text=True, check=True).stdout.splitlines()
+    ports = {int(line.split()[4].rsplit(":", 1)[1]) for line in sockets if "pid=%d," % agent.pid in line}
+    return [process for port, process in store.seeds.values() if port in ports]
+
+
 def outage(store, number, down_for):
-    """A machine that really goes down, and comes back."""
+    """A machine that really goes down. The second one takes its seed with it, which starts again at once."""
     name = "victim-%d" % number
     agent = store.start(program("NodeAgent"), "--seed", "127.0.0.1:%d" % store.port, "--data", store.data, "--name", name, log="victims.log")
     until(name + " to be up", lambda: store.states().get(name) == "up", 120, 1)
     time.sleep(5)
+    for seed in seeds_of(store, agent) if number == 1 else []:
+        print("%s  killed together with %s" % (time.strftime("%X"), name), file=sys.stderr, flush=True)
+        seed.kill()
+        seed.wait()
     agent.kill()
     agent.wait()
+    revive(store)
     until(name + " to be down", lambda: store.states().get(name) == "down", 120, 1)
     time.sleep(down_for)
     return name

@@ -79,6 +79,31 @@ public sealed class AvailabilityJudgeTests
         Assert.False(_watch.IsCalm);
     }
 
+    [Theory]
+    [InlineData(false, AvailabilityUnknown, AvailabilityDown)]
+    [InlineData(true, AvailabilityUp, AvailabilityUnreachable)]
+    public void A_new_judge_waits_for_the_rest_while_agents_keep_arriving(bool takesOver, AvailabilityState waits, AvailabilityState then)
+    {
+        var ids = Enumerable.Range(0, 21).Select(n => $"n{n}").ToList();
+        foreach (var (n, id) in ids.Index())
+        {
+            Claim(Hello(id, id), AtB.WithPort(5_000 + n));
+            Sample(id);
+        }
+
+        _watch.Book.Apply(new SeedWatched { TimeMs = _now.WallMs });
+        Take(_watch.Start(_now, takesOver ? 0 : null));
+        foreach (var (n, id) in ids.Skip(1).Index())
+        {
+            Wait(2_000);
+            Claim(Hello(id, id), AtC.WithPort(5_000 + n));
+        }
+
+        Assert.Equal(waits, StateOf("n0"));
+        Wait(3_000);
+        Assert.Equal(then, StateOf("n0"));
+    }
+
     [Fact]
     public void A_maintenance_that_was_ended_does_not_come_back_with_a_snapshot()
     {

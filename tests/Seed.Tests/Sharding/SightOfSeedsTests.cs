@@ -24,7 +24,7 @@ public sealed class SightOfSeedsTests : IDisposable
     public void An_agent_is_as_silent_as_its_seed_says_and_as_the_seed_itself()
     {
         Assert.Null(_sight.SilentMs(Agent));
-        _sight.Linked(Agent, Seed);
+        _sight.Linked("web", Agent, Seed);
         Hear();
         _clock.Move(TimeSpan.FromMilliseconds(400));
         Assert.Equal(400, _sight.SilentMs(Agent));
@@ -38,7 +38,7 @@ public sealed class SightOfSeedsTests : IDisposable
     [Fact]
     public void The_silence_of_a_seed_counts_against_its_agents_only_when_they_had_time_to_reach_another_one()
     {
-        _sight.Linked(Agent, Seed);
+        _sight.Linked("web", Agent, Seed);
         Hear();
         _clock.Move(TimeSpan.FromSeconds(9));
         Assert.Equal(1_000, _sight.SilentMs(Agent));
@@ -49,7 +49,7 @@ public sealed class SightOfSeedsTests : IDisposable
     [Fact]
     public void A_seed_that_hears_no_other_one_waits_with_its_own_agents_as_it_may_be_cut_off()
     {
-        _sight.Linked(Agent, Seed);
+        _sight.Linked("web", Agent, Seed);
         _sight.Hear(new Elsewhere(), new SeedSight { Address = "b:4053" });
         _clock.Move(TimeSpan.FromSeconds(6));
         Hear(new AgentSilence { Address = Agent.ToString(), Ms = 6_000 });
@@ -65,17 +65,12 @@ public sealed class SightOfSeedsTests : IDisposable
     public void A_seed_that_is_back_cannot_hold_it_against_an_agent_that_it_went_to_another_one(long silentMs)
     {
         var (other, dead) = (new Elsewhere(), Agent.WithPort(40002));
-        _sight.Linked(Agent, other.Path.Address);
-        _sight.Linked(dead, other.Path.Address);
+        _sight.Linked("web", Agent, other.Path.Address);
+        _sight.Linked("db", dead, other.Path.Address);
         _sight.Hear(other, Sight((dead, 4_000)));
-        Assert.False(_sight.MayBeMoving(Agent));
-
-        // The end of a link may be told before the next report.
         _clock.Move(TimeSpan.FromSeconds(6));
-        Assert.True(_sight.MayBeMoving(Agent));
         _sight.Hear(other, Sight((Agent, silentMs), (dead, 10_000)));
         Assert.Equal((1_000, 10_000), (_sight.SilentMs(Agent), _sight.SilentMs(dead)));
-        Assert.Equal((true, false), (_sight.MayBeMoving(Agent), _sight.MayBeMoving(dead)));
 
         // Further lapses neither shorten its time nor add to it.
         _clock.Move(TimeSpan.FromSeconds(2));
@@ -83,25 +78,74 @@ public sealed class SightOfSeedsTests : IDisposable
         Assert.Equal(1_000, _sight.SilentMs(Agent));
         _clock.Move(TimeSpan.FromSeconds(4));
         _sight.Hear(other, Sight((Agent, 12_000)));
-        Assert.Equal((12_000, false), (_sight.SilentMs(Agent), _sight.MayBeMoving(Agent)));
+        Assert.Equal(12_000, _sight.SilentMs(Agent));
     }
 
     [Fact]
     public void The_agents_of_the_singleton_keep_their_time_when_it_hears_the_others_again()
     {
-        _sight.Linked(Agent, Seed);
+        _sight.Linked("web", Agent, Seed);
         Hear();
         _sight.Hear(new Elsewhere(), Sight());
         _clock.Move(TimeSpan.FromSeconds(6));
         _sight.Hear(new Elsewhere(), Sight());
         Hear(new AgentSilence { Address = Agent.ToString(), Ms = long.MaxValue });
-        Assert.Equal((1_000, true), (_sight.SilentMs(Agent), _sight.MayBeMoving(Agent)));
+        Assert.Equal((1_000, false), (_sight.SilentMs(Agent), _sight.Broke(Agent)));
+    }
+
+    [Fact]
+    public void A_broken_link_counts_unless_its_seed_was_away_and_an_agent_that_stays_away_is_not_taken_for_heard()
+    {
+        var (other, crashed) = (new Elsewhere(), Agent.WithPort(40002));
+        _sight.Linked("web", Agent, other.Path.Address);
+        _sight.Linked("db", crashed, other.Path.Address);
+        _sight.Hear(other, Sight());
+        Assert.True(_sight.Broke(crashed));
+
+        // The end of a link may be told before the next report.
+        _clock.Move(TimeSpan.FromSeconds(6));
+        Assert.False(_sight.Broke(Agent));
+        _clock.Move(TimeSpan.FromSeconds(6));
+        _sight.Hear(other, Sight());
+        Assert.Null(_sight.SilentMs(Agent));
+    }
+
+    [Fact]
+    public void A_machine_that_died_with_its_seed_is_not_taken_for_heard_when_that_seed_has_restarted()
+    {
+        var (first, second) = (new Elsewhere(1), new Elsewhere(2));
+        _sight.Linked("web", Agent, first.Path.Address);
+        _sight.Hear(first, Sight());
+        _clock.Move(TimeSpan.FromSeconds(12));
+        _sight.Hear(second, Sight());
+        Assert.Null(_sight.SilentMs(Agent));
+        _sight.Linked("web", Agent, second.Path.Address);
+        Assert.Equal(0, _sight.SilentMs(Agent));
+    }
+
+    [Fact]
+    public void The_wait_for_the_agents_of_a_silent_seed_goes_on_while_they_keep_arriving()
+    {
+        var (other, ports) = (new Elsewhere(), Enumerable.Range(50_000, 15).ToList());
+        _sight.Linked("web", Agent, other.Path.Address);
+        ports.ForEach(port => _sight.Linked($"n{port}", Agent.WithPort(port), other.Path.Address));
+        _sight.Hear(other, Sight());
+        foreach (var port in ports)
+        {
+            _clock.Move(TimeSpan.FromSeconds(2));
+            Hear();
+            _sight.Linked($"n{port}", Agent.WithPort(port + 100), Seed);
+            Assert.Equal(1_000, _sight.SilentMs(Agent));
+        }
+
+        _clock.Move(TimeSpan.FromSeconds(3));
+        Assert.Equal(23_000, _sight.SilentMs(Agent));
     }
 
     [Fact]
     public void A_seed_that_is_gone_has_neither_agents_nor_an_address()
     {
-        _sight.Linked(Agent, Seed);
+        _sight.Linked("web", Agent, Seed);
         Hear();
         Assert.Equal(_speaks, _sight.SpeakerOf(Agent));
         Assert.Equal("a:4053", Assert.Single(_sight.Places));
@@ -138,9 +182,9 @@ public sealed class SightOfSeedsTests : IDisposable
 
     private sealed class Speaker : ReceiveActor;
 
-    private sealed class Elsewhere : MinimalActorRef
+    private sealed class Elsewhere(int process = 1) : MinimalActorRef
     {
-        public override ActorPath Path { get; } = ActorPath.Parse("akka.ssl.tcp://clustermonitor@10.0.0.2:4053/user/nodes");
+        public override ActorPath Path { get; } = ActorPath.Parse("akka.ssl.tcp://clustermonitor@10.0.0.2:4053/user/nodes").WithUid(process);
 
         public override IActorRefProvider Provider => throw new NotSupportedException();
     }
