@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """What a dashboard of 1,000 nodes, all of whose numbers change each second, costs its terminal and its machine.
 
-usage: bench/dashboard.py [--nodes 1000] [--seconds 30] [--warm 300] [--line 3000] [--gate FILE] [--made-up] [--no-publish | --built Release]
+usage: bench/dashboard.py [--nodes 1000] [--seconds 30] [--warm 300] [--line 3000] [--gate FILE] [--made-up] [--beside 10000] [--no-publish | --built Release]
 For 120x40 and 80x24, in 256 colours, each in a pty of this script: time from the program's start to its first screen, bytes a second,
 processor time a second (of all, and of the threads that draw and read keys), and from a key to the first byte of the answer.
 --warm: seconds before it is measured, in which the runtime compiles what is used most. --gate: measure only once this file is there.
 --made-up: the seed makes up the samples, without agents: for more nodes than this machine can run.
+--beside: only compares processor time with a fleet of that size in the same minute, plain and sorted by CPU; both fleets are made up.
 --line: also how long after a key its page stands on a terminal behind a line of so many bytes a second, with large buffers, as ssh has them.
 """
 import codecs
@@ -110,17 +111,46 @@ def on_a_slow_line(c, rate):
     return times
 
 
+def made_up(c, nodes):
+    subprocess.run(["dotnet", "build", BENCHMARKS, "-c", "Release", "-v", "q", "--nologo"], check=True, stdout=sys.stderr)
+    c.start(BENCHMARKS + "/bin/Release/net10.0/Benchmarks", "fleet", c.data, str(c.port), str(nodes))
+
+
+def most_up(c, nodes):
+    until("most of %d nodes up" % nodes, lambda: list(c.states().values()).count("up") >= nodes * 0.9, 400, 1)
+
+
+def compare(few, many, warm, seconds):
+    with Cluster() as small, Cluster() as large:
+        for c, nodes in (small, few), (large, many):
+            made_up(c, nodes)
+            most_up(c, nodes)
+        pairs = {order: [start(c, 120, 40)[0] for c in (small, large)] for order in ("plain", "sorted by CPU")}
+        for screen in pairs["sorted by CPU"]:
+            screen.send(SORT_BY_CPU)
+        screens = [screen for pair in pairs.values() for screen in pair]
+        drain(screens, warm)
+        before = {screen.pid: cpu_seconds(screen.pid) for screen in screens}
+        drain(screens, seconds)
+        for order, pair in pairs.items():
+            ms = [(cpu_seconds(screen.pid) - before[screen.pid]) / seconds * 1e3 for screen in pair]
+            print("%s: %.1f ms of processor a second with %d nodes, %.1f with %d: %.2f times" % (order, ms[0], few, ms[1], many, ms[1] / ms[0]))
+        for screen in screens:
+            screen.send("q")
+
+
 def main():
     nodes, seconds, warm, gate, rate = option("--nodes", 1000), option("--seconds", 30), option("--warm", 300), option("--gate", ""), option("--line", 0)
     publish("Seed", "Tui", "Load")
+    if "--beside" in sys.argv:
+        return compare(nodes, option("--beside", 0), warm, seconds)
     with Cluster() as c:
         if "--made-up" in sys.argv:
-            subprocess.run(["dotnet", "build", BENCHMARKS, "-c", "Release", "-v", "q", "--nologo"], check=True, stdout=sys.stderr)
-            c.start(BENCHMARKS + "/bin/Release/net10.0/Benchmarks", "fleet", c.data, str(c.port), str(nodes))
+            made_up(c, nodes)
         else:
             c.seed("--no-agent")
             c.load("--nodes", str(nodes), "--metrics", "120")
-        until("most of %d nodes up" % nodes, lambda: list(c.states().values()).count("up") >= nodes * 0.9, 400, 1)
+        most_up(c, nodes)
         screens = [start(c, 120, 40)[0], start(c, 80, 24)[0]]
         drain(screens, warm)
         while gate and not os.path.exists(gate):

@@ -4,6 +4,7 @@ namespace ClusterMonitor.Client;
 internal sealed class FleetState
 {
     private readonly Dictionary<string, FleetRow> _rows = new(StringComparer.Ordinal);
+    private readonly List<FleetRow> _changed = [];
     private FleetTally? _tally;
 
     // While a frame comes in parts: the node id to go on after, the version of the first part, and the nodes of a full frame so far.
@@ -55,6 +56,12 @@ internal sealed class FleetState
     /// <summary>Grows whenever a node comes, goes, or changes its name: lists are rebuilt then.</summary>
     public int Shape { get; private set; }
 
+    /// <summary>Number of frames that were applied; each part counts.</summary>
+    public long Frames { get; private set; }
+
+    /// <summary>The rows that the last frame has changed.</summary>
+    public IReadOnlyList<FleetRow> Changed => _changed;
+
     public FleetRow? Find(string? id) => id is not null && _rows.TryGetValue(id, out var row) ? row : null;
 
     /// <summary>By name or by id. Letter case only matters where two names differ by nothing else.</summary>
@@ -86,6 +93,8 @@ internal sealed class FleetState
             Members = frame.Members;
         }
 
+        Frames++;
+        _changed.Clear();
         var (shape, release) = (Shape, Seed.Version);
         foreach (var change in frame.Nodes)
         {
@@ -108,6 +117,7 @@ internal sealed class FleetState
             }
 
             row.Apply(change);
+            _changed.Add(row);
         }
 
         foreach (var id in frame.Removed)

@@ -7,9 +7,6 @@ namespace ClusterMonitor.Seed.Fleet;
 /// <summary>The fleet as lists show it. Answers pulls with what changed, or holds them until something does.</summary>
 internal sealed class FleetProjection : ReceiveActor, IWithTimers
 {
-    /// <summary>Agents sample on the second, so changes come in bursts: those of this many milliseconds go into one frame.</summary>
-    private static readonly TimeSpan Gather = TimeSpan.FromMilliseconds(15);
-
     /// <summary>Journals are read one after the other when a seed starts; the last minutes of many nodes are read together.</summary>
     private static readonly TimeSpan GatherReadable = TimeSpan.FromMilliseconds(200);
 
@@ -111,7 +108,15 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         else
         {
             _pulls[Sender] = pull;
-            _viewers.Pull(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _table.Version);
+
+            // In a large fleet something has always changed: a viewer that got it at once would draw many frames a second.
+            var known = _viewers.KnownVersion(pull.SeedIncarnation, pull.KnownVersion);
+            var gathers = pull.Sight is not null && FleetWindow.IsLarge(_table) && known > 0 && known < _table.Version;
+            _viewers.Pull(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, gathers ? known : _table.Version);
+            if (gathers)
+            {
+                Changed();
+            }
         }
     }
 
@@ -146,7 +151,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     {
         if (_viewers.Any && !Timers.IsTimerActive(Flush.Now))
         {
-            Timers.StartSingleTimer(Flush.Now, Flush.Now, Gather);
+            Timers.StartSingleTimer(Flush.Now, Flush.Now, FleetWindow.Gather(_table));
         }
     }
 

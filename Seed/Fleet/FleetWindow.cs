@@ -12,9 +12,16 @@ internal static class FleetWindow
     /// <summary>Nodes out of sight whose numbers a viewer gets in a second.</summary>
     private const int InTurn = 700;
 
+    /// <summary>
+    /// Agents sample on the second, so changes come in bursts, which last longer the more nodes there are. A burst goes into one frame.
+    /// </summary>
+    public static TimeSpan Gather(FleetTable table) => TimeSpan.FromMilliseconds(IsLarge(table) ? Math.Min(table.Count / 25, 400) : 15);
+
+    public static bool IsLarge(FleetTable table) => table.Count > MostWhole;
+
     public static FleetFrame Of(FleetFrame frame, FleetSight? sight, FleetTable table)
     {
-        if (sight is null || frame.Full || table.Count <= MostWhole)
+        if (sight is null || frame.Full || !IsLarge(table))
         {
             return frame;
         }
@@ -30,12 +37,11 @@ internal static class FleetWindow
             {
                 thin.Nodes.Add(node);
             }
-            else if (shown.Contains(node.NodeId))
+            else if (shown.Contains(node.NodeId) || (column?.Get(vitals) is { } value && value > sight.Above && value < sight.Below))
             {
                 thin.Nodes.Add(new FleetNode { NodeId = node.NodeId, Vitals = vitals, CpuTrail = table.TrailOf(node.NodeId) });
             }
-            else if (((vitals.TimeMs / 1000) + TurnOf(node.NodeId)) % seconds == 0
-                || (column?.Get(vitals) is { } value && value > sight.Above && value < sight.Below))
+            else if (((vitals.TimeMs / 1000) + TurnOf(node.NodeId)) % seconds == 0)
             {
                 thin.Nodes.Add(node);
             }

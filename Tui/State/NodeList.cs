@@ -15,12 +15,11 @@ internal sealed class NodeList : RowList<FleetRow>
         AvailabilityUnreachable, AvailabilityDown,
     ];
 
-    private readonly List<FleetRow> _byName = [];
-    private readonly List<(double Key, int ByName)> _keys = [];
-    private readonly List<FleetRow> _sorted = [];
+    private readonly RowOrder _order = new();
     private NodeFilter _filter = NodeFilter.None;
     private FleetState? _fleet;
     private int _shape = -1;
+    private long _frames;
     private long _second;
     private (FleetTally? Fleet, int Alerts) _ranked;
     private bool _stale = true;
@@ -86,35 +85,37 @@ internal sealed class NodeList : RowList<FleetRow>
     public void Refresh(FleetState fleet)
     {
         var second = fleet.TimeMs / 1000;
-        var others = _stale || _fleet != fleet || _shape != fleet.Shape;
+        var others = _fleet != fleet || _shape != fleet.Shape;
+        if (others)
+        {
+            _order.Reset(fleet.Rows);
+        }
+        else if (_stale || SortColumn.Number is null || fleet.Frames > _frames + 1)
+        {
+            // Alerts and other metrics change without a frame.
+            _order.ChangeAll();
+        }
+        else if (fleet.Frames > _frames)
+        {
+            _order.Change(fleet.Changed);
+        }
+
+        (_fleet, _shape, _frames) = (fleet, fleet.Shape, fleet.Frames);
         var ranked = (fleet.Tally, AlertsVersion());
         var moved = _filter.Text.Length > 0 || SortColumn.IsNumber || (SortColumn == NodeColumn.State && ranked != _ranked);
-        if (!others && !(moved && second != _second))
+        if (others || _stale || (moved && second != _second))
         {
-            return;
+            (_second, _ranked, _stale) = (second, ranked, false);
+            _order.Sort(PlaceOf);
+            Show(_order);
         }
-
-        if (_fleet != fleet || _shape != fleet.Shape)
-        {
-            _byName.Clear();
-            _byName.AddRange(fleet.Rows);
-            _byName.Sort(static (x, y) =>
-                NaturalOrder.Compare(x.Name, y.Name) is not 0 and var order ? order : string.CompareOrdinal(x.Id, y.Id));
-        }
-
-        _fleet = fleet;
-        _shape = fleet.Shape;
-        _second = second;
-        _ranked = ranked;
-        _stale = false;
-        Sort();
     }
 
     /// <summary>The nodes on the screen, and the numbers by which others would come onto it.</summary>
     /// <param name="open">Id of a node that another page shows.</param>
     public FleetSight Sight(string? open)
     {
-        var rows = Rows.Skip(RowOffset).Take(Viewport.Height).ToList();
+        var rows = Enumerable.Range(RowOffset, Viewport.Height).TakeWhile(i => i < Rows.Count).Select(i => Rows[i]).ToList();
         var sight = new FleetSight { NodeIds = { rows.Select(r => r.Id).Union(Marked).Union(open is null ? [] : [open]) } };
         if (SortColumn.Number is { } column && _filter.Text.Length == 0 && rows is [var first, .., var last])
         {
@@ -129,25 +130,10 @@ internal sealed class NodeList : RowList<FleetRow>
 
     public void Select(string id) => Choose(new FleetRow(id));
 
-    /// <summary>Reads each row once: comparing the rows themselves takes several times as long.</summary>
-    private void Sort()
-    {
-        _keys.Clear();
-        for (var i = 0; i < _byName.Count; i++)
-        {
-            if (_filter.Matches(_byName[i]))
-            {
-                // A row without the number comes last, whichever way round.
-                var key = KeyOf(_byName[i], i);
-                _keys.Add((double.IsNaN(key) ? double.PositiveInfinity : Descending ? -key : key, i));
-            }
-        }
-
-        _keys.Sort();
-        _sorted.Clear();
-        _keys.ForEach(key => _sorted.Add(_byName[key.ByName]));
-        Show(_sorted);
-    }
+    /// <summary>A row without the number comes last, whichever way round.</summary>
+    private double? PlaceOf(FleetRow row, int byName) => !_filter.Matches(row) ? null
+        : KeyOf(row, byName) is var key && double.IsNaN(key) ? double.PositiveInfinity
+        : Descending ? -key : key;
 
     private double KeyOf(FleetRow row, int byName) => SortColumn == NodeColumn.Name ? byName
         : SortColumn.IsNumber ? SortColumn.ValueOf(row)

@@ -58,6 +58,28 @@ public sealed class FleetProjectionTests : TestKit
     }
 
     [Fact]
+    public void A_viewer_of_a_large_fleet_gets_a_burst_of_samples_as_one_frame()
+    {
+        Enumerable.Range(0, 1_500).ToList().ForEach(n => _fleet.Tell(Standing($"n{n}"), TestActor));
+        var pull = new FleetPull
+        {
+            SeedIncarnation = Incarnation,
+            KnownVersion = Pull().Version,
+            MaxWaitMs = 1_000,
+            Parts = true,
+            Sight = new FleetSight { NodeIds = { "n1", "n2" } },
+        };
+        _fleet.Tell(SampledNode.With("n1", new NodeVitals { TimeMs = 1_000 }), TestActor);
+        _fleet.Tell(pull, TestActor);
+        Settle();
+        Pass(59);
+        _fleet.Tell(SampledNode.With("n2", new NodeVitals { TimeMs = 1_000 }), TestActor);
+        Settle();
+        Pass(1);
+        Assert.Equal(["n1", "n2"], ExpectMsg<FleetFrame>().Nodes.Select(n => n.NodeId));
+    }
+
+    [Fact]
     public void A_pull_of_who_knows_everything_waits_for_the_next_change()
     {
         _fleet.Tell(Standing("b"), TestActor);

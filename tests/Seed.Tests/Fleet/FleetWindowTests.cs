@@ -31,8 +31,33 @@ public sealed class FleetWindowTests(ITestOutputHelper output)
         Assert.All(fleet.List.Rows, row => Assert.InRange(fleet.Second - (row.Vitals.TimeMs / 1000), 0, 15));
 
         // A row that has come into sight has its whole minute.
-        fleet.Pass(1);
         Assert.Equal(fleet.Table.TrailOf("n9876").ToByteArray()[^Seconds..], fleet.List.Rows[0].Trail.ToArray()[^Seconds..]);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("cpu>50")]
+    public void A_list_that_follows_the_changes_has_the_order_of_one_that_is_sorted_anew(string filter)
+    {
+        var (fleet, dice) = (new Watched(2_000), new Random(2));
+        fleet.List.FilterText = filter;
+        for (var second = 0; second < Seconds; second++)
+        {
+            // Equal numbers, nodes without one, and nodes that go.
+            Array.Fill(fleet.Cpu, second % 2 == 0 ? float.NaN : dice.NextSingle(), dice.Next(1_900), 100);
+            fleet.Table.Apply(new StandingChanged($"n{dice.Next(2_000)}", null, new NodeStanding { State = AvailabilityDown }));
+            if (second % 10 == 5)
+            {
+                fleet.Table.Apply(new NodeRemoved($"n{second}"));
+            }
+
+            fleet.Pass(1);
+            using var anew = new NodeList { FilterText = filter };
+            anew.SortBy(NodeColumn.Of(SummaryColumn.Cpu));
+            anew.Refresh(fleet.Shown);
+            Assert.NotEmpty(anew.Rows);
+            Assert.Equal(anew.Rows.Select(r => r.Id), fleet.List.Rows.Select(r => r.Id));
+        }
     }
 
     [Fact]
