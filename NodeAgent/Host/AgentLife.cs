@@ -100,6 +100,7 @@ internal sealed class AgentLife
             var uplink = new UplinkSettings([$"{seed}{AgentActors.LocalRegistry}"], self.ToString())
             {
                 Seed = _seed,
+                HasOthers = _search.HasOthers,
                 AskSeed = () => PeerLinks.Of(system).Ask(seed),
                 Move = address => _ = _search.MoveAsync(address, () => link.Leave($"{address} keeps this node")),
                 Join = () => cluster.JoinSeedNodes([seed]),

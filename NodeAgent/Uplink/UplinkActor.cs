@@ -42,6 +42,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         _dice = dice;
         _report = report;
         _budget = settings.BacklogPortion;
+        _hasOthers = settings.HasOthers;
         Receive<TakenSample>(SendLive);
         Receive<BlockSealed>(_ => SendBlocks());
         Receive<HelloAccepted>(Accepted);
@@ -112,6 +113,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             return;
         }
 
+        LeaveIfSilent();
         if (++_unanswered > _settings.HellosPerAddress)
         {
             _report(UplinkReport.Unanswered);
@@ -241,6 +243,18 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         {
             _report(UplinkReport.SeedEnded);
         }
+        else if (_seedIncarnation == 0 && _hasOthers)
+        {
+            _report(UplinkReport.Silent);
+        }
+    }
+
+    private void LeaveIfSilent()
+    {
+        if (_hasOthers && _settings.AskSeed() > _settings.MostSilent.TotalMilliseconds)
+        {
+            _report(UplinkReport.Silent);
+        }
     }
 
     private void SendLive(TakenSample taken)
@@ -250,11 +264,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             return;
         }
 
-        if (_hasOthers && _settings.AskSeed() > _settings.MostSilent.TotalMilliseconds)
-        {
-            _report(UplinkReport.Silent);
-        }
-
+        LeaveIfSilent();
         if (!ReferenceEquals(_introduced, _state.Profile))
         {
             Introduce(); // the machine has other memory, cores or time; the seed accepts again, and nothing else changes

@@ -14,6 +14,9 @@ internal sealed record UplinkSettings(IReadOnlyList<string> Registries, string S
     /// <summary>Asks the seed for a sign of life: milliseconds since the last one; null: there is no link.</summary>
     public Func<long?> AskSeed { get; init; } = () => null;
 
+    /// <summary>An earlier link has told of other seeds with the same data.</summary>
+    public bool HasOthers { get; init; }
+
     /// <summary>A seed that is silent for longer is left, if there are others with the same data.</summary>
     public TimeSpan MostSilent { get; init; } = TimeSpan.FromSeconds(5);
 

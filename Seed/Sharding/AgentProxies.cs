@@ -12,7 +12,9 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan SightEvery = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan Move = TimeSpan.FromMilliseconds(AvailabilityTiming.MoveMs);
+
+    /// <summary>Time for two moves: the seed that an agent goes to may fail just then.</summary>
+    private static readonly TimeSpan Move = TimeSpan.FromMilliseconds(2 * AvailabilityTiming.MoveMs);
 
     /// <summary>The singleton hears for this long that an agent has no link, also when a message is lost.</summary>
     private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(1);

@@ -213,6 +213,29 @@ public sealed class UplinkActorTests : TestKit
         AwaitAssert(() => Assert.Equal(expected, _reports.ElementAtOrDefault(2)));
     }
 
+    [Theory]
+    [InlineData(true, 5_001, true)]
+    [InlineData(true, 2_000, false)]
+    [InlineData(false, 5_001, false)]
+    public void A_seed_that_falls_silent_before_it_has_accepted_is_left_if_there_are_others(bool hasOthers, long silentMs, bool leaves)
+    {
+        Start(Samples.Agent(), s => s with { HasOthers = hasOthers, AskSeed = () => silentMs });
+        _registry.ExpectMsg<NodeHello>();
+        Assert.Equal(leaves, _reports.Contains(UplinkReport.Silent));
+    }
+
+    [Theory]
+    [InlineData(true, UplinkReport.Silent)]
+    [InlineData(false, UplinkReport.Accepted)]
+    internal void A_seed_that_ends_before_it_has_accepted_is_left_if_there_are_others(bool hasOthers, UplinkReport first)
+    {
+        var uplink = Start(Samples.Agent(), s => s with { HasOthers = hasOthers });
+        var (address, refused) = (_registry.Ref.Path.Address, new SocketException((int)SocketError.ConnectionRefused));
+        uplink.Tell(new AssociationErrorEvent(refused, address, address, inbound: false, LogLevel.ErrorLevel));
+        Accept(uplink);
+        AwaitAssert(() => Assert.Equal(first, _reports.First()));
+    }
+
     [Fact]
     public void A_new_schema_is_announced_before_its_first_sample_and_only_once()
     {
