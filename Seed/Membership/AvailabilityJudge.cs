@@ -123,6 +123,11 @@ internal sealed partial class AvailabilityJudge(MembershipBook book, NodeStateMa
     public MembershipEffects Tick(IPeerEvidence evidence, Moment now)
     {
         var effects = Enter(now);
+        if (evidence.AgentsAreDelayed)
+        {
+            _arrivalMono = now.MonoMs;
+        }
+
         IsCalm = true;
         foreach (var node in book.Nodes.Values)
         {

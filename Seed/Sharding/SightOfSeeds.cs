@@ -24,6 +24,9 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
     /// <summary>HOST:PORT of the seeds that live.</summary>
     public IReadOnlyList<string> Places => [.. _seeds.Values.Select(s => s.Place).Order(StringComparer.Ordinal)];
 
+    /// <inheritdoc/>
+    public bool AgentsAreDelayed => _seeds.Any(s => s.Value.Lapses.Any(l => IsRecent(l.At)));
+
     /// <summary>Settings that differ from those of one seed, each with the address of a seed that has another.</summary>
     public IReadOnlyList<(string File, string Place)> FilesUnlike(string place)
     {
@@ -122,11 +125,16 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
         if (_links.TryGetValue(agent, out var link) && link.NodeId == nodeId)
         {
             _links.TryRemove(agent, out _);
-            if (_seeds.TryGetValue(link.Seed, out var sight))
-            {
-                var now = clock.GetTimestamp();
-                _seeds[link.Seed] = sight with { Lapses = [.. sight.Lapses.Where(Lasts).Select(l => l with { ArrivalAt = now })] };
-            }
+            Prolong(link.Seed);
+        }
+    }
+
+    private void Prolong(Address seed)
+    {
+        if (_seeds.TryGetValue(seed, out var sight))
+        {
+            var now = clock.GetTimestamp();
+            _seeds[seed] = sight with { Lapses = [.. sight.Lapses.Where(Lasts).Select(l => l with { ProlongedAt = now })] };
         }
     }
 
@@ -135,7 +143,7 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
     private bool IsRecent(long at) => clock.GetElapsedTime(at) < Usual + Move;
 
     private bool Lasts(Lapse lapse) => IsRecent(lapse.At) || AvailabilityTiming.StillArriving(
-        clock.GetElapsedTime(lapse.At).TotalMilliseconds, clock.GetElapsedTime(lapse.ArrivalAt).TotalMilliseconds);
+        clock.GetElapsedTime(lapse.At).TotalMilliseconds, clock.GetElapsedTime(lapse.ProlongedAt).TotalMilliseconds);
 
     /// <summary>The singleton's own seed has a lapse when it hears no other one: it may be the one that is cut off.</summary>
     private void NoticeLapses()
@@ -143,15 +151,22 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
         var others = _seeds.Where(s => s.Key.HasGlobalScope).Max(s => (long?)s.Value.At);
         foreach (var (seed, sight) in _seeds)
         {
-            if ((seed.HasLocalScope ? others : sight.At) is { } heard
-                && clock.GetElapsedTime(heard) > Usual && IsRecent(heard) && sight.Lapses.All(l => l.At != heard))
+            if ((seed.HasLocalScope ? others : sight.At) is { } heard && IsLate(heard) && sight.Lapses.All(l => l.At != heard))
             {
                 var since = (clock.GetElapsedTime(heard, sight.At) + Usual).TotalMilliseconds;
                 var lapse = new Lapse(heard, heard, [.. sight.Silent.Where(a => a.Value > since).Select(a => a.Key)]);
                 _seeds[seed] = sight with { Lapses = [.. sight.Lapses.Where(Lasts), lapse] };
             }
+
+            // Its agents may have gone to that seed.
+            if (_seeds.Any(other => !other.Key.Equals(seed) && IsLate(other.Value.At)))
+            {
+                Prolong(seed);
+            }
         }
     }
+
+    private bool IsLate(long heard) => clock.GetElapsedTime(heard) > Usual && IsRecent(heard);
 
     /// <summary>The silence of a seed says nothing about its agents, until they had time to reach another one.</summary>
     private static long Counted(TimeSpan silence) =>
@@ -168,7 +183,7 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
 
     /// <summary>A seed was not heard for a while. Its agents may have left it, and it learns that only when its network is back.</summary>
     /// <param name="At">When it was heard last.</param>
-    /// <param name="ArrivalAt">When one of its agents last said hello from another address.</param>
+    /// <param name="ProlongedAt">When one of its agents last said hello from another address, or another seed was silent.</param>
     /// <param name="SilentBefore">Agents whose silence has another reason.</param>
-    private sealed record Lapse(long At, long ArrivalAt, HashSet<Address> SilentBefore);
+    private sealed record Lapse(long At, long ProlongedAt, HashSet<Address> SilentBefore);
 }

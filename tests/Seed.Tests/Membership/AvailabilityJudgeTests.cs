@@ -10,6 +10,7 @@ public sealed class AvailabilityJudgeTests
     private readonly AvailabilityJudge _watch;
     private readonly List<StateChanged> _changes = [];
     private readonly List<Address> _downs = [];
+    private IPeerEvidence _evidence = new NoLinks();
     private Moment _now = new(1_700_000_000_000, 5_000);
 
     public AvailabilityJudgeTests()
@@ -57,7 +58,7 @@ public sealed class AvailabilityJudgeTests
         {
             _now = new Moment(_now.WallMs + 200, _now.MonoMs + 200);
             eachTick?.Invoke();
-            Take(_watch.Tick(new NoLinks(), _now));
+            Take(_watch.Tick(_evidence, _now));
         }
     }
 
@@ -102,6 +103,27 @@ public sealed class AvailabilityJudgeTests
         Assert.Equal(waits, StateOf("n0"));
         Wait(3_000);
         Assert.Equal(then, StateOf("n0"));
+    }
+
+    [Fact]
+    public void A_judge_that_takes_over_waits_while_seeds_are_silent_but_only_for_two_minutes()
+    {
+        Claim(Hello("id-b", "b"), AtB);
+        Sample("id-b");
+        _watch.Book.Apply(new SeedWatched { TimeMs = _now.WallMs });
+        Take(_watch.Start(_now, watchesSinceMs: 0));
+        _evidence = new Delayed();
+        Wait(119_000);
+        Assert.Equal(AvailabilityUp, StateOf("id-b"));
+        Wait(1_000);
+        Assert.Equal(AvailabilityUnreachable, StateOf("id-b"));
+    }
+
+    private sealed class Delayed : IPeerEvidence
+    {
+        public bool AgentsAreDelayed => true;
+
+        public long? SilentMs(Address address) => null;
     }
 
     [Fact]

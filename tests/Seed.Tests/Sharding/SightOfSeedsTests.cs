@@ -143,6 +143,28 @@ public sealed class SightOfSeedsTests : IDisposable
     }
 
     [Fact]
+    public void The_wait_goes_on_while_another_seed_is_silent_to_which_the_agents_may_have_gone()
+    {
+        var (killed, cut) = (new Elsewhere(), new Elsewhere(host: 3));
+        _sight.Linked("web", Agent, killed.Path.Address);
+        _sight.Hear(killed, Sight());
+        Assert.False(_sight.AgentsAreDelayed);
+        for (var second = 1; second <= 18; second++)
+        {
+            _clock.Move(TimeSpan.FromSeconds(1));
+            Hear();
+            if (second <= 8)
+            {
+                _sight.Hear(cut, Sight());
+            }
+        }
+
+        Assert.Equal((1_000, true), (_sight.SilentMs(Agent), _sight.AgentsAreDelayed));
+        _clock.Move(TimeSpan.FromSeconds(3));
+        Assert.Equal((11_000, false), (_sight.SilentMs(Agent), _sight.AgentsAreDelayed));
+    }
+
+    [Fact]
     public void A_seed_that_is_gone_has_neither_agents_nor_an_address()
     {
         _sight.Linked("web", Agent, Seed);
@@ -182,9 +204,10 @@ public sealed class SightOfSeedsTests : IDisposable
 
     private sealed class Speaker : ReceiveActor;
 
-    private sealed class Elsewhere(int process = 1) : MinimalActorRef
+    private sealed class Elsewhere(int process = 1, int host = 2) : MinimalActorRef
     {
-        public override ActorPath Path { get; } = ActorPath.Parse("akka.ssl.tcp://clustermonitor@10.0.0.2:4053/user/nodes").WithUid(process);
+        public override ActorPath Path { get; } =
+            ActorPath.Parse($"akka.ssl.tcp://clustermonitor@10.0.0.{host}:4053/user/nodes").WithUid(process);
 
         public override IActorRefProvider Provider => throw new NotSupportedException();
     }
