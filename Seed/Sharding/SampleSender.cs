@@ -8,6 +8,9 @@ internal sealed class SampleSender : ReceiveActor, IWithTimers
     /// <summary>Agents sample on the second, so most samples come within a few of these.</summary>
     private static readonly TimeSpan Gather = TimeSpan.FromMilliseconds(25);
 
+    /// <summary>Akka copies a message several times. Copies above 85,000 bytes cost collections of the whole heap.</summary>
+    private const int SmallBatch = 32_000;
+
     private readonly IActorRef _singleton;
     private SampleStreamWriter _writer;
 
@@ -40,7 +43,7 @@ internal sealed class SampleSender : ReceiveActor, IWithTimers
 
     private void Added(int mostBytes)
     {
-        if (_writer.Bytes > mostBytes)
+        if (_writer.Bytes > Math.Min(mostBytes, SmallBatch))
         {
             Send();
         }

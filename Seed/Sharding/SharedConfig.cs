@@ -62,6 +62,9 @@ internal static class SharedConfig
                 majority-min-cap = 1
                 durable.keys = []
                 notify-subscribers-interval = 0.1s
+
+                # The coordinator reads and writes by majority. Gossip sends its whole state each time, changed or not.
+                gossip-interval = 10s
               }
             }
 

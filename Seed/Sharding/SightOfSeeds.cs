@@ -124,7 +124,8 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
     {
         if (_links.TryGetValue(agent, out var link) && link.NodeId == nodeId)
         {
-            _links.TryRemove(agent, out _);
+            // Its seed still has to remove it from its cluster.
+            End(agent);
             Prolong(link.Seed);
         }
     }

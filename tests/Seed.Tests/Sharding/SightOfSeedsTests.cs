@@ -140,6 +140,7 @@ public sealed class SightOfSeedsTests : IDisposable
 
         _clock.Move(TimeSpan.FromSeconds(3));
         Assert.Equal(23_000, _sight.SilentMs(Agent));
+        Assert.Equal(other, _sight.SpeakerOf(Agent.WithPort(ports[0])));
     }
 
     [Fact]
