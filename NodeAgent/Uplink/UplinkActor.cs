@@ -7,8 +7,6 @@ namespace ClusterMonitor.NodeAgent;
 /// </summary>
 internal sealed class UplinkActor : ReceiveActor, IWithTimers
 {
-    private const int MostSaid = 50;
-
     private readonly AgentState _state;
     private readonly OutboxLane _outbox;
     private readonly UplinkSettings _settings;
@@ -16,9 +14,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private readonly TimeProvider _time;
     private readonly Random _dice;
     private readonly Action<UplinkReport> _report;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly UplinkLog _log = new(Context.GetLogger());
     private readonly HashSet<ulong> _announced = [];
-    private readonly HashSet<string> _said = new(StringComparer.Ordinal);
     private readonly List<(IActorRef Asker, long Until)> _flushing = [];
     private AgentProfile? _introduced;
     private IActorRef? _seed;
@@ -117,7 +114,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         if (++_unanswered > _settings.HellosPerAddress)
         {
             _report(UplinkReport.Unanswered);
-            Say($"no answer from {Registry}; still trying");
+            _log.Say($"no answer from {Registry}; still trying");
             _candidate++;
             _unanswered = 1;
         }
@@ -162,8 +159,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         _unanswered = 0;
         Context.Watch(_seed);
         Timers.Cancel(Due.Hello);
-        _said.Clear();
-        Say($"reporting to {accepted.SeedName} at {Registry}");
+        _log.Reset();
+        _log.Say($"reporting to {accepted.SeedName} at {Registry}");
         _report(UplinkReport.Accepted);
         _state.Seeds.Learn(seeds => seeds.Met(_settings.Seed, accepted.SeedName));
 
@@ -199,7 +196,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             return;
         }
 
-        Say($"refused by {Registry}: {refused.Text}", warn: true);
+        _log.Say($"refused by {Registry}: {refused.Text}", warn: true);
         LoseSeed(null);
         _report(UplinkReport.Refused);
         _candidate++;
@@ -216,7 +213,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             _report(UplinkReport.Lost);
             if (why is not null)
             {
-                Say($"lost {Registry}: {why}");
+                _log.Say($"lost {Registry}: {why}");
             }
         }
         else if (why is null || Timers.IsTimerActive(Due.Hello))
@@ -233,7 +230,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private void LinkFailed(AssociationErrorEvent e)
     {
         var cause = e.Cause.GetBaseException();
-        Say($"{e.RemoteAddress} cannot be reached: {cause.Message}; still trying");
+        _log.Say($"{e.RemoteAddress} cannot be reached: {cause.Message}; still trying");
         if (IsSeeds(e.RemoteAddress))
         {
             LoseSeed("the link failed");
@@ -393,24 +390,6 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private bool IsSeeds(Address address) => _seed is not null && _seed.Path.Address.Equals(address);
 
     private bool IsCandidates(Address address) => ActorPath.TryParse(Registry, out var path) && path.Address.Equals(address);
-
-    // Once until a seed has accepted: one that is away for a day is logged once.
-    private void Say(string text, bool warn = false)
-    {
-        if (_said.Count >= MostSaid || !_said.Add(text))
-        {
-            return;
-        }
-
-        if (warn)
-        {
-            _log.Warning("{Text}", text);
-        }
-        else
-        {
-            _log.Info("{Text}", text);
-        }
-    }
 
     private long NowMs() => _time.GetUtcNow().ToUnixTimeMilliseconds();
 

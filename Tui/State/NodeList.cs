@@ -100,12 +100,16 @@ internal sealed class NodeList : RowList<FleetRow>
             _order.Change(fleet.Changed);
         }
 
-        (_fleet, _shape, _frames) = (fleet, fleet.Shape, fleet.Frames);
+        _fleet = fleet;
+        _shape = fleet.Shape;
+        _frames = fleet.Frames;
         var ranked = (fleet.Tally, AlertsVersion());
         var moved = _filter.Text.Length > 0 || SortColumn.IsNumber || (SortColumn == NodeColumn.State && ranked != _ranked);
         if (others || _stale || (moved && second != _second))
         {
-            (_second, _ranked, _stale) = (second, ranked, false);
+            _second = second;
+            _ranked = ranked;
+            _stale = false;
             _order.Sort(PlaceOf);
             Show(_order);
         }
