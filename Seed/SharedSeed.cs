@@ -21,8 +21,8 @@ internal static class SharedSeed
     /// <summary>Shards of nodes. All seeds must have the same number.</summary>
     private const int Shards = 100;
 
-    /// <summary>The singleton's work for a node is a sixth of that of the node's own seed: bench/seeds-cost.py.</summary>
-    private const int SingletonShards = 17;
+    /// <summary>The singleton's work for a node is a seventh of that of the node's own seed: bench/seeds-cost.py.</summary>
+    private const int SingletonShards = 15;
 
     private const string SingletonPath = "/user/singleton";
 

@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
 """What one, two and three seeds with one PostgreSQL database carry. All are measured in the same minute, as the machine's speed varies.
 
-usage: bench/seeds-cost.py [--each 400] [--counts 1,2,3] [--cores 0.25] [--warm 360] [--seconds 90] [--kill] [--no-publish]
+usage: bench/seeds-cost.py [--each 400] [--counts 1,2,3] [--cores 0.25] [--warm 200] [--seconds 90] [--kill] [--no-publish]
 
 --each   agents of 120 metrics for each seed
---warm   seconds before it measures: agents that have moved to another seed stay members of their first cluster for some minutes
 --cores  the limit of each seed while it is measured, by a control group; needs root. 0: none
 --kill   at the end one seed of the last monitor is killed: blocks_again_s is the time until its nodes take blocks again
 A line for each monitor. agents_per_core is its fleet divided by the processor time of its busiest seed; times_first is that divided by the
@@ -132,7 +131,7 @@ def main():
             until("all nodes up", lambda: list(store.states().values()).count("up") == len(store.seeds) * EACH, 600, 5)
         seen = [[]]
         until("the agents to spread", lambda: seen.append(links(stores[-1])) or seen[-1] == seen[-2], 600, 20)
-        time.sleep(option("--warm", 360))
+        time.sleep(option("--warm", 200))
         lines = list(threads.map(lambda store: measure(store, len(store.seeds) * EACH, option("--seconds", 90)), stores))
         if "--kill" in sys.argv:
             lines[-1]["blocks_again_s"] = blocks_again(stores[-1])
