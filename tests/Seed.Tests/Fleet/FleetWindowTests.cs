@@ -37,7 +37,7 @@ public sealed class FleetWindowTests(ITestOutputHelper output)
     [Theory]
     [InlineData("")]
     [InlineData("cpu>50")]
-    public void A_list_that_follows_the_changes_has_the_order_of_one_that_is_sorted_anew(string filter)
+    public void A_list_that_follows_the_changes_has_the_order_of_one_that_is_sorted_from_scratch(string filter)
     {
         var (fleet, dice) = (new Watched(2_000), new Random(2));
         fleet.List.FilterText = filter;
@@ -52,11 +52,11 @@ public sealed class FleetWindowTests(ITestOutputHelper output)
             }
 
             fleet.Pass(1);
-            using var anew = new NodeList { FilterText = filter };
-            anew.SortBy(NodeColumn.Of(SummaryColumn.Cpu));
-            anew.Refresh(fleet.Shown);
-            Assert.NotEmpty(anew.Rows);
-            Assert.Equal(anew.Rows.Select(r => r.Id), fleet.List.Rows.Select(r => r.Id));
+            using var fresh = new NodeList { FilterText = filter };
+            fresh.SortBy(NodeColumn.Of(SummaryColumn.Cpu));
+            fresh.Refresh(fleet.Shown);
+            Assert.NotEmpty(fresh.Rows);
+            Assert.Equal(fresh.Rows.Select(r => r.Id), fleet.List.Rows.Select(r => r.Id));
         }
     }
 
