@@ -10,6 +10,7 @@ public static class MonitorSystem
     /// <param name="config">From <see cref="AkkaConfig"/>.</param>
     /// <param name="log">Takes what actors and Akka log; null = nobody does.</param>
     /// <param name="links">Those of another system in this process, which this one is to use; null: it gets its own.</param>
+    /// <exception cref="UserError">Its address is not available, or its certificate can't be read.</exception>
     public static ActorSystem Start(Config config, ProgramLog? log, PeerLinks? links = null)
     {
         var setup = links is null ? Setup(config) : Setup(config).And(links);

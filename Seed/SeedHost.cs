@@ -54,7 +54,6 @@ internal sealed class SeedHost
     {
         void Note(string text) => log.Info("seed", text);
 
-        ListenCheck.Try(options.Listen);
         await SeedTrust.PrepareAsync(options.Folder, options.Name, options.Time, Note).ConfigureAwait(false);
         var config = AkkaConfig.ForSeed(options.Settings, options.Folder);
         var isShared = SeedStorage.Of(options.Settings).IsShared;

@@ -11,7 +11,14 @@ internal static class AkkaSystem
     public static ActorSystem Start(string name, Config config, ActorSystemSetup setup)
     {
         var system = new ActorSystemImpl(name, config, setup);
-        system.Start();
-        return system;
+        try
+        {
+            system.Start();
+            return system;
+        }
+        catch (AggregateException e) when (e.Flatten().InnerException is UserError refused)
+        {
+            throw new UserError(refused.Message, e) { ExitCode = refused.ExitCode };
+        }
     }
 }

@@ -19,22 +19,14 @@ internal sealed class LinkListener : IDisposable
     private readonly Socket _socket;
 
     /// <summary>Takes the port; who connects waits until <see cref="AcceptAsync"/> runs.</summary>
-    /// <exception cref="SocketException">It can't be had.</exception>
+    /// <exception cref="UserError">It is not available; the message has the remedy.</exception>
     public LinkListener(LinkSettings settings, Func<DateTimeOffset> now, Action<string> refused)
     {
         _settings = settings;
         _now = now;
         _refused = refused;
         _enrolment = new EnrolmentTalk(refused);
-        var address = IPAddress.TryParse(settings.Host, out var literal) ? literal : Dns.GetHostAddresses(settings.Host)[0];
-        _socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        if (address.Equals(IPAddress.IPv6Any))
-        {
-            _socket.DualMode = true;
-        }
-
-        _socket.Bind(new IPEndPoint(address, settings.Port));
-        _socket.Listen(1024);
+        _socket = OwnPort.Listen(new HostPort(settings.Host, settings.Port));
     }
 
     public int Port => ((IPEndPoint)_socket.LocalEndPoint!).Port;

@@ -13,10 +13,10 @@ public sealed class LinkTransport : Transport
     /// <summary>Protocol of addresses, without Akka's own prefix.</summary>
     public const string Scheme = "ssl.tcp";
 
-    private readonly PeerLinks _links;
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new();
     private readonly ExtendedActorSystem _system;
     private readonly ConcurrentDictionary<LinkAddress, LinkChannel> _toSeeds = new();
+    private PeerLinks? _links;
     private LinkAddress _own;
 
     /// <summary>Akka makes it, by its name in the configuration.</summary>
@@ -24,18 +24,28 @@ public sealed class LinkTransport : Transport
     {
         ArgumentNullException.ThrowIfNull(system);
         _system = (ExtendedActorSystem)system;
-        _links = PeerLinks.Of(system);
         System = system;
         Config = config;
         SchemeIdentifier = Scheme;
-        MaximumPayloadBytes = _links.Settings.LargestFrame - LinkFrame.HeaderSize - 4;
+        MaximumPayloadBytes = LinkSettings.Read(config).LargestFrame - LinkFrame.HeaderSize - 4;
     }
+
+    /// <summary>First used in <see cref="Listen"/>, where an unreadable certificate can be reported.</summary>
+    private PeerLinks Links => _links ??= PeerLinks.Of(_system);
 
     /// <inheritdoc/>
     public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
-        _own = _links.Listen(Opened);
-        return Task.FromResult((_own.ToAddress(Scheme), _listener));
+        try
+        {
+            _own = Links.Listen(Opened);
+            return Task.FromResult((_own.ToAddress(Scheme), _listener));
+        }
+        catch (Exception e)
+        {
+            // Akka's start fails with a faulted task. After an exception from here or the constructor it waits forever.
+            return Task.FromException<(Address, TaskCompletionSource<IAssociationEventListener>)>(e);
+        }
     }
 
     /// <inheritdoc/>
@@ -47,17 +57,17 @@ public sealed class LinkTransport : Transport
         ArgumentNullException.ThrowIfNull(remoteAddress);
         try
         {
-            var link = await _links.WayToAsync(remoteAddress).ConfigureAwait(false);
+            var link = await Links.WayToAsync(remoteAddress).ConfigureAwait(false);
             var channel = new LinkChannel(link, _own.ToAddress(Scheme), remoteAddress, Door(link, LinkAddress.Of(remoteAddress))).Start();
             channel.Number = link.Open(channel, LinkAddress.Of(remoteAddress).ToString(), _own.ToString());
-            if (_links.Settings.Listens && link.Peer.Role == PeerRoles.Seed)
+            if (Links.Settings.Listens && link.Peer.Role == PeerRoles.Seed)
             {
                 _toSeeds[LinkAddress.Of(remoteAddress)] = channel;
             }
 
             var refusal = channel.Number == 0
                 ? "the link ended"
-                : await channel.Answer.WaitAsync(_links.Settings.HandshakePatience).ConfigureAwait(false);
+                : await channel.Answer.WaitAsync(Links.Settings.HandshakePatience).ConfigureAwait(false);
             return refusal is null ? channel : throw new InvalidAssociationException($"{remoteAddress}: {refusal}");
         }
         catch (Exception e) when (e is LinkException or TimeoutException)
@@ -69,7 +79,7 @@ public sealed class LinkTransport : Transport
     /// <inheritdoc/>
     public override async Task<bool> Shutdown()
     {
-        await _links.CloseAsync(_own).ConfigureAwait(false);
+        await Links.CloseAsync(_own).ConfigureAwait(false);
         return true;
     }
 
@@ -94,7 +104,7 @@ public sealed class LinkTransport : Transport
             return null;
         }
 
-        if (link.Peer.Role != PeerRoles.Agent || _links.Find(to) is not { Peer.Role: PeerRoles.Agent } other)
+        if (link.Peer.Role != PeerRoles.Agent || Links.Find(to) is not { Peer.Role: PeerRoles.Agent } other)
         {
             return $"{to} has no link here";
         }
@@ -131,7 +141,7 @@ public sealed class LinkTransport : Transport
             return null;
         }
 
-        var door = new PayloadDoor(link.Peer, from.ToAddress(), _own.ToAddress(), _system.Serialization, _links.Judge);
+        var door = new PayloadDoor(link.Peer, from.ToAddress(), _own.ToAddress(), _system.Serialization, Links.Judge);
         return payload =>
         {
             var verdict = door.Look(payload);
@@ -142,7 +152,7 @@ public sealed class LinkTransport : Transport
     /// <summary>Whether somebody else than this system's own cluster answers an agent that wants to join.</summary>
     private bool IsPlaced(string? agent)
     {
-        if (agent is null || _links.Joins is not { } joins)
+        if (agent is null || Links.Joins is not { } joins)
         {
             return false;
         }
@@ -155,7 +165,7 @@ public sealed class LinkTransport : Transport
     /// <returns>False, always: it is not delivered.</returns>
     private bool Refused(Link link, DoorVerdict verdict)
     {
-        _links.Refusals.Add($"message from {link.Peer.Name} ({link.Peer.Who}) refused: {verdict.Why}");
+        Links.Refusals.Add($"message from {link.Peer.Name} ({link.Peer.Who}) refused: {verdict.Why}");
         if (verdict.Breaks)
         {
             throw new InvalidDataException(verdict.Why);

@@ -185,9 +185,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
         }
         else
         {
-            var host = IPAddress.Parse(Settings.Host);
-            _reserved = new Socket(host.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            _reserved.Bind(new IPEndPoint(host, Settings.Port));
+            _reserved = OwnPort.Reserve(new IPEndPoint(IPAddress.Parse(Settings.Host), Settings.Port));
             port = ((IPEndPoint)_reserved.LocalEndPoint!).Port;
         }
 
