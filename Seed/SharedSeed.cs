@@ -36,6 +36,7 @@ internal static class SharedSeed
         var self = StoredSeed.Of(options.Name, Cluster.Get(system).SelfUniqueAddress);
         var file = options.Folder.SeedDatabase;
         var name = await EnterAsync(system, self, database.Database, file, options.Seeds, clock).ConfigureAwait(false);
+        SeedDetector.Listen(system);
         var up = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Cluster.Get(system).RegisterOnMemberUp(up.SetResult);
         await up.Task.ConfigureAwait(false);

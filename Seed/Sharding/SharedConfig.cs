@@ -23,6 +23,7 @@ internal static class SharedConfig
             unreachable-nodes-reaper-interval = 0.5s
             periodic-tasks-initial-delay = 0.1s
             failure-detector {
+              implementation-class = "ClusterMonitor.Seed.Sharding.SeedDetector, Seed"
               heartbeat-interval = 0.5s
               acceptable-heartbeat-pause = 2s
               expected-response-after = 0.5s
@@ -48,7 +49,7 @@ internal static class SharedConfig
               state-store-mode = ddata
               remember-entities = off
               passivate-idle-entity-after = off
-              retry-interval = 0.5s
+              retry-interval = 0.25s
 
               # A seed that has just joined may miss what is written to it. It is written again then.
               updating-state-timeout = 1s
