@@ -8,9 +8,14 @@ public sealed class SeedStorageTests
     [InlineData("postgres://monitor:s%40cret@db.example/monitor", "Host=db.example;Username=monitor;Password=s@cret;Database=monitor")]
     [InlineData("postgresql://monitor@[::1]:5433/m?sslmode=require", "Host=::1;Port=5433;Username=monitor;Database=m;SSL Mode=require")]
     [InlineData("postgres:///monitor?host=/run/postgresql&user=me", "Host=/run/postgresql;Username=me;Database=monitor")]
+    [InlineData(
+        "postgres://db/m?sslmode=verify-full&channel_binding=require",
+        "Host=db;Database=m;SSL Mode=verifyfull;Channel Binding=require")]
+    [InlineData("postgres://me:a,b@db/m?target_session_attrs=read-write", "Host=db;Username=me;Password=a,b;Database=m")]
+    [InlineData("postgres://me@db1:5433,db2/m", "Host=db1:5433,db2;Username=me;Database=m;Target Session Attributes=read-write")]
     public void An_address_as_psql_takes_it_names_the_database(string store, string expected)
     {
-        var read = new DbConnectionStringBuilder { ConnectionString = SeedStorage.Read(store)! };
+        var read = new DbConnectionStringBuilder { ConnectionString = StoreAddress.Read(store, out _)! };
         var wanted = new DbConnectionStringBuilder { ConnectionString = expected + ";Maximum Pool Size=20" };
         Assert.True(wanted.EquivalentTo(read), read.ConnectionString);
     }
@@ -20,7 +25,23 @@ public sealed class SeedStorageTests
     [InlineData("mysql://monitor@db.example/monitor")]
     [InlineData("postgres:///monitor")]
     [InlineData("postgres://db.example/monitor?colour=blue")]
-    public void Others_are_none(string store) => Assert.Null(SeedStorage.Read(store));
+    [InlineData("postgres://db1:port,db2/monitor")]
+    [InlineData("postgres://db1,/monitor")]
+    public void Others_are_none(string store) => Assert.Null(StoreAddress.Read(store, out _));
+
+    [Theory]
+    [InlineData("sslmode=on", "whose sslmode is one of disable, allow, prefer, require, verify-ca, verify-full")]
+    [InlineData("port=x", "whose port is a number from 1 to 65535")]
+    [InlineData("connect_timeout=5000", "whose connect_timeout is a number from 0 to 1024")]
+    [InlineData("target_session_attrs=standby", "is one of any, read-write, primary")]
+    [InlineData("colour=blue", "no parameters but host, port,")]
+    public void A_wrong_parameter_is_named_and_the_password_is_not(string parameter, string expected)
+    {
+        var settings = Load(("MONITOR_SEED_STORE", "postgres://me:secret@db/m?" + parameter));
+        var refused = Assert.Throws<UserError>(() => SeedStorage.Of(settings));
+        Assert.Contains(expected, refused.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", refused.Message, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Two_databases_are_refused_with_both_keys()
