@@ -19,6 +19,7 @@ internal sealed class SeedFinder(ActorSystem system, SeedTable table, StoredSeed
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
 
     private readonly Cluster _cluster = Cluster.Get(system);
+    private readonly SeedsWithoutDatabase _without = new();
     private string _asked = "";
 
     /// <summary>Runs until the actor system ends.</summary>
@@ -41,6 +42,11 @@ internal sealed class SeedFinder(ActorSystem system, SeedTable table, StoredSeed
                 }
 
                 Meet(live?.Seeds ?? []);
+                if (live is not null)
+                {
+                    Dismiss(live.Seeds);
+                }
+
                 trouble = false;
             }
             catch (DbException e)
@@ -54,6 +60,19 @@ internal sealed class SeedFinder(ActorSystem system, SeedTable table, StoredSeed
             }
 
             await Task.WhenAny(Task.Delay(Every, time), system.WhenTerminated).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>A seed that leaves hands over its nodes and ends. Its service starts it again, until it reaches the database.</summary>
+    private void Dismiss(IReadOnlyList<StoredSeed> live)
+    {
+        var members = _cluster.State.Members
+            .Where(m => m.Status == MemberStatus.Up)
+            .ToDictionary(m => StoredSeed.Of("", m.UniqueAddress), m => m.Address);
+        foreach (var seed in _without.Look(members.Keys, live, time.GetElapsedTime(0)))
+        {
+            system.Log.Warning("The seed at {Address} does not reach the database, so the others take over its nodes", seed.Address);
+            _cluster.Leave(members[seed]);
         }
     }
 

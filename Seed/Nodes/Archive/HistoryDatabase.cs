@@ -121,18 +121,23 @@ internal sealed class HistoryDatabase
             return null;
         }
 
-        // A pooled connection would keep the lock after its end.
-        using var pooled = _connect();
-        var connection = new NpgsqlConnection(new NpgsqlConnectionStringBuilder(pooled.ConnectionString) { Pooling = false }.ToString());
-        connection.Open();
-        Execute(connection, "SELECT pg_advisory_lock(4055)");
-        if (!Exists(connection, "journal"))
+        var connection = Open();
+        var isHeld = false;
+        try
         {
-            return connection;
+            // The lock of a session would outlive this connection behind PgBouncer. Disposing of the connection ends the transaction.
+            connection.BeginTransaction();
+            Execute(connection, "SELECT pg_advisory_xact_lock(4055)");
+            isHeld = !Exists(connection, "journal");
+            return isHeld ? connection : null;
         }
-
-        connection.Dispose();
-        return null;
+        finally
+        {
+            if (!isHeld)
+            {
+                connection.Dispose();
+            }
+        }
     }
 
     /// <summary>Whether the tables of journal and snapshots are there.</summary>

@@ -1,0 +1,151 @@
+#!/usr/bin/env python3
+"""Three seeds, and what happens to a database in operation. The cases come from public reports about other programs.
+
+usage: bench/faults/database.py [CASE ...] [--nodes 10] [--logs DIR] [--no-publish | --built Release]
+
+After each case all nodes must be up and their samples stored. Exit code 1 unless every acked sample is there once and no node changed its
+state. Needs root, PostgreSQL's programs and PgBouncer.
+"""
+import os
+import subprocess
+import sys
+import time
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from cluster import publish, until  # noqa: E402
+from play import Play  # noqa: E402
+from seeds import Store, revive  # noqa: E402
+from truth import iso  # noqa: E402
+
+
+def restart(store, name, **environment):
+    process = store.seeds[name][1]
+    process.terminate()
+    process.wait(60)
+    store.run_seed(name, **environment)
+
+
+def members(store):
+    return [row[0] for row in store.postgres.rows(
+        "SELECT name FROM seed_member WHERE NOT removed AND heard > clock_timestamp() - interval '2 seconds' ORDER BY number")]
+
+
+def all_there(store):
+    """A seed that has ended is started again meanwhile, as its service does it."""
+    until("all seeds", lambda: not revive(store) and len(members(store)) == len(store.seeds), 120, 2)
+
+
+def listens(store, name, start):
+    """Calls start, and waits until that seed serves."""
+    def times():
+        with open(os.path.join(store.dir, "seed-%s.log" % name)) as log:
+            return log.read().count("Listens on")
+    before = times()
+    start()
+    until(name + " to listen", lambda: times() > before, 60, 0.5)
+
+
+def end_connections(store, user="%"):
+    store.postgres.rows("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename LIKE '%s' AND backend_type = 'client backend' "
+                        "AND pid <> pg_backend_pid()" % user)
+
+
+def one_loses_it(store, play):
+    """The seed with the singleton can't reach the database, and the others can: https://github.com/Icinga/icinga2/issues/5832"""
+    store.postgres.rows("CREATE ROLE alone SUPERUSER LOGIN")
+    first, *others = members(store)
+    listens(store, first, lambda: restart(store, first, MONITOR_SEED_STORE=store.postgres.address.replace("user=monitor", "user=alone")))
+    for name in others:
+        listens(store, name, lambda: restart(store, name))
+    play.caught_up()
+    store.postgres.rows("ALTER ROLE alone NOLOGIN")
+    end_connections(store, "alone")
+    until(first + " to hand over and end", lambda: store.seeds[first][1].poll() is not None, 120, 1)
+    play.caught_up()
+    store.postgres.rows("ALTER ROLE alone LOGIN")
+
+
+def pgbouncer(store, play):
+    """A pool that gives each transaction another session: https://github.com/goauthentik/authentik/issues/23876"""
+    folder = store.postgres.folder
+    with open(folder + "/pgbouncer.ini", "w") as f:
+        f.write("[databases]\npostgres = host=%s user=monitor\n[pgbouncer]\nunix_socket_dir = %s\nlisten_port = 6432\nauth_type = any\n"
+                "pool_mode = transaction\nserver_round_robin = 1\n" % (folder, folder))
+    store.start(*store.postgres.prefix, "/usr/sbin/pgbouncer", folder + "/pgbouncer.ini", log="pgbouncer.log")
+    until("PgBouncer", lambda: os.path.exists(folder + "/.s.PGSQL.6432"))
+    for name in store.seeds:
+        listens(store, name, lambda: restart(store, name, MONITOR_SEED_STORE=store.postgres.address + "&port=6432"))
+    play.caught_up()
+    for name in store.seeds:
+        listens(store, name, lambda: restart(store, name))
+
+
+def several_hosts(store, play):
+    """The address names two servers, as for a failover, and the first one is away: https://github.com/block/proto-fleet/pull/940"""
+    address = store.postgres.address.replace("host=", "target_session_attrs=read-write&host=%s/away," % store.dir)
+    for name in store.seeds:
+        listens(store, name, lambda: restart(store, name, MONITOR_SEED_STORE=address))
+    play.caught_up()
+
+
+def late(store, _):
+    """After a power cut all seeds start at once, before the database: https://github.com/msupply-foundation/open-msupply/issues/6949"""
+    for _, process in store.seeds.values():
+        process.kill()
+        process.wait()
+    store.postgres.stop()
+    revive(store)
+    until("the seeds to give up", lambda: all(process.poll() == 1 for _, process in store.seeds.values()), 60, 0.5)
+    store.postgres.start()
+
+
+def read_only(store, _):
+    """After a failover the address leads to a standby for a while: https://github.com/inmanta/inmanta-core/pull/10529"""
+    for value, seconds in [("on", 45), ("off", 0)]:
+        store.postgres.rows("ALTER SYSTEM SET default_transaction_read_only = " + value)
+        store.postgres.rows("SELECT pg_reload_conf()")
+        time.sleep(seconds)
+
+
+def connections_ended(store, _):
+    """A proxy or an administrator ends all connections, again and again: https://github.com/hapostgres/pg_auto_failover/issues/708"""
+    for _ in range(10):
+        end_connections(store)
+        time.sleep(1)
+
+
+def oldest_killed(store, play):
+    """The coordinator's seed dies, and then the next: https://github.com/akka/akka-core/issues/21892"""
+    for name in members(store)[:-1]:
+        store.seeds[name][1].kill()
+        store.seeds[name][1].wait()
+        time.sleep(10)
+        play.caught_up()
+
+
+CASES = [one_loses_it, pgbouncer, several_hosts, late, read_only, connections_ended, oldest_killed]
+
+
+def main():
+    publish("Seed", "Tui", "Load")
+    cases = [case for case in CASES if case.__name__ in sys.argv] or CASES
+    with Store() as store:
+        play = Play(store)
+        play.load()
+        play.all_up()
+        began = time.time()
+        for case in cases:
+            started = time.time()
+            case(store, play)
+            all_there(store)
+            play.all_up()
+            play.caught_up()
+            print("%-18s all is stored after %.0f s" % (case.__name__, time.time() - started), flush=True)
+        # While no seed runs, nobody knows the state of a node.
+        changes = [e for e in store.events() if e["time"] >= iso(began) and e["to"] not in ("unknown", "up")]
+        if changes or store.box.got:
+            play.violations.append("%d messages, and nodes that were well changed their states: %s" % (len(store.box.got), changes[:3]))
+        return 0 if play.end("database", "%d cases" % len(cases)) else 1
+
+
+sys.exit(main())
