@@ -75,6 +75,7 @@ internal sealed partial class RunningProgram : IAsyncDisposable
         }
 
         info.Environment["DOTNET_TieredPGO"] = "0";
+        info.Environment["DOTNET_TC_CallCountThreshold"] = "1000"; // hexadecimal; saves a third of a short-lived seed's processor time
         info.Environment["TERM"] = "xterm-256color";
         info.Environment["XDG_STATE_HOME"] = folder; // what the person at this machine has chosen is none of the tests' business
         return new RunningProgram(string.Join(' ', command.Take(2).Select(Path.GetFileName)), new Process { StartInfo = info });
