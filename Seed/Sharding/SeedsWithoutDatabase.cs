@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Sharding;
 
-/// <summary>Finds seeds that are in the cluster but don't reach the database, while this one does. Their nodes store nothing. Pure.</summary>
+/// <summary>Finds seeds of the cluster that don't reach the database, while this one does. Their nodes store nothing. Pure.</summary>
 internal sealed class SeedsWithoutDatabase
 {
     /// <summary>When the database is back, all seeds find it within this time: Npgsql gives up on a dead connection after 30 s.</summary>

@@ -51,7 +51,9 @@ public sealed class FailedStartTests : IDisposable
     private static MonitorSettings Settings(int port) => SettingsLoader.Load(
         new Dictionary<string, string> { ["MONITOR_SEED_PORT"] = port.ToString(CultureInfo.InvariantCulture) }, HoconObject.Empty);
 
-    private static async Task<string> RefusalAsync(Config config) =>
-        (await Assert.ThrowsAsync<UserError>(() => OwnThread.Run(() => MonitorSystem.Start(config, null)).WaitAsync(TimeSpan.FromMinutes(1))))
-            .Message;
+    private static async Task<string> RefusalAsync(Config config)
+    {
+        var starting = OwnThread.Run(() => MonitorSystem.Start(config, null));
+        return (await Assert.ThrowsAsync<UserError>(() => starting.WaitAsync(TimeSpan.FromMinutes(1)))).Message;
+    }
 }
