@@ -131,6 +131,7 @@ def main():
             until("all nodes up", lambda: list(store.states().values()).count("up") == len(store.seeds) * EACH, 600, 5)
         seen = [[]]
         until("the agents to spread", lambda: seen.append(links(stores[-1])) or seen[-1] == seen[-2], 600, 20)
+        print("links of the last monitor, every 20 s: %s" % seen[1:], file=sys.stderr, flush=True)
         time.sleep(option("--warm", 200))
         lines = list(threads.map(lambda store: measure(store, len(store.seeds) * EACH, option("--seconds", 90)), stores))
         if "--kill" in sys.argv:

@@ -197,10 +197,8 @@ internal sealed class SystemWatch : ReceiveActor
 internal sealed class LinkPatience(TimeProvider time, Action<string> end)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan PatienceWithOthers = TimeSpan.FromSeconds(2);
 
     private volatile bool _clusterIsGone;
-    private bool _hasOthers;
     private long? _lostAt = time.GetTimestamp();
 
     /// <summary>Called when a seed does not answer, while others with the same data may.</summary>
@@ -235,16 +233,9 @@ internal sealed class LinkPatience(TimeProvider time, Action<string> end)
             case UplinkReport.SeedEnded:
                 Leave("the seed has ended");
                 break;
-            case UplinkReport.HasOthers:
-                _hasOthers = true;
-                break;
             case UplinkReport.Silent:
                 Silent();
                 Leave("the seed is silent, others may answer");
-                break;
-            case UplinkReport.Unanswered when _hasOthers && _lostAt is { } lost && time.GetElapsedTime(lost) > PatienceWithOthers:
-                Silent();
-                Leave("the seed does not answer, others may");
                 break;
             case UplinkReport.Unanswered when _lostAt is { } lost && time.GetElapsedTime(lost) > Patience:
                 end("no seed has answered for a minute");

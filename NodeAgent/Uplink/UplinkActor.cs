@@ -26,6 +26,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private int _unanswered;
     private int _budget;
     private long _ackedAt;
+    private long? _gaveUpAt;
 
     /// <param name="dice">For the jitter of hellos: agents that lost a seed together must not all come back together.</param>
     /// <param name="report">Called on this actor's thread.</param>
@@ -113,7 +114,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         LeaveIfSilent();
         if (++_unanswered > _settings.HellosPerAddress)
         {
-            _report(UplinkReport.Unanswered);
+            // A seed whose link lives is only busy, and the others wait for the same singleton: moving would add to the work.
+            _report(_hasOthers && _settings.AskSeed() is null ? UplinkReport.Silent : UplinkReport.Unanswered);
             _log.Say($"no answer from {Registry}; still trying");
             _candidate++;
             _unanswered = 1;
@@ -274,8 +276,10 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             _seed.Tell(seen, Self);
         }
 
-        if (_time.GetElapsedTime(_ackedAt) > _settings.AckPatience && _outbox.HasInFlight)
+        if (_time.GetElapsedTime(_ackedAt) > _settings.AckPatienceAfter(_gaveUpAt is { } at ? _time.GetElapsedTime(at) : null)
+            && _outbox.HasInFlight)
         {
+            _gaveUpAt = _time.GetTimestamp();
             LoseSeed("it has acked nothing for a while");
         }
     }

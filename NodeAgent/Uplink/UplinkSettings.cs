@@ -42,4 +42,10 @@ internal sealed record UplinkSettings(IReadOnlyList<string> Registries, string S
 
     /// <summary>…each so often: 50 blocks a second, 500 times as fast as they come into being.</summary>
     public TimeSpan BacklogEvery { get; init; } = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// A seed that is only overloaded would never catch up with hellos and blocks that come again and again, so the next wait is longer.
+    /// </summary>
+    /// <param name="sinceGivenUp">Since the last wait for an ack ended without one; null: none has.</param>
+    public TimeSpan AckPatienceAfter(TimeSpan? sinceGivenUp) => sinceGivenUp < 12 * AckPatience ? 4 * AckPatience : AckPatience;
 }

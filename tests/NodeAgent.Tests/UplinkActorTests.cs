@@ -236,6 +236,23 @@ public sealed class UplinkActorTests : TestKit
         AwaitAssert(() => Assert.Equal(first, _reports.First()));
     }
 
+    [Theory]
+    [InlineData(true, 100L, UplinkReport.Unanswered)]
+    [InlineData(true, null, UplinkReport.Silent)]
+    [InlineData(false, null, UplinkReport.Unanswered)]
+    internal void A_seed_that_answers_no_hello_is_left_for_others_only_without_a_link(bool hasOthers, long? silentMs, UplinkReport report)
+    {
+        Start(Samples.Agent(), s => s with { HasOthers = hasOthers, AskSeed = () => silentMs });
+        for (var hello = 0; hello < 3; hello++)
+        {
+            _registry.ExpectMsg<NodeHello>();
+            Pass(TimeSpan.FromSeconds(1.3));
+        }
+
+        _registry.ExpectMsg<NodeHello>();
+        Assert.Equal([report], _reports);
+    }
+
     [Fact]
     public void A_new_schema_is_announced_before_its_first_sample_and_only_once()
     {
@@ -292,6 +309,25 @@ public sealed class UplinkActorTests : TestKit
         _clock.Advance(TimeSpan.FromSeconds(11));
         uplink.Tell(state.Latest!);
         AwaitAssert(() => Assert.Contains(UplinkReport.Lost, _reports));
+    }
+
+    [Theory]
+    [InlineData(39, 1)]
+    [InlineData(41, 2)]
+    public void A_seed_that_was_too_slow_gets_more_time_for_the_next_blocks(int seconds, int losses)
+    {
+        var state = Filled(10);
+        var uplink = StartAccepted(state);
+        foreach (var wait in new[] { 11, seconds })
+        {
+            Accept(uplink);
+            Pass(TimeSpan.Zero);
+            _clock.Advance(TimeSpan.FromSeconds(wait));
+            uplink.Tell(state.Latest!);
+            Pass(TimeSpan.Zero);
+        }
+
+        Assert.Equal(losses, _reports.Count(r => r == UplinkReport.Lost));
     }
 
     [Fact]
