@@ -31,6 +31,17 @@ internal sealed class AlarmClock(TimeProvider time)
     /// <summary>Sets an alarm, from any thread.</summary>
     public void Set(Alarm alarm, TimeSpan delay) => Enqueue(alarm, DueAfter(Now, delay, alarm.Every));
 
+    /// <summary>Drops cancelled alarms before they are due, which may be in a day: each keeps its actor system in memory.</summary>
+    public void DropCancelled()
+    {
+        lock (_gate)
+        {
+            var kept = _alarms.UnorderedItems.Where(entry => !entry.Element.IsCancelled()).ToList();
+            _alarms.Clear();
+            _alarms.EnqueueRange(kept);
+        }
+    }
+
     /// <summary>
     /// An await continues on the thread that wakes it, so Akka's channel-executor runs actors on this one. That saves half of all wake-ups,
     /// but no alarm rings until the actors are idle. From this call on, they run on the pool.

@@ -30,7 +30,11 @@ public sealed class TimerScheduler : SchedulerBase, IDisposable
 
     protected override DateTimeOffset TimeNow => _time.GetUtcNow();
 
-    public void Dispose() => _disposed = true;
+    public void Dispose()
+    {
+        _disposed = true;
+        s_clock.DropCancelled();
+    }
 
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>

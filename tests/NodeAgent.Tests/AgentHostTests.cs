@@ -9,6 +9,7 @@ public sealed class AgentHostTests : IAsyncLifetime
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentQueue<UplinkReport> _reports = new();
     private readonly ConcurrentQueue<Address> _addresses = new();
+    private readonly ConcurrentQueue<WeakReference> _systems = new();
     private readonly AgentState _state = Samples.Agent();
     private readonly StandInSeed _seed;
     private Task _running = Task.CompletedTask;
@@ -40,6 +41,23 @@ public sealed class AgentHostTests : IAsyncLifetime
         await _running.WaitAsync(TimeSpan.FromSeconds(20));
         NothingIsLost();
         await Until(() => _seed.HeardGoodbye, "the agent has left");
+    }
+
+    [Fact]
+    public async Task An_actor_system_that_has_ended_is_collected()
+    {
+        _seed.Start();
+        Run();
+        await Until(() => _seed.SeesAgentUp, "the agent is up");
+        _seed.Down(_seed.AgentsUp.Single());
+        await Until(() => _addresses.Count == 2 && _seed.AgentsUp.Contains(_addresses.Last()), "the agent is up again");
+        await Until(
+            () =>
+            {
+                GC.Collect();
+                return !_systems.First().IsAlive;
+            },
+            "its first actor system is collected");
     }
 
     [Fact]
@@ -152,8 +170,11 @@ public sealed class AgentHostTests : IAsyncLifetime
     private void Run(MonitorSettings settings) =>
         _running = new AgentHost(AgentOptions.From(settings, "host"), _state, Around()).RunAsync(_stop.Token);
 
-    private AgentSurroundings Around() =>
-        new(TimeProvider.System, new Random(1), null, _reports.Enqueue, (system, _) => _addresses.Enqueue(Cluster.Get(system).SelfAddress));
+    private AgentSurroundings Around() => new(TimeProvider.System, new Random(1), null, _reports.Enqueue, (system, _) =>
+    {
+        _systems.Enqueue(new WeakReference(system));
+        _addresses.Enqueue(Cluster.Get(system).SelfAddress);
+    });
 
     private static async Task Until(Func<bool> condition, string what)
     {
