@@ -100,12 +100,14 @@ public sealed class CpuTrail(int seconds = CpuTrail.Minute)
             return;
         }
 
-        for (var skipped = Math.Max(LastSecond, second - _ring.Length) + 1; skipped < second; skipped++)
+        var (place, skipped) = ((int)(second % _ring.Length), (int)Math.Clamp(second - LastSecond - 1, 0, _ring.Length - 1));
+        if (skipped > 0)
         {
-            _ring[skipped % _ring.Length] = Gap;
+            _ring.AsSpan(Math.Max(0, place - skipped)..place).Fill(Gap);
+            _ring.AsSpan(^Math.Max(0, skipped - place)).Fill(Gap);
         }
 
-        _ring[second % _ring.Length] = value;
+        _ring[place] = value;
         LastSecond = Math.Max(LastSecond, second);
     }
 

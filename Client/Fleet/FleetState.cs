@@ -6,6 +6,7 @@ internal sealed class FleetState
     private readonly Dictionary<string, FleetRow> _rows = new(StringComparer.Ordinal);
     private readonly List<FleetRow> _changed = [];
     private FleetTally? _tally;
+    private int _made;
 
     // While a frame comes in parts: the node id to go on after, the version of the first part, and the nodes of a full frame so far.
     private string _after = "";
@@ -101,7 +102,7 @@ internal sealed class FleetState
             _named?.Add(change.NodeId);
             if (!_rows.TryGetValue(change.NodeId, out var row))
             {
-                row = new FleetRow(change.NodeId);
+                row = new FleetRow(change.NodeId) { Number = _made++ };
                 _rows.Add(change.NodeId, row);
                 Shape++;
             }
@@ -153,55 +154,5 @@ internal sealed class FleetState
         }
 
         _named = null;
-    }
-}
-
-/// <summary>A node as the lists show it: the newest of each part that the seed has sent.</summary>
-internal sealed class FleetRow(string id)
-{
-    private static readonly NodeIdentity NoIdentity = new();
-    private static readonly NodeStanding NoStanding = new();
-    private static readonly NodeVitals NoVitals = SummaryColumn.NothingKnown();
-
-    public string Id { get; } = id;
-    public NodeIdentity Identity { get; private set; } = NoIdentity;
-    public NodeStanding Standing { get; private set; } = NoStanding;
-    public NodeVitals Vitals { get; private set; } = NoVitals;
-
-    /// <summary>More than a minute, as cells of a sparkline start at multiples of their seconds.</summary>
-    public CpuTrail Trail { get; } = new(seconds: 64);
-
-    public string Name => Identity.Name.Length > 0 ? Identity.Name : Id;
-    public AvailabilityState State => Standing.State;
-
-    public bool IsAway => State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
-
-    /// <summary>The numbers are of now; of a node that is neither up nor suspect nothing is known.</summary>
-    public bool HasNumbers => State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect && Vitals.TimeMs > 0;
-
-    /// <summary>Its number in a column of the summary; NaN when that is not known.</summary>
-    public double ValueOf(SummaryColumn column) => HasNumbers ? column.Get(Vitals) : double.NaN;
-
-    public static FleetRow Of(FleetNode node)
-    {
-        var row = new FleetRow(node.NodeId);
-        row.Apply(node);
-        return row;
-    }
-
-    public void Apply(FleetNode change)
-    {
-        Identity = change.Identity ?? Identity;
-        Standing = change.Standing ?? Standing;
-        Vitals = change.Vitals ?? Vitals;
-        if (change.CpuTrail.Length > 0)
-        {
-            Trail.Load(change.CpuTrail.Span, Vitals.TimeMs / 1000);
-        }
-
-        if (change.Vitals is { } vitals)
-        {
-            Trail.Add(vitals.TimeMs, vitals.Cpu);
-        }
     }
 }

@@ -119,10 +119,21 @@ internal sealed class NodeList : RowList<FleetRow>
     /// <param name="open">Id of a node that another page shows.</param>
     public FleetSight Sight(string? open)
     {
-        var rows = Enumerable.Range(RowOffset, Viewport.Height).TakeWhile(i => i < Rows.Count).Select(i => Rows[i]).ToList();
-        var sight = new FleetSight { NodeIds = { rows.Select(r => r.Id).Union(Marked).Union(open is null ? [] : [open]) } };
-        if (SortColumn.Number is { } column && _filter.Text.Length == 0 && rows is [var first, .., var last])
+        var (sight, end) = (new FleetSight(), Math.Min(RowOffset + Viewport.Height, Rows.Count));
+        for (var i = RowOffset; i < end; i++)
         {
+            sight.NodeIds.Add(Rows[i].Id);
+        }
+
+        sight.NodeIds.Add(Marked);
+        if (open is not null)
+        {
+            sight.NodeIds.Add(open);
+        }
+
+        if (SortColumn.Number is { } column && _filter.Text.Length == 0 && end - RowOffset > 1)
+        {
+            var (first, last) = (Rows[RowOffset], Rows[end - 1]);
             var top = RowOffset > 0 ? first.ValueOf(column) : Descending ? double.PositiveInfinity : double.NegativeInfinity;
             sight.SortedBy = column.JsonName;
             sight.Above = Math.Min(top, last.ValueOf(column));

@@ -9,15 +9,14 @@ namespace ClusterMonitor.Tui;
 internal sealed class RowOrder : IReadOnlyList<FleetRow>
 {
     private readonly List<FleetRow> _byName = [];
-    private readonly Dictionary<FleetRow, int> _placeByName = [];
     private readonly List<Entry> _fresh = [];
-    private List<Entry> _sorted = [];
-    private List<Entry> _spare = [];
+    private int[] _placeByNumber = [];
+    private Entry[] _sorted = [];
     private bool[] _changed = [];
 
-    public int Count => _sorted.Count;
+    public int Count { get; private set; }
 
-    public FleetRow this[int index] => _byName[_sorted[index].ByName];
+    public FleetRow this[int index] => _byName[_sorted.AsSpan(0, Count)[index].ByName];
 
     /// <summary>Takes other rows. It is empty until it is sorted.</summary>
     public void Reset(IEnumerable<FleetRow> rows)
@@ -26,9 +25,14 @@ internal sealed class RowOrder : IReadOnlyList<FleetRow>
         _byName.AddRange(rows);
         _byName.Sort(static (x, y) =>
             NaturalOrder.Compare(x.Name, y.Name) is not 0 and var order ? order : string.CompareOrdinal(x.Id, y.Id));
-        _placeByName.Clear();
-        _byName.ForEach(row => _placeByName.Add(row, _placeByName.Count));
-        _sorted.Clear();
+        _placeByNumber = new int[_byName.Count == 0 ? 0 : _byName.Max(row => row.Number) + 1];
+        foreach (var (place, row) in _byName.Index())
+        {
+            _placeByNumber[row.Number] = place;
+        }
+
+        Count = 0;
+        _sorted = new Entry[_byName.Count];
         _changed = new bool[_byName.Count];
         ChangeAll();
     }
@@ -39,49 +43,55 @@ internal sealed class RowOrder : IReadOnlyList<FleetRow>
     {
         foreach (var row in rows)
         {
-            _changed[_placeByName[row]] = true;
+            _changed[_placeByNumber[row.Number]] = true;
         }
     }
 
     /// <param name="keyOf">Of a row and its place by name. Null: the row is left out.</param>
     public void Sort(Func<FleetRow, int, double?> keyOf)
     {
+        var (sorted, changed) = (_sorted, _changed);
         _fresh.Clear();
-        for (var i = 0; i < _changed.Length; i++)
+        for (var i = 0; i < changed.Length; i++)
         {
-            if (_changed[i] && keyOf(_byName[i], i) is { } key)
+            if (changed[i] && keyOf(_byName[i], i) is { } key)
             {
                 _fresh.Add(new Entry(key, i));
             }
         }
 
-        _fresh.Sort(static (x, y) => x.IsBefore(y) ? -1 : y.IsBefore(x) ? 1 : 0);
-        _spare.Clear();
-        var next = 0;
-        foreach (var kept in _sorted)
+        var kept = 0;
+        foreach (var entry in sorted.AsSpan(0, Count))
         {
-            if (!_changed[kept.ByName])
-            {
-                while (next < _fresh.Count && _fresh[next].IsBefore(kept))
-                {
-                    _spare.Add(_fresh[next++]);
-                }
-
-                _spare.Add(kept);
-            }
+            sorted[kept] = entry;
+            kept += changed[entry.ByName] ? 0 : 1;
         }
 
-        _spare.AddRange(_fresh.Skip(next));
-        (_sorted, _spare) = (_spare, _sorted);
-        Array.Clear(_changed);
+        // From the end, so that no entry is overwritten before it has moved.
+        _fresh.Sort();
+        Count = kept + _fresh.Count;
+        for (var left = _fresh.Count; left > 0; left--)
+        {
+            var fresh = _fresh[left - 1];
+            for (; kept > 0 && fresh.IsBefore(sorted[kept - 1]); kept--)
+            {
+                sorted[kept + left - 1] = sorted[kept - 1];
+            }
+
+            sorted[kept + left - 1] = fresh;
+        }
+
+        Array.Clear(changed);
     }
 
-    public IEnumerator<FleetRow> GetEnumerator() => _sorted.Select(entry => _byName[entry.ByName]).GetEnumerator();
+    public IEnumerator<FleetRow> GetEnumerator() => _sorted.Take(Count).Select(entry => _byName[entry.ByName]).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    private readonly record struct Entry(double Key, int ByName)
+    private readonly record struct Entry(double Key, int ByName) : IComparable<Entry>
     {
+        public int CompareTo(Entry other) => IsBefore(other) ? -1 : other.IsBefore(this) ? 1 : 0;
+
         public bool IsBefore(Entry other) => Key < other.Key || (Key == other.Key && ByName < other.ByName);
     }
 }

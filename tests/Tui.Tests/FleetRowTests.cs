@@ -1,0 +1,28 @@
+using Google.Protobuf.Reflection;
+
+namespace ClusterMonitor.Tui.Tests;
+
+public sealed class FleetRowTests
+{
+    [Fact]
+    public void A_row_takes_every_number_of_a_change_also_a_zero()
+    {
+        var vitals = new NodeVitals();
+        foreach (var field in NodeVitals.Descriptor.Fields.InFieldNumberOrder())
+        {
+            field.Accessor.SetValue(vitals, field.FieldType switch
+            {
+                FieldType.Float => (object)(float)field.FieldNumber,
+                FieldType.Double => (double)field.FieldNumber,
+                FieldType.Int64 => (long)field.FieldNumber,
+                _ => field.FieldNumber,
+            });
+        }
+
+        var row = FleetRow.Of(new FleetNode { Vitals = vitals });
+        Assert.Equal(vitals, row.Vitals);
+        row.Apply(new FleetNode { Vitals = new NodeVitals() });
+        Assert.Equal(new NodeVitals(), row.Vitals);
+        Assert.False(row.Vitals.HasUpdates);
+    }
+}
