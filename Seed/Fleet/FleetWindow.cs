@@ -12,6 +12,9 @@ internal static class FleetWindow
     /// <summary>Nodes out of sight whose numbers a viewer gets in a second.</summary>
     private const int InTurn = 700;
 
+    /// <summary>The same while nobody scrolls, sorts or filters.</summary>
+    private const int InTurnLeftAlone = 200;
+
     /// <summary>
     /// Agents sample on the second, so changes come in bursts, which last longer the more nodes there are. A burst goes into one frame.
     /// </summary>
@@ -26,7 +29,8 @@ internal static class FleetWindow
             return frame;
         }
 
-        var seconds = (table.Count + InTurn - 1) / InTurn;
+        var inTurn = sight.LeftAlone ? InTurnLeftAlone : InTurn;
+        var seconds = (table.Count + inTurn - 1) / inTurn;
         var shown = sight.NodeIds.ToHashSet(StringComparer.Ordinal);
         var column = SummaryColumn.All.FirstOrDefault(c => c.JsonName == sight.SortedBy);
         var thin = FleetParts.WithoutNodes(frame);

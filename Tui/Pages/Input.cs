@@ -22,6 +22,7 @@ internal static class Input
 
     public static void OnKey(AppState state, Key key)
     {
+        state.Used();
         Press(state, key);
         state.OpenSelected();
     }
@@ -75,6 +76,7 @@ internal static class Input
             return; // nobody listens to motion and other buttons
         }
 
+        state.Used();
         ForgetNotice(state);
         if (state.Form is not null || state.Prompt is not null || state.View.TakesAllKeys)
         {

@@ -26,7 +26,10 @@ internal sealed class AppState
     /// <summary>Samples that arrive together from many nodes are drawn together; none waits longer than this.</summary>
     private static readonly TimeSpan Coalesce = TimeSpan.FromMilliseconds(40);
 
+    private static readonly TimeSpan LeftAloneAfter = TimeSpan.FromSeconds(20);
+
     private Prompt? _typed;
+    private long _usedAt;
 
     public AppState(Clock clock, string seedAddress, Theme theme, PageSet pages, Func<QuitDecision>? askBeforeQuit = null)
     {
@@ -44,6 +47,7 @@ internal sealed class AppState
         Views = pages.Views;
         Line = new CommandLine(pages.Commands);
         View = Views[0];
+        Used();
     }
 
     public Clock Clock { get; }
@@ -121,6 +125,9 @@ internal sealed class AppState
     /// </summary>
     public bool FrameOwed { get; set; }
 
+    /// <summary>The person has pressed a key or used the mouse.</summary>
+    public void Used() => _usedAt = Clock.Time.GetTimestamp();
+
     public void Disconnected(string why)
     {
         Connection = Live.IsKnown ? ConnectionStatus.Lost : ConnectionStatus.Connecting;
@@ -140,7 +147,7 @@ internal sealed class AppState
     /// </summary>
     public IEnumerable<Question> Questions()
     {
-        yield return new Question("fleet", Live.Pull(MaxWaitMs, Live.Count > FewNodes ? Nodes.Sight(Node.Id) : null), answer =>
+        yield return new Question("fleet", Live.Pull(MaxWaitMs, Live.Count > FewNodes ? Sight() : null), answer =>
         {
             if (answer is FleetFrame frame)
             {
@@ -334,5 +341,12 @@ internal sealed class AppState
     {
         order.Descriptor.FindFieldByName("who")?.Accessor.SetValue(order, Who);
         return order;
+    }
+
+    private FleetSight Sight()
+    {
+        var sight = Nodes.Sight(Node.Id);
+        sight.LeftAlone = !View.ShowsAllNodes && Nodes.FilterText.Length == 0 && Clock.Time.GetElapsedTime(_usedAt) > LeftAloneAfter;
+        return sight;
     }
 }

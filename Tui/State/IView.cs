@@ -12,6 +12,9 @@ internal interface IView
     /// <summary>Whether nodes are selected in it, which the other pages then show.</summary>
     bool SelectsNodes => false;
 
+    /// <summary>Whether it shows numbers of nodes that the list has out of sight.</summary>
+    bool ShowsAllNodes => false;
+
     KeyMap Keys { get; }
 
     IEnumerable<Question> Questions(AppState state) => [];

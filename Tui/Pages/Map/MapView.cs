@@ -41,6 +41,8 @@ internal sealed class MapView : IView, IMetricPage
 
     public bool SelectsNodes => true;
 
+    public bool ShowsAllNodes => true;
+
     public IEnumerable<Question> Questions(AppState state) => _preview.Shown ? state.Node.Questions() : [];
 
     /// <summary>The plain arrows go from tile to tile.</summary>

@@ -34,6 +34,20 @@ public sealed class FleetWindowTests(ITestOutputHelper output)
         Assert.Equal(fleet.Table.TrailOf("n9876").ToByteArray()[^Seconds..], fleet.List.Rows[0].Trail.ToArray()[^Seconds..]);
     }
 
+    [Fact]
+    public void A_list_that_is_left_alone_takes_half_the_bytes_and_still_finds_the_busiest_nodes()
+    {
+        var (used, alone) = (new Watched(10_000), new Watched(10_000) { IsLeftAlone = true });
+        Assert.InRange(alone.Pass(Seconds), 1, used.Pass(Seconds) / 2);
+
+        new Random(3).Shuffle(alone.Cpu);
+        alone.Pass(3);
+        var busiest = alone.Cpu.Index().OrderByDescending(n => n.Item).Take(Rows / 4).Select(n => $"n{n.Index}");
+        Assert.Subset(alone.List.Rows.Take(Rows).Select(r => r.Id).ToHashSet(), busiest.ToHashSet());
+        alone.Pass(Seconds);
+        Assert.All(alone.List.Rows, row => Assert.InRange(alone.Second - (row.Vitals.TimeMs / 1000), 0, 50));
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("cpu>50")]
@@ -92,6 +106,7 @@ public sealed class FleetWindowTests(ITestOutputHelper output)
         public FleetState Shown { get; } = new();
         public NodeList List { get; } = new();
         public float[] Cpu { get; }
+        public bool IsLeftAlone { get; init; }
         public long Second { get; private set; } = 1_800_000_000;
 
         /// <returns>The bytes that the dashboard got.</returns>
@@ -104,7 +119,9 @@ public sealed class FleetWindowTests(ITestOutputHelper output)
                 Table.Apply(new NodeSampled($"n{i}", 1, Schema, new Sample(ms, [], []), vitals));
             }
 
-            var frame = FleetWindow.Of(Table.FrameSince(Shown.Version), List.Sight(open: null), Table);
+            var sight = List.Sight(open: null);
+            sight.LeftAlone = IsLeftAlone;
+            var frame = FleetWindow.Of(Table.FrameSince(Shown.Version), sight, Table);
             frame.TimeMs = ms;
             Shown.Apply(frame);
             List.Refresh(Shown);
