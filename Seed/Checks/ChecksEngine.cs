@@ -14,6 +14,9 @@ namespace ClusterMonitor.Seed.Checks;
 /// <param name="mesh">Distances between agents; null: they are not measured.</param>
 internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownNode, AgentMesh? mesh = null)
 {
+    /// <summary>A plan of the mesh walks through all agents, so the next one waits a second for each so many of them.</summary>
+    private const int MeshAgentsPerSecond = 500;
+
     private readonly SortedDictionary<string, Service> _services = new(StringComparer.Ordinal);
     private readonly PlaceList _places = new(ownNode);
     private readonly List<IMessage> _events = [];
@@ -21,6 +24,8 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
     private IReadOnlyList<Check> _checks = [];
     private Dictionary<string, ImmutableArray<Place>> _plan = new(StringComparer.Ordinal);
     private bool _isPlanDue;
+    private bool _isMeshDue;
+    private long _meshAfterMs = long.MinValue; // steady clock
     private long _removedAt = 1; // version of the newest frame that lacks a service of the one before
 
     public IReadOnlyDictionary<string, Service> Services => _services;
@@ -168,7 +173,7 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
             Judge(service, now);
         }
 
-        return planned;
+        return PlanMesh(now) || planned;
     }
 
     /// <summary>The checks of each agent, by the id of its node.</summary>
@@ -240,12 +245,27 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
         Touch(service);
     }
 
+    private List<Place> Looking() => [.. _places.All.Where(p => p.CanLook).OrderBy(p => p.NodeId, StringComparer.Ordinal)];
+
+    private bool PlanMesh(Moment now)
+    {
+        if (mesh is null || !_isMeshDue || now.MonoMs < _meshAfterMs)
+        {
+            return false;
+        }
+
+        var looking = Looking();
+        mesh.Plan(looking, now);
+        _isMeshDue = false;
+        _meshAfterMs = now.MonoMs + (looking.Count / MeshAgentsPerSecond * 1000L);
+        return true;
+    }
+
     private void Plan(Moment now)
     {
         _isPlanDue = false;
-        List<Place> looking = [.. _places.All.Where(p => p.CanLook).OrderBy(p => p.NodeId, StringComparer.Ordinal)];
-        mesh?.Plan(looking, now);
-        _plan = CheckPlan.Make(_checks, looking, (check, place) => _places.MayLook(check, place, now));
+        _isMeshDue = true;
+        _plan = CheckPlan.Make(_checks, Looking(), (check, place) => _places.MayLook(check, place, now));
         foreach (var service in _services.Values)
         {
             var before = service.Views.ToDictionary(v => v.Place.NodeId, StringComparer.Ordinal);

@@ -159,7 +159,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
     public void Sweep(Moment now)
     {
         AnyHeld = _nodes.Values.Any(n => n.MaintenanceUntilMs > now.WallMs);
-        foreach (var node in _nodes.Values)
+        foreach (var node in _nodes.Values.Where(n => n.Measured.HasMissing || n.Facts.HasMissing))
         {
             foreach (var source in (Source[])[node.Measured, node.Facts])
             {

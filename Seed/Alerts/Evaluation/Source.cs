@@ -34,7 +34,9 @@ internal sealed class Source(bool isFacts)
     /// <summary>All checks, also those whose column is missing at present.</summary>
     public IEnumerable<NodeCheck> Checks => _byKey.Values;
 
-    public IEnumerable<NodeCheck> Missing => _byKey.Values.Where(s => s.MissingSinceMs is not null);
+    public IEnumerable<NodeCheck> Missing => HasMissing ? _byKey.Values.Where(s => s.MissingSinceMs is not null) : [];
+
+    public bool HasMissing { get; private set; }
 
     /// <summary>Sets other columns or rules: checks that continue keep their progress.</summary>
     /// <param name="fresh">Called for each check whose trend lacks a past.</param>
@@ -83,11 +85,16 @@ internal sealed class Source(bool isFacts)
         }
 
         _checks = [.. checks];
+        HasMissing = _byKey.Count > present.Count;
     }
 
     public bool Has(AlertKey key) => _byKey.ContainsKey(key);
 
-    public void Remove(AlertKey key) => _byKey.Remove(key);
+    public void Remove(AlertKey key)
+    {
+        _byKey.Remove(key);
+        HasMissing = Missing.Any();
+    }
 
     /// <summary>Takes a sample; calls <paramref name="found"/> for each check on which something changed.</summary>
     public void Take(Sample sample, long nowMs, Action<NodeCheck, ConditionStep> found)

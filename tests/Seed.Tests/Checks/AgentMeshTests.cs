@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Checks;
+using ClusterMonitor.Seed.Checks.Judging;
 using ClusterMonitor.Seed.Checks.Mesh;
 using ClusterMonitor.Seed.Checks.Places;
 
@@ -30,6 +32,30 @@ public sealed class AgentMeshTests
         var before = MeshPlan.Make(all, (_, _) => false);
         var after = MeshPlan.Make(all.Skip(1), (_, _) => false);
         Assert.Equal(MeshPlan.Peers, after.Count(p => !p.Value.SequenceEqual(before[p.Key])));
+    }
+
+    [Theory]
+    [InlineData(10, 0)]
+    [InlineData(1_000, 2)]
+    public void A_newcomer_gets_its_peers_at_once_and_in_a_large_fleet_some_seconds_later(int agents, int seconds)
+    {
+        var engine = new ChecksEngine(new ChecksBook(), "seed", "", _mesh);
+        Enumerable.Range(0, agents).ToList().ForEach(Join);
+        Assert.True(engine.Pass(_now));
+
+        Join(agents);
+        for (var second = 0; second <= seconds; second++)
+        {
+            Assert.Empty(_mesh.TasksOf($"id-{agents}"));
+            Assert.Equal(second == 0 || second == seconds, engine.Pass(_now with { MonoMs = _now.MonoMs + (second * 1000) }));
+        }
+
+        Assert.Equal(MeshPlan.Peers, engine.Assigned([])[$"id-{agents}"].Peers.Count);
+
+        void Join(int i) => engine.Take(new StandingChanged(
+            $"id-{i}",
+            new NodeIdentity { Name = $"n{i}", Incarnation = 1, Address = $"akka.tls://monitor@n{i}.example:4100" },
+            new NodeStanding { State = AvailabilityUp }));
     }
 
     [Fact]
