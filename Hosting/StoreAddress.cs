@@ -68,6 +68,13 @@ public static partial class StoreAddress
             return null;
         }
 
+        // With this mode libpq checks the certificate if an authority is named; Npgsql never does.
+        if (connection.ContainsKey("Root Certificate") && connection.TryGetValue("SSL Mode", out var mode)
+            && "require".Equals((string)mode, StringComparison.OrdinalIgnoreCase))
+        {
+            connection["SSL Mode"] = "verifyca";
+        }
+
         // A seed has no use for a standby. Npgsql refuses this key with a single host.
         connection[Target] = ((string)hosts).Contains(',', StringComparison.Ordinal) ? "read-write" : null;
         return connection.ConnectionString;

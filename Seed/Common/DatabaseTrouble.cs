@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Security.Authentication;
 using Microsoft.Data.Sqlite;
 using static SQLitePCL.raw;
 
@@ -10,6 +11,8 @@ internal static class DatabaseTrouble
     public static string Explain(Exception e) => Cause(e) switch
     {
         SqliteException sqlite => Explain(sqlite),
+        { InnerException: AuthenticationException tls } =>
+            $"TLS failed: is the server's certificate for this host, and signed by sslrootcert? {tls.GetBaseException().Message}",
         var cause => cause.Message,
     };
 

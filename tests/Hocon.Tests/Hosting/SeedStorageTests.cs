@@ -6,6 +6,7 @@ public sealed class SeedStorageTests
 {
     [Theory]
     [InlineData("postgres://monitor:s%40cret@db.example/monitor", "Host=db.example;Username=monitor;Password=s@cret;Database=monitor")]
+    [InlineData("postgres://db/m?sslmode=require&sslrootcert=/ca", "Host=db;Database=m;SSL Mode=verifyca;Root Certificate=/ca")]
     [InlineData("postgresql://monitor@[::1]:5433/m?sslmode=require", "Host=::1;Port=5433;Username=monitor;Database=m;SSL Mode=require")]
     [InlineData("postgres:///monitor?host=/run/postgresql&user=me", "Host=/run/postgresql;Username=me;Database=monitor")]
     [InlineData(
