@@ -221,7 +221,6 @@ public static class AkkaConfig
             keys.Add(prefix + "sql.class", $"Akka.Persistence.Sql.{type}, Akka.Persistence.Sql");
             keys.Add(prefix + "sql.connection-string", connection);
             keys.Add(prefix + "sql.provider-name", provider);
-            keys.Add(prefix + "sql.auto-initialize", "on");
 
             // A write that is given up may still be committed later: it gets more time than a database needs to report that it is locked.
             keys.Add(prefix + "sql.circuit-breaker.call-timeout", TimeSpan.FromSeconds(40));

@@ -25,9 +25,25 @@ internal sealed class SeedTable(HistoryDatabase database)
     /// <summary>A seed that has not reported for longer is gone.</summary>
     private const string Fresh = "heard > clock_timestamp() - interval '4 seconds'";
 
+    /// <summary>
+    /// Ends transactions of seeds that have fallen silent. When a machine loses its power or network, the server notices it only after
+    /// hours, and keeps the locks. Its own timeouts are settings of a session, which PgBouncer doesn't pass on.
+    /// </summary>
+    private const string EndAbandoned = """
+        SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+        WHERE wait_event = 'ClientRead' AND xact_start IS NOT NULL AND state_change < clock_timestamp() - interval '3 seconds'
+          AND datname = current_database() AND usename = current_user AND application_name = current_setting('application_name')
+        """;
+
+    private const string IsInTheWay = "pid IN (SELECT unnest(pg_blocking_pids(pid)) FROM pg_stat_activity WHERE wait_event_type = 'Lock')";
+
+    private const string HoldsSeeds = "pid IN (SELECT pid FROM pg_locks WHERE relation = to_regclass('seed_member'))";
+
     /// <summary>Makes the tables, and puts this seed behind all that are there.</summary>
     public void Enter(StoredSeed seed) => Run(connection =>
     {
+        HistoryDatabase.Execute(connection, $"{EndAbandoned} AND {HoldsSeeds}");
+
         // Two that start at once must not both find the table empty, and each found a cluster.
         HistoryDatabase.Execute(connection, "SELECT pg_advisory_xact_lock(4056)");
         HistoryDatabase.Execute(
@@ -36,11 +52,18 @@ internal sealed class SeedTable(HistoryDatabase database)
             CREATE TABLE IF NOT EXISTS seed_member(
               address VARCHAR(255) NOT NULL PRIMARY KEY, name VARCHAR(255) NOT NULL, uid INTEGER NOT NULL, number BIGSERIAL,
               heard TIMESTAMPTZ NOT NULL, removed BOOLEAN NOT NULL DEFAULT FALSE);
-            ALTER TABLE seed_member ADD COLUMN IF NOT EXISTS drained BOOLEAN NOT NULL DEFAULT FALSE;
             CREATE TABLE IF NOT EXISTS seed_lease(name VARCHAR(255) NOT NULL PRIMARY KEY, owner VARCHAR(255) NOT NULL);
             """);
+
+        // Even with IF NOT EXISTS it would wait for a running pg_dump, and all other seeds behind it.
+        const string Drained = "SELECT COUNT(*) FROM pg_attribute WHERE attrelid = 'seed_member'::regclass AND attname = 'drained'";
+        if (HistoryDatabase.Number(connection, Drained) == 0)
+        {
+            HistoryDatabase.Execute(connection, "ALTER TABLE seed_member ADD COLUMN drained BOOLEAN NOT NULL DEFAULT FALSE");
+        }
+
         HistoryDatabase.Execute(connection, BookRow<IBook>.Table);
-        Change(connection, "DELETE FROM seed_member WHERE address = @address", seed);
+        Change(connection, "DELETE FROM seed_member WHERE address = @address OR heard < clock_timestamp() - interval '1 day'", seed);
         Change(connection, "INSERT INTO seed_member(address, name, uid, heard) VALUES (@address, @name, @uid, clock_timestamp())", seed);
         return true;
     });
@@ -49,6 +72,7 @@ internal sealed class SeedTable(HistoryDatabase database)
     /// <returns>Null: the others go on without this one.</returns>
     public LiveSeeds? Live(StoredSeed self) => Run(connection =>
     {
+        HistoryDatabase.Execute(connection, $"{EndAbandoned} AND {IsInTheWay}");
         using var report = Command(
             connection,
             "UPDATE seed_member SET heard = clock_timestamp() WHERE address = @address AND NOT removed RETURNING drained",
@@ -58,7 +82,6 @@ internal sealed class SeedTable(HistoryDatabase database)
             return null;
         }
 
-        Change(connection, "DELETE FROM seed_member WHERE heard < clock_timestamp() - interval '1 day'", self);
         using var command = connection.CreateCommand();
         command.CommandText = $"SELECT name, address, uid FROM seed_member WHERE {Fresh} AND NOT removed ORDER BY number";
         using var reader = command.ExecuteReader();

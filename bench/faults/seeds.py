@@ -47,7 +47,7 @@ def own_network():
 class Postgres:
     """A throw-away server on a Unix socket."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, copy_of=None):
         self.folder = folder
         self.bin = max(glob.glob("/usr/lib/postgresql/*/bin") or [os.path.dirname(shutil.which("initdb") or sys.exit("PostgreSQL is not installed"))])
         self.prefix = []
@@ -56,15 +56,25 @@ class Postgres:
             self.prefix = ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"]
             os.chmod(os.path.dirname(folder), 0o711)
             shutil.chown(folder, "postgres", "postgres")
-        self.run("initdb", "-D", folder + "/data", "-U", "monitor", "-A", "trust", "-E", "UTF8", "--no-sync")
+        if copy_of:
+            self.run("pg_basebackup", "-D", folder + "/data", "-h", copy_of.folder, "-U", "monitor", "--write-recovery-conf", "--checkpoint=fast")
+        else:
+            self.run("initdb", "-D", folder + "/data", "-U", "monitor", "-A", "trust", "-E", "UTF8", "--no-sync")
         self.start()
         self.address = "postgres:///postgres?user=monitor&host=" + folder
 
     def run(self, name, *arguments):
         subprocess.run([*self.prefix, os.path.join(self.bin, name), *arguments], check=True, stdout=subprocess.DEVNULL, cwd="/")
 
-    def start(self):
-        options = "-c listen_addresses='' -c unix_socket_directories='%s' -c max_connections=200" % self.folder
+    def standby(self, folder):
+        """A second server that has each transaction before this one confirms it."""
+        standby = Postgres(folder, copy_of=self)
+        self.rows("ALTER SYSTEM SET synchronous_standby_names = '*'")
+        self.rows("SELECT pg_reload_conf()")
+        return standby
+
+    def start(self, more=""):
+        options = "-c listen_addresses='' -c unix_socket_directories='%s' -c max_connections=200 %s" % (self.folder, more)
         self.run("pg_ctl", "-D", self.folder + "/data", "-l", self.folder + "/log", "-w", "-o", options, "start")
 
     def stop(self):

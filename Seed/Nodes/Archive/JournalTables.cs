@@ -13,6 +13,13 @@ internal static class JournalTables
         using var others = database.HoldTables();
         if (database.HasJournal())
         {
+            // The plug-in would alter the table again: that waits for a running pg_dump, and the writes of all seeds wait behind it.
+            if (IsComplete(database))
+            {
+                system.Settings.InjectTopLevelFallback(ConfigurationFactory.ParseString(
+                    "akka.persistence { journal.sql.auto-initialize = off, snapshot-store.sql.auto-initialize = off }"));
+            }
+
             return;
         }
 
@@ -29,5 +36,14 @@ internal static class JournalTables
 
             await Task.Delay(TimeSpan.FromMilliseconds(50), clock).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>A seed that is killed at its first start may leave out the tags, or the constraint that refuses a second writer.</summary>
+    private static bool IsComplete(HistoryDatabase database)
+    {
+        using var connection = database.Open();
+        return HistoryDatabase.Number(
+            connection,
+            "SELECT COUNT(to_regclass('tags')) FROM pg_constraint WHERE conrelid = to_regclass('journal') AND contype = 'u'") > 0;
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using ClusterMonitor.NodeAgent;
+using ClusterMonitor.Seed.Nodes.Archive;
 using ClusterMonitor.Seed.Trust;
 using ClusterMonitor.Tui;
 
@@ -39,6 +40,32 @@ public sealed class SharedSeedTests : FolderTest
         await stop.CancelAsync();
         await agent;
         await b.StopAsync();
+    }
+
+    [FactWith(PostgresSchema.Variable)]
+    public async Task A_start_completes_half_made_tables_and_does_not_wait_for_a_backup_of_whole_ones()
+    {
+        const string Unique = "FROM pg_constraint WHERE conrelid = to_regclass('journal') AND contype = 'u'";
+        using var server = new PostgresSchema();
+        using var other = HistoryDatabase.Postgres(server.ConnectionString + ";Pooling=false").Open();
+        await StartAndWriteAsync();
+        server.Run($"DO $$ BEGIN EXECUTE (SELECT format('ALTER TABLE journal DROP CONSTRAINT %I', conname) {Unique}); END $$");
+        await StartAndWriteAsync();
+        Assert.Equal(1, HistoryDatabase.Number(other, $"SELECT COUNT(*) {Unique}"));
+
+        HistoryDatabase.Execute(other, "BEGIN; SET application_name = 'pg_dump'; LOCK journal, snapshot, seed_member IN ACCESS SHARE MODE");
+        await StartAndWriteAsync();
+
+        async Task StartAndWriteAsync()
+        {
+            var before = Events();
+            var seed = await StartAsync("a", ("MONITOR_SEED_STORE", server.Address));
+            await UntilAsync("the seed writes its journal", () => Task.FromResult(Events() > before));
+            await seed.StopAsync();
+        }
+
+        long Events() => HistoryDatabase.Number(other, "SELECT COUNT(to_regclass('journal'))") == 0 ? 0
+            : HistoryDatabase.Number(other, "SELECT MAX(ordering) FROM journal");
     }
 
     [FactWith(PostgresSchema.Variable)]
