@@ -5,8 +5,8 @@ namespace ClusterMonitor.Seed.Sharding;
 /// <summary>Sends the live samples and distances of this seed's nodes to the singleton, many in one message.</summary>
 internal sealed class SampleSender : ReceiveActor, IWithTimers
 {
-    /// <summary>Agents sample on the second, so most samples come within a few of these.</summary>
-    private static readonly TimeSpan Gather = TimeSpan.FromMilliseconds(25);
+    /// <summary>Agents sample on the second, so most samples come within a few of these. Each batch wakes two seeds.</summary>
+    private static readonly TimeSpan Gather = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Akka copies a message several times. Copies above 85,000 bytes cost collections of the whole heap.</summary>
     private const int SmallBatch = 32_000;
