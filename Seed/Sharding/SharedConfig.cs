@@ -24,7 +24,7 @@ internal static class SharedConfig
             periodic-tasks-initial-delay = 0.1s
             failure-detector {
               implementation-class = "ClusterMonitor.Seed.Sharding.SeedDetector, Seed"
-              heartbeat-interval = 1s
+              heartbeat-interval = 0.5s
               acceptable-heartbeat-pause = 2s
               expected-response-after = 0.5s
               monitored-by-nr-of-members = 9
