@@ -6,6 +6,7 @@ usage: bench/faults/database.py [CASE ...] [--nodes 10] [--logs DIR] [--no-publi
 After each case all nodes must be up and their samples stored. Exit code 1 unless every acked sample is there once and no node changed its
 state. Needs root, PostgreSQL's programs, PgBouncer and openssl.
 """
+import contextlib
 import os
 import re
 import shutil
@@ -75,10 +76,11 @@ class Cable:
                 threading.Thread(target=self.carry, args=ends, daemon=True).start()
 
     def carry(self, source, target):
-        while (data := source.recv(1 << 16)) and not self.pulled.is_set():
-            target.sendall(data)
-            if self.pull_after and re.search(self.pull_after, data):
-                self.pulled.set()
+        with contextlib.suppress(ConnectionError):  # one side has ended
+            while (data := source.recv(1 << 16)) and not self.pulled.is_set():
+                target.sendall(data)
+                if self.pull_after and re.search(self.pull_after, data):
+                    self.pulled.set()
 
 
 def end_connections(store, user="%"):
@@ -232,8 +234,9 @@ def oldest_killed(store, play):
         play.caught_up()
 
 
-CASES = [one_loses_it, pgbouncer, several_hosts, failover, tls, power_cut, backup, no_connections_left, late, read_only, connections_ended,
-         oldest_killed]
+# Seeds remember the address that they got when they joined, so failover comes last.
+CASES = [one_loses_it, pgbouncer, several_hosts, tls, power_cut, backup, no_connections_left, late, read_only, connections_ended, oldest_killed,
+         failover]
 
 
 def main():
