@@ -14,7 +14,7 @@ namespace ClusterMonitor.Seed.Checks;
 /// <param name="mesh">Distances between agents; null: they are not measured.</param>
 internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownNode, AgentMesh? mesh = null)
 {
-    /// <summary>A plan of the mesh walks through all agents, so the next one waits a second for each so many of them.</summary>
+    /// <summary>Limits how often the mesh is planned, as a plan visits every agent: with 5,000 agents, every 10 s at most.</summary>
     private const int MeshAgentsPerSecond = 500;
 
     private readonly SortedDictionary<string, Service> _services = new(StringComparer.Ordinal);
