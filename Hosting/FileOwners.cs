@@ -9,10 +9,12 @@ namespace ClusterMonitor.Hosting;
 internal static class FileOwners
 {
     private const int WorkingDirectory = -100;
-    private const uint UserAndGroup = 0x18;
+    private const int NoFollow = 0x100;
+    private const uint TypeModeUserAndGroup = 0x1b;
     private const int StructureSize = 256;
     private const int UserOffset = 20;
     private const int GroupOffset = 24;
+    private const int ModeOffset = 28;
 
     /// <summary>Gives a file or folder the owner of the folder it is in. Nothing happens unless root asks for it on Linux.</summary>
     public static void InheritFromFolder(string path)
@@ -23,19 +25,26 @@ internal static class FileOwners
         }
 
         var folder = Path.GetDirectoryName(Path.GetFullPath(path));
-        var status = new byte[StructureSize];
-
-        // statx(2): its layout is the same on every architecture, with user and group at 20 and 24.
-        if (folder is null || Statx(WorkingDirectory, Zeroed(folder), 0, UserAndGroup, status) != 0)
+        if (folder is null || GetStatus(folder, followLink: true) is not { } owner)
         {
             return;
         }
 
-        var (user, group) = (BitConverter.ToUInt32(status, UserOffset), BitConverter.ToUInt32(status, GroupOffset));
-        if (user != 0 && Chown(Zeroed(path), user, group) != 0)
+        if (owner.User != 0 && Chown(Zeroed(path), owner.User, owner.Group) != 0)
         {
             throw new IOException($"can't give {path} to the owner of its folder (error {Marshal.GetLastPInvokeError()})");
         }
+    }
+
+    /// <summary>Returns the owner and <c>st_mode</c> of a file on Linux, or null if it is missing or inaccessible.</summary>
+    public static (uint User, uint Group, int Mode)? GetStatus(string path, bool followLink)
+    {
+        // statx(2) has the same layout on every architecture, unlike stat(2).
+        var status = new byte[StructureSize];
+        return Statx(WorkingDirectory, Zeroed(path), followLink ? 0 : NoFollow, TypeModeUserAndGroup, status) == 0
+            ? (BitConverter.ToUInt32(status, UserOffset), BitConverter.ToUInt32(status, GroupOffset),
+                BitConverter.ToUInt16(status, ModeOffset))
+            : null;
     }
 
     private static byte[] Zeroed(string path) => [.. Encoding.UTF8.GetBytes(path), 0];
@@ -43,7 +52,7 @@ internal static class FileOwners
     // Blittable throughout: bytes and numbers.
 #pragma warning disable SYSLIB1054
     [DllImport("libc", EntryPoint = "geteuid")]
-    private static extern uint EffectiveUser();
+    public static extern uint EffectiveUser();
 
     // Not chown: it would follow a link that the folder's owner made, and hand over its target.
     [DllImport("libc", EntryPoint = "lchown", SetLastError = true)]
