@@ -36,12 +36,13 @@ internal static class SampleCommand
     public static string Table(DateTimeOffset time, in CollectedValues before, in CollectedValues now, double seconds)
     {
         var text = new StringBuilder();
-        Line($"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}  {now.Schema.Count} metrics, schema {now.Schema.Hash:x16}");
-        for (var c = 0; c < now.Values.Length; c++)
+        var columns = MetricColumns(now.Schema);
+        Line($"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}  {columns.Count} metrics, schema {now.Schema.Hash:x16}");
+        foreach (var c in columns)
         {
             var metric = now.Schema.Descriptors[c];
             var attributes = string.Join(" ", metric.Attributes.Select(a => $"{a.Key}={a.Value}"));
-            var rate = metric.Kind == MetricKind.Counter ? Rate(metric, before, now.Values[c], seconds) : "";
+            var rate = metric.Kind == MetricKind.Counter ? Rate(c, before, now, seconds) : "";
             Line($"  {metric.Name,-34} {attributes,-52} {Value(metric, now.Values[c]),20} {metric.Unit,-12}{rate}");
         }
 
@@ -60,14 +61,8 @@ internal static class SampleCommand
     public static string Json(DateTimeOffset time, in CollectedValues now)
     {
         var values = now.Values;
-        var metrics = now.Schema.Descriptors.Select((metric, column) => (JsonNode)new JsonObject
-        {
-            ["name"] = metric.Name,
-            ["attributes"] = new JsonObject(metric.Attributes.Select(a => KeyValuePair.Create(a.Key, (JsonNode?)a.Value))),
-            ["unit"] = metric.Unit,
-            ["kind"] = metric.Kind == MetricKind.Counter ? "counter" : "gauge",
-            ["value"] = values[column] == MetricValue.Missing ? null : metric.ToDouble(values[column]),
-        });
+        var descriptors = now.Schema.Descriptors;
+        var metrics = MetricColumns(now.Schema).Select(column => MetricJson(descriptors[column], values[column]));
         var processes = now.Processes.Select(p => (JsonNode)new JsonObject
         {
             ["pid"] = p.Pid,
@@ -89,12 +84,25 @@ internal static class SampleCommand
             ? "-"
             : metric.ToDouble(value).ToString($"F{Math.Max(0, -metric.Scale)}", CultureInfo.InvariantCulture);
 
-    private static string Rate(MetricDescriptor metric, in CollectedValues before, long value, double seconds)
+    private static List<int> MetricColumns(MetricSchema schema) =>
+        [.. Enumerable.Range(0, schema.Count).Where(c => !schema.Rates.IsRate(c))];
+
+    private static JsonNode MetricJson(MetricDescriptor metric, long value) => new JsonObject
     {
-        var column = before.Schema.IndexOf(metric);
-        return column < 0 || value == MetricValue.Missing || before.Values[column] == MetricValue.Missing || value < before.Values[column]
-            || seconds <= 0
-            ? ""
-            : string.Create(CultureInfo.InvariantCulture, $"{metric.ToDouble(value - before.Values[column]) / seconds,16:F2} /s");
+        ["name"] = metric.Name,
+        ["attributes"] = new JsonObject(metric.Attributes.Select(a => KeyValuePair.Create(a.Key, (JsonNode?)a.Value))),
+        ["unit"] = metric.Unit,
+        ["kind"] = metric.Kind == MetricKind.Counter ? "counter" : "gauge",
+        ["value"] = value == MetricValue.Missing ? null : metric.ToDouble(value),
+    };
+
+    private static string Rate(int column, in CollectedValues before, in CollectedValues now, double seconds)
+    {
+        var (metric, value) = (now.Schema.Descriptors[column], now.Values[column]);
+        var earlier = before.Schema.IndexOf(metric) is >= 0 and var index ? before.Values[index] : MetricValue.Missing;
+        var rate = now.Schema.Rates.Of(column) is >= 0 and var held ? now.Schema.Descriptors[held].ToDouble(now.Values[held])
+            : earlier == MetricValue.Missing || value < earlier || seconds <= 0 ? double.NaN
+            : metric.ToDouble(value - earlier) / seconds;
+        return double.IsNaN(rate) ? "" : string.Create(CultureInfo.InvariantCulture, $"{rate,16:F2} /s");
     }
 }

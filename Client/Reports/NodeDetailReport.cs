@@ -29,7 +29,9 @@ internal readonly struct NodeDetailReport(NodeDetail detail, int? firing = null)
     [JsonPropertyName("availability_30d")] public double? AvailabilityOfMonth => Json.Number(_row.Standing.Availability30D);
     public IEnumerable<OutageReport> Outages => detail.Outages.Select(o => new OutageReport(o));
     public IEnumerable<ProcessReport> Processes => detail.Processes.Select(p => new ProcessReport(p));
-    public IEnumerable<MetricReport> Metrics => detail.Metrics.Zip(detail.Current, (metric, value) => new MetricReport(metric, value));
+    public IEnumerable<MetricReport> Metrics => detail.Metrics
+        .Zip(detail.Current, detail.Totals.Concat(detail.Current.Select(_ => double.NaN)))
+        .Select(m => new MetricReport(m.First, m.Second, m.Third));
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? Firing => firing;
 }
 
@@ -50,11 +52,12 @@ internal readonly struct ProcessReport(ProcessEntry process)
     public long MemoryBytes => process.ResidentBytes;
 }
 
-/// <summary>A metric with its newest value: of a counter its rate.</summary>
-internal readonly struct MetricReport(MetricDescriptorProto metric, double value)
+/// <summary>A metric with its newest value: of a counter its rate and its total.</summary>
+internal readonly struct MetricReport(MetricDescriptorProto metric, double value, double total)
 {
     public string Name => metric.Name;
     public Dictionary<string, string> Attributes => metric.Attributes.DistinctBy(a => a.Key).ToDictionary(a => a.Key, a => a.Value);
     public string Unit => metric.Unit;
     public double? Value => Json.Number(value);
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public double? Total => Json.Number(total);
 }

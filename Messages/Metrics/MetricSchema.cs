@@ -55,8 +55,17 @@ public sealed class MetricSchema
     /// </summary>
     public ulong Hash { get; }
 
+    /// <summary>The columns that hold the rates of slow counters.</summary>
+    public RateColumns Rates => field ??= new RateColumns(this);
+
     /// <summary>The column of this descriptor, or -1.</summary>
     public int IndexOf(MetricDescriptor descriptor) => _index.GetValueOrDefault(descriptor, -1);
+
+    /// <summary>Converts a sample of another schema to this one. Columns that the other schema lacks are missing.</summary>
+    public Sample Convert(Sample sample, MetricSchema from) => sample with
+    {
+        Values = [.. Descriptors.Select(from.IndexOf).Select(column => column < 0 ? MetricValue.Missing : sample.Values[column])],
+    };
 
     /// <summary>The schema for wire and journal.</summary>
     public SchemaAnnounced ToProto()

@@ -15,9 +15,14 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
     // A seed refuses longer ones.
     private const int LongestFault = 250;
 
+    // A seed refuses a schema with a longer metric name.
+    private const int MaxNameLength = 256;
+
     private readonly Slot[] _slots = [.. collectors.Select(c => new Slot(c))];
     private long _number;
     private long _lastTimestamp;
+    private TimeSpan _uptime;
+    private RateSlot[] _rates = [];
 
     public MetricSchema Schema { get; private set; } = MetricSchema.Empty;
 
@@ -29,6 +34,7 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
         var elapsed = _number == 0 ? TimeSpan.Zero : time.GetElapsedTime(_lastTimestamp, timestamp);
         var tick = new CollectorTick(_number++, elapsed);
         _lastTimestamp = timestamp;
+        _uptime += elapsed;
 
         var changed = tick.Number == 0;
         foreach (var slot in _slots)
@@ -59,6 +65,7 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
             }
         }
 
+        WriteRates(values);
         return new CollectedValues(Schema, values, processes);
     }
 
@@ -155,8 +162,49 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
             next += slot.Columns.Length;
         }
 
-        Schema = new MetricSchema(_slots.SelectMany(s => s.Columns));
+        _rates = [.. FindSlowCounters().Take(MetricSchema.MaxColumns - next)];
+        Schema = new MetricSchema(_slots.SelectMany(s => s.Columns).Concat(_rates.Select(r => r.State.Rate)));
     }
+
+    // Counters that stay keep their last reading, so a new schema doesn't interrupt their rates.
+    private IEnumerable<RateSlot> FindSlowCounters()
+    {
+        var known = _rates.ToDictionary(r => r.State.Counter, r => r.State);
+        var taken = _slots.SelectMany(s => s.Columns).Where(c => c.Unit.EndsWith("/s", StringComparison.Ordinal)).ToHashSet();
+        foreach (var slot in _slots)
+        {
+            if (slot.Collector is not ISlowCounters source)
+            {
+                continue;
+            }
+
+            foreach (var (column, metric) in slot.Columns.Index().Where(c => c.Item.Kind == MetricKind.Counter))
+            {
+                // A collector that is off may no longer have these columns.
+                if (slot.Off ? known.ContainsKey(metric) : source.IsSlow(column))
+                {
+                    var state = known.GetValueOrDefault(metric) ?? new SlowCounter(metric);
+                    if (state.Rate.Name.Length <= MaxNameLength && taken.Add(state.Rate))
+                    {
+                        yield return new RateSlot(source, column, slot.FirstColumn + column, state);
+                    }
+                }
+            }
+        }
+    }
+
+    private void WriteRates(long[] values)
+    {
+        var (next, nowMs) = (values.Length - _rates.Length, (long)_uptime.TotalMilliseconds);
+        foreach (var (source, sourceColumn, column, state) in _rates)
+        {
+            var total = values[column];
+            values[next++] = total == MetricValue.Missing ? MetricValue.Missing : state.Update(total, source.ReadAt(sourceColumn), nowMs);
+        }
+    }
+
+    /// <summary>A slow counter, with its column in the collector and in the schema. Rate columns follow all other columns.</summary>
+    private readonly record struct RateSlot(ISlowCounters Source, int SourceColumn, int Column, SlowCounter State);
 
     private sealed class Slot(ICollector collector)
     {

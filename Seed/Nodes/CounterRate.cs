@@ -18,6 +18,17 @@ internal static class CounterRate
         var difference = unchecked(later - earlier);
         return difference < 0 ? double.NaN : metric.ToDouble(difference) * 1000 / elapsedMs;
     }
+
+    /// <summary>The value that users see: the level of a gauge, or the rate of a counter per second. NaN if it is unknown.</summary>
+    /// <param name="previous">The preceding sample in the same schema, if there is one.</param>
+    public static double ValueOf(MetricSchema schema, int column, Sample sample, Sample? previous)
+    {
+        var metric = schema.Descriptors[column];
+        return metric.Kind == MetricKind.Gauge ? metric.ToDouble(sample.Values[column])
+            : schema.Rates.Of(column) is >= 0 and var rate ? schema.Descriptors[rate].ToDouble(sample.Values[rate])
+            : previous is null ? double.NaN
+            : PerSecond(metric, previous.Values[column], sample.Values[column], sample.TimeMs - previous.TimeMs);
+    }
 }
 
 /// <summary>

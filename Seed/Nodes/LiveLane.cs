@@ -89,7 +89,7 @@ internal sealed class LiveLane
         _before = null;
     }
 
-    /// <summary>Current values of all metrics: a gauge's value, a counter's rate per second.</summary>
+    /// <summary>Current values of all metrics: a gauge's value, a counter's rate per second and its total.</summary>
     public void Describe(NodeDetail detail)
     {
         if (Newest is not { } newest || Schema is not { } schema)
@@ -100,12 +100,15 @@ internal sealed class LiveLane
         var before = Before();
         for (var i = 0; i < schema.Count; i++)
         {
+            if (schema.Rates.IsRate(i))
+            {
+                continue;
+            }
+
             var metric = schema.Descriptors[i];
             detail.Metrics.Add(MetricSchema.ToProto(metric));
-            detail.Current.Add(metric.Kind == MetricKind.Gauge
-                ? metric.ToDouble(newest.Values[i])
-                : before is null ? double.NaN
-                    : CounterRate.PerSecond(metric, before.Values[i], newest.Values[i], newest.TimeMs - before.TimeMs));
+            detail.Current.Add(CounterRate.ValueOf(schema, i, newest, before));
+            detail.Totals.Add(metric.Kind == MetricKind.Counter ? metric.ToDouble(newest.Values[i]) : double.NaN);
         }
 
         detail.Processes.Add(
@@ -148,14 +151,7 @@ internal sealed class LiveLane
             return _before;
         }
 
-        var values = new long[Schema.Count];
-        for (var i = 0; i < values.Length; i++)
-        {
-            var column = _beforeSchema.IndexOf(Schema.Descriptors[i]);
-            values[i] = column < 0 ? MetricValue.Missing : _before.Values[column];
-        }
-
-        _before = _before with { Values = values };
+        _before = Schema.Convert(_before, _beforeSchema);
         _beforeSchema = Schema;
         return _before;
     }

@@ -6,13 +6,21 @@ namespace ClusterMonitor.Seed.Outputs;
 /// <param name="Before">Null: there is none from the same process of the agent.</param>
 internal sealed record OutputSample(NodeIdentity Node, NodeSampled Newest, NodeSampled? Before)
 {
-    /// <summary>A gauge's value; a counter's mean rate per second since the sample before. NaN: not known.</summary>
+    /// <summary>
+    /// A gauge's value, or a counter's mean rate per second since the sample before. For a slow counter, the rate between its last two
+    /// readings. NaN: not known.
+    /// </summary>
     public double ValueOf(int column)
     {
         var (metric, value) = (Newest.Schema.Descriptors[column], Newest.Sample.Values[column]);
         if (metric.Kind == MetricKind.Gauge || value == MetricValue.Missing)
         {
             return metric.ToDouble(value);
+        }
+
+        if (Newest.Schema.Rates.Of(column) is >= 0 and var rate)
+        {
+            return ValueOf(rate);
         }
 
         var index = Before is null ? -1 : Before.Schema.Hash == Newest.Schema.Hash ? column : Before.Schema.IndexOf(metric);

@@ -23,8 +23,7 @@ internal sealed class Source(bool isFacts)
 {
     private readonly Dictionary<AlertKey, NodeCheck> _byKey = [];
     private NodeCheck[] _checks = [];
-    private long[]? _before;
-    private long _beforeMs;
+    private Sample? _before;
 
     public bool IsFacts => isFacts;
 
@@ -45,7 +44,8 @@ internal sealed class Source(bool isFacts)
     {
         if (Compiled?.Schema.Hash != compiled.Schema.Hash)
         {
-            _before = null;
+            // An increase in the second in which the schema changes must still be seen.
+            _before = _before is null ? null : compiled.Schema.Convert(_before, Compiled!.Schema);
         }
 
         Compiled = compiled;
@@ -99,11 +99,10 @@ internal sealed class Source(bool isFacts)
     /// <summary>Takes a sample; calls <paramref name="found"/> for each check on which something changed.</summary>
     public void Take(Sample sample, long nowMs, Action<NodeCheck, ConditionStep> found)
     {
-        var elapsed = sample.TimeMs - _beforeMs;
         foreach (var check in _checks)
         {
             var progress = check.Progress;
-            var value = Read(check.Target, sample.Values, elapsed);
+            var value = Read(check.Target, sample);
             progress.Value = value;
             var moved = check.Trend?.Add(sample.TimeMs, value) ?? false;
             var isThere = !double.IsNaN(value) || IsAnyMeasured(check.Target.Columns, sample.Values);
@@ -116,20 +115,19 @@ internal sealed class Source(bool isFacts)
             found(check, progress.Observe(isTrue, nowMs));
         }
 
-        _before = sample.Values;
-        _beforeMs = sample.TimeMs;
+        _before = sample;
     }
 
     public static long OverMs(Rule rule) => rule.TrendOverMs ?? 3_600_000;
 
     private static bool IsAnyMeasured(int[] columns, long[] values) => Array.Exists(columns, c => values[c] != MetricValue.Missing);
 
-    private double Read(RuleTarget target, long[] values, long elapsedMs)
+    private double Read(RuleTarget target, Sample sample)
     {
-        var descriptors = Compiled!.Schema.Descriptors;
+        var schema = Compiled!.Schema;
         if (target.Columns is [var only])
         {
-            return ReadOne(descriptors[only], only, values, elapsedMs);
+            return CounterRate.ValueOf(schema, only, sample, _before);
         }
 
         var levels = new LevelSum();
@@ -137,23 +135,18 @@ internal sealed class Source(bool isFacts)
         var counters = false;
         foreach (var column in target.Columns)
         {
-            var metric = descriptors[column];
+            var metric = schema.Descriptors[column];
             if (metric.Kind == MetricKind.Gauge)
             {
-                levels.Add(metric, values[column]);
+                levels.Add(metric, sample.Values[column]);
             }
             else
             {
                 counters = true;
-                rates.Add(ReadOne(metric, column, values, elapsedMs));
+                rates.Add(CounterRate.ValueOf(schema, column, sample, _before));
             }
         }
 
         return counters ? rates.Value : levels.Value;
     }
-
-    private double ReadOne(MetricDescriptor metric, int column, long[] values, long elapsedMs) =>
-        metric.Kind == MetricKind.Gauge ? metric.ToDouble(values[column])
-        : _before is null ? double.NaN
-        : CounterRate.PerSecond(metric, _before[column], values[column], elapsedMs);
 }

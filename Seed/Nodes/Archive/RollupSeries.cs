@@ -5,7 +5,10 @@ namespace ClusterMonitor.Seed.Nodes.Archive;
 /// <summary>The rolled-up series of a schema: each column, and the sums that people get by leaving attributes out. Pure.</summary>
 internal sealed class RollupLayout
 {
-    private int[][]? _sumsWith;
+    // A column with n attributes matches 2^n selectors. Few metrics have more than three attributes.
+    private const int MaxAttributes = 5;
+
+    private ILookup<int, int>? _sumsWith;
 
     /// <summary>Looks for the sums of a schema.</summary>
     public RollupLayout(MetricSchema schema)
@@ -21,9 +24,9 @@ internal sealed class RollupLayout
     }
 
     /// <summary>The sums that a column is part of.</summary>
-    public IReadOnlyList<int> SumsWith(int column) =>
-        (_sumsWith ??= [.. Enumerable.Range(0, Schema.Count)
-            .Select(c => Enumerable.Range(0, Sums.Count).Where(s => Sums[s].Contains(c)).ToArray())])[column];
+    public IEnumerable<int> SumsWith(int column) =>
+        (_sumsWith ??= Sums.SelectMany((columns, sum) => columns.Select(c => (Column: c, Sum: sum))).ToLookup(p => p.Column, p => p.Sum))
+            [column];
 
     /// <summary>The schema whose columns are the first series.</summary>
     public MetricSchema Schema { get; }
@@ -55,54 +58,41 @@ internal sealed class RollupLayout
     /// <summary>The metric of a series; of a sum, that of its first column.</summary>
     public MetricDescriptor Metric(int series) => Schema.Descriptors[series < Schema.Count ? series : Sums[series - Schema.Count][0]];
 
+    // Linear in the number of columns: each one is added to the selectors that it matches, and each selector is resolved once.
     private static List<int[]> FindSums(MetricSchema schema)
     {
-        var sums = new List<int[]>();
-        var asked = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var metric in schema.Descriptors)
+        var selectors = new OrderedDictionary<string, (string[] Keys, List<int> Columns)>(StringComparer.Ordinal);
+        foreach (var (column, metric) in schema.Descriptors.Index().Where(c => SeriesPlan.CanBeSummed(c.Item)))
         {
-            // Every set of attributes that is left when some are left out; few metrics have more than three.
-            var keys = metric.Attributes.Length <= 5 ? metric.Attributes.Length : 0;
-            for (var kept = 0; kept < (1 << keys) - (keys > 0 ? 1 : 0); kept++)
+            var attributes = metric.Attributes.Length <= MaxAttributes ? metric.Attributes : [];
+            for (var mask = 0; mask < 1 << attributes.Length; mask++)
             {
-                var selector = new MetricSelector { Metric = metric.Name };
-                for (var a = 0; a < keys; a++)
+                var kept = attributes.Where((_, a) => (mask & (1 << a)) != 0).ToList();
+                var key = string.Join('\0', kept.Select(a => $"{a.Key}={a.Value}").Prepend(metric.Name));
+                if (!selectors.TryGetValue(key, out var selector))
                 {
-                    if ((kept & (1 << a)) != 0)
-                    {
-                        selector.Attributes[metric.Attributes[a].Key] = metric.Attributes[a].Value;
-                    }
+                    selectors.Add(key, selector = ([.. kept.Select(a => a.Key)], []));
                 }
 
-                if (asked.Add(selector.ToString()) && SumOf(schema, selector) is { } sum
-                    && !sums.Exists(s => s.AsSpan().SequenceEqual(sum)))
-                {
-                    sums.Add(sum);
-                }
+                selector.Columns.Add(column);
             }
         }
 
-        return sums;
+        var sums = selectors.Values
+            .Select(s => SumOf(schema, s.Keys, s.Columns))
+            .OfType<int[]>()
+            .DistinctBy(columns => string.Join(',', columns))
+            .ToList();
+        return [.. sums, .. sums.Select(schema.Rates.OfAll).OfType<int[]>()];
     }
 
-    /// <summary>The columns, if there are several, of one scale and kind.</summary>
-    private static int[]? SumOf(MetricSchema schema, MetricSelector selector)
-    {
-        try
-        {
-            var columns = SeriesPlan.Columns(schema, selector);
-            return columns.Length > 1
-                && columns.All(c => schema.Descriptors[c].Scale == schema.Descriptors[columns[0]].Scale
-                    && schema.Descriptors[c].Kind == schema.Descriptors[columns[0]].Kind)
-                ? columns
-                : null;
-        }
-        catch (QueryRefusedException)
-        {
-            // Ambiguous: nobody can ask for it.
-            return null;
-        }
-    }
+    /// <summary>The columns that a selector adds up, if there are several and they have the same scale and kind.</summary>
+    private static int[]? SumOf(MetricSchema schema, string[] keys, List<int> columns) =>
+        SeriesPlan.TryNarrow(schema, key => !keys.Contains(key), ref columns)
+        && columns.Count > 1
+        && columns.DistinctBy(c => (schema.Descriptors[c].Scale, schema.Descriptors[c].Kind)).Count() == 1
+            ? [.. columns]
+            : null;
 }
 
 /// <summary>One series in one bucket. Rates are in thousandths of the metric's stored integer per second.</summary>

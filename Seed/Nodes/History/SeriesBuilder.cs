@@ -61,6 +61,13 @@ internal sealed class SeriesBuilder : IDisposable
         return columns;
     }
 
+    /// <summary>The columns to read from raw samples: those of <see cref="Columns"/> and their rate columns.</summary>
+    public IEnumerable<int> SampleColumns(MetricSchema schema) =>
+        Columns(schema).Concat(Columns(schema).Select(schema.Rates.Of).Where(rate => rate >= 0));
+
+    /// <summary>The columns whose rollups make up the series. For slow counters these are the rate columns.</summary>
+    public int[] RollupColumns(MetricSchema schema) => (_last is null ? schema.Rates.OfAll(Columns(schema)) : null) ?? Columns(schema);
+
     /// <summary>The requested selector; null when columns were requested.</summary>
     public MetricSelector? Selector { get; }
 
@@ -168,6 +175,8 @@ internal sealed class SeriesBuilder : IDisposable
     private void AddRates(SampleRun run, int[] columns, long[][] values, long countFromMs)
     {
         var before = Before(run.Incarnation, run.Schema, columns);
+        var rateColumns = Array.ConvertAll(columns, run.Schema.Rates.Of);
+        var heldRates = Array.ConvertAll(rateColumns, rate => rate < 0 ? null : run.Values(rate));
         for (var i = 0; i < run.Count; i++)
         {
             var timeMs = run.Samples.Times[i];
@@ -177,7 +186,9 @@ internal sealed class SeriesBuilder : IDisposable
                 var now = values[c][i];
                 if (now != MetricValue.Missing)
                 {
-                    rates.Add(CounterRate.PerSecond(run.Schema.Descriptors[columns[c]], before.Values[c], now, timeMs - before.TimeMs));
+                    rates.Add(heldRates[c] is { } held
+                        ? run.Schema.Descriptors[rateColumns[c]].ToDouble(held[i])
+                        : CounterRate.PerSecond(run.Schema.Descriptors[columns[c]], before.Values[c], now, timeMs - before.TimeMs));
                 }
 
                 before.Values[c] = now;

@@ -16,6 +16,8 @@ internal sealed class QueryRefusedException(QueryRefused refusal) : Exception(re
 /// </summary>
 internal static class SeriesPlan
 {
+    private const string Cpu = "system.cpu.utilization";
+
     private static readonly string[] Additive =
     [
         "system.network.", "system.disk.io", "system.disk.operations", "system.disk.merged", "system.paging.operations",
@@ -32,41 +34,57 @@ internal static class SeriesPlan
     public static int[] Columns(MetricSchema schema, MetricSelector selector)
     {
         var fitting = Enumerable.Range(0, schema.Count).Where(i => Fits(schema.Descriptors[i], selector)).ToList();
-        bool Left(string key) => !selector.Attributes.ContainsKey(key);
+        return TryNarrow(schema, key => !selector.Attributes.ContainsKey(key), ref fitting)
+            ? [.. fitting]
+            : throw Ambiguous(schema, selector, fitting);
+    }
+
+    /// <summary>Whether some selector may add up several columns of this metric.</summary>
+    public static bool CanBeSummed(MetricDescriptor metric) => metric.Name == Cpu || IsAdditive(metric);
+
+    /// <summary>Narrows the columns that match a selector to those that answer it. Returns false if the selector is ambiguous.</summary>
+    /// <param name="isOmitted">Whether the selector omits an attribute.</param>
+    /// <param name="fitting">Replaced by the columns to add up, or by the candidates of an ambiguous selector.</param>
+    public static bool TryNarrow(MetricSchema schema, Func<string, bool> isOmitted, ref List<int> fitting)
+    {
         string? Of(int column, string key) => schema.Descriptors[column].Attribute(key);
 
-        if (fitting.Count > 0 && Owners.Any(owner => Left(owner) && Of(fitting[0], owner) is not null))
+        if (fitting is [var first, ..] && Owners.Any(owner => isOmitted(owner) && Of(first, owner) is not null))
         {
-            throw Ambiguous(schema, selector, fitting);
+            return false;
         }
 
         if (fitting.Count <= 1)
         {
-            return [.. fitting];
+            return true;
         }
 
-        if (selector.Metric == "system.cpu.utilization")
+        if (schema.Descriptors[fitting[0]].Name == Cpu)
         {
-            fitting = Left("cpu") && fitting.Any(i => Of(i, "cpu") is null) ? [.. fitting.Where(i => Of(i, "cpu") is null)] : fitting;
-            var oneCore = fitting.Select(i => Of(i, "cpu")).Distinct().Count() == 1;
-            return oneCore && Left("state")
-                ? [.. fitting.Where(i => Of(i, "state") is not ("idle" or "iowait"))]
-                : Single(schema, selector, fitting);
+            fitting = isOmitted("cpu") && fitting.Any(i => Of(i, "cpu") is null) ? [.. fitting.Where(i => Of(i, "cpu") is null)] : fitting;
+            if (!isOmitted("state") || fitting.Select(i => Of(i, "cpu")).Distinct().Count() != 1)
+            {
+                return fitting.Count == 1;
+            }
+
+            fitting = [.. fitting.Where(i => Of(i, "state") is not ("idle" or "iowait"))];
+            return true;
         }
 
-        if (Left("state") && fitting.Any(i => Of(i, "state") == "used"))
+        if (isOmitted("state") && fitting.Any(i => Of(i, "state") == "used"))
         {
             fitting = [.. fitting.Where(i => Of(i, "state") == "used")];
         }
 
-        if (IsAdditive(schema.Descriptors[fitting[0]]))
+        if (!IsAdditive(schema.Descriptors[fitting[0]]))
         {
-            // Loopback is no traffic.
-            var outside = Left("device") ? fitting.Where(i => Of(i, "device") != "lo").ToList() : fitting;
-            return [.. outside.Count > 0 ? outside : fitting];
+            return fitting.Count == 1;
         }
 
-        return Single(schema, selector, fitting);
+        // Loopback is no traffic.
+        var outside = isOmitted("device") ? fitting.Where(i => Of(i, "device") != "lo").ToList() : fitting;
+        fitting = outside.Count > 0 ? outside : fitting;
+        return true;
     }
 
     /// <summary>The unit of a metric's points.</summary>
@@ -75,7 +93,7 @@ internal static class SeriesPlan
 
     /// <summary>Refuses selectors that no schema knows.</summary>
     /// <exception cref="QueryRefusedException">The metric, or a metric with these attributes, is unknown.</exception>
-    public static MetricDescriptor FirstFitting(IEnumerable<MetricSchema> schemas, MetricSelector selector)
+    public static MetricDescriptor FirstFitting(IReadOnlyCollection<MetricSchema> schemas, MetricSelector selector)
     {
         var all = schemas.SelectMany(s => s.Descriptors).ToList();
         if (all.FirstOrDefault(d => Fits(d, selector)) is { } found)
@@ -90,13 +108,11 @@ internal static class SeriesPlan
             throw new QueryRefusedException(refusal);
         }
 
-        var near = all.Select(d => d.Name).Distinct().Where(n => IsNear(n, selector.Metric)).Order(StringComparer.Ordinal).Take(5).ToList();
+        var near = schemas.SelectMany(s => s.Descriptors.Where((_, column) => !s.Rates.IsRate(column)))
+            .Select(d => d.Name).Distinct().Where(n => IsNear(n, selector.Metric)).Order(StringComparer.Ordinal).Take(5).ToList();
         var hint = near.Count > 0 ? $"; it has {string.Join(", ", near)}" : "";
         throw QueryRefusedException.Because(QueryRefusal.UnknownMetric, $"this node has no metric '{Shown(selector.Metric)}'{hint}");
     }
-
-    private static int[] Single(MetricSchema schema, MetricSelector selector, List<int> fitting) =>
-        fitting.Count == 1 ? [fitting[0]] : throw Ambiguous(schema, selector, fitting);
 
     private static QueryRefusedException Ambiguous(MetricSchema schema, MetricSelector selector, List<int> fitting)
     {

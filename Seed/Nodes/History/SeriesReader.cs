@@ -75,7 +75,7 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
     private void ReadSamples(IReadOnlyList<SeriesBuilder> series, long fromMs, long toMs, CancellationToken cancel)
     {
         var samples = new SampleReader(
-            session, context, warn, schema => [.. series.SelectMany(s => s.Columns(schema)).Distinct().Order()]);
+            session, context, warn, schema => [.. series.SelectMany(s => s.SampleColumns(schema)).Distinct().Order()]);
         foreach (var run in samples.Read(fromMs - SeriesBuilder.BeforeMs(series), toMs, cancel))
         {
             foreach (var builder in series)
@@ -110,7 +110,7 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
         RollupRunReader? reader = null;
         foreach (var builder in series)
         {
-            if (builder.Columns(schema) is { Length: > 0 } columns)
+            if (builder.RollupColumns(schema) is { Length: > 0 } columns)
             {
                 reader ??= new RollupRunReader(run, schema, _layout);
                 _layout = reader.Layout;

@@ -61,11 +61,12 @@ internal static class OtlpMetrics
 
         // The average of all cores would count twice in sums over the cores.
         var hasCores = columns.Any(IsCore);
+        var rates = sample.Newest.Schema.Rates;
         var metrics = new Dictionary<string, Metric>(StringComparer.Ordinal);
         for (var i = 0; i < columns.Length; i++)
         {
             var column = columns[i];
-            if (values[i] == MetricValue.Missing || (hasCores && column.Name == Cpu && !IsCore(column)))
+            if (values[i] == MetricValue.Missing || rates.IsRate(i) || (hasCores && column.Name == Cpu && !IsCore(column)))
             {
                 continue;
             }

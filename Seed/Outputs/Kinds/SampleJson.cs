@@ -18,7 +18,7 @@ internal static class SampleJson
             json.WriteString("node", sample.Node.Name);
             json.WriteString("id", sample.Newest.NodeId);
             json.WriteStartArray("metrics");
-            foreach (var (i, metric) in sample.Newest.Schema.Descriptors.Index())
+            foreach (var (i, metric) in sample.Newest.Schema.Descriptors.Index().Where(c => !sample.Newest.Schema.Rates.IsRate(c.Index)))
             {
                 Write(json, metric, sample.ValueOf(i));
             }

@@ -247,6 +247,27 @@ public sealed class CgroupTests : IDisposable
         Assert.Equal(Enumerable.Range(30, 50).Select(n => $"{n:00}"), busiest.Names);
     }
 
+    [Fact]
+    public void Steady_disk_traffic_has_a_steady_rate_although_it_is_read_every_five_seconds()
+    {
+        const string Path = "lxc.payload.web";
+        var written = MetricDescriptor.Of("container.disk.io", "By", MetricKind.Counter, 0, ("container", "web"), ("direction", "write"));
+        Second(Path, cpu: 1);
+        using var set = new CollectorSet([Collector()], _clock, _ => { });
+        var rates = new List<double>();
+        for (var second = 0; second < 20; second++)
+        {
+            _tree.With($"sys/fs/cgroup/{Path}/io.stat", $"8:0 rbytes=0 wbytes={second * 10} rios=1 wios=1 dbytes=0 dios=0\n");
+            var (schema, values, _) = set.Collect();
+            var column = schema.Rates.Of(schema.IndexOf(written));
+            rates.Add(schema.Descriptors[column].ToDouble(values[column]));
+            _clock.Advance(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.Equal([10], rates[5..].Distinct());
+        Assert.Equal(3, Enumerable.Range(0, set.Schema.Count).Count(set.Schema.Rates.IsRate));
+    }
+
     private void Remove(CgroupCollector collector, string path)
     {
         Directory.Delete($"{_tree.Sys}/fs/cgroup/{path}", recursive: true);

@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 /// 30 s. A machine without containers has no columns.
 /// </summary>
 /// <param name="watched">Services of systemd that rules name, to be measured instead of containers.</param>
-internal sealed class CgroupCollector(string root, ContainerNames names, WatchedCommands? watched = null) : ICollector
+internal sealed class CgroupCollector(string root, ContainerNames names, WatchedCommands? watched = null) : ICollector, ISlowCounters
 {
     private const int FindEvery = 30;
     private const int ReadEvery = 5;
@@ -65,7 +65,7 @@ internal sealed class CgroupCollector(string root, ContainerNames names, Watched
             if (container.Ended is null
                 && ((tick.Number + i) % ReadEvery == 0 || _kills.Noticed == tick.Number || container.Usage == CgroupUsage.None))
             {
-                _kills.Open -= container.ReadUsage(_buffer, _disks);
+                _kills.Open -= container.ReadUsage(_buffer, _disks, (long)(_seconds * 1000));
             }
         }
 
@@ -92,6 +92,11 @@ internal sealed class CgroupCollector(string root, ContainerNames names, Watched
             values[at++] = container.OomKills;
         }
     }
+
+    // Restarts and OOM kills are events: they are counted in the second in which they are noticed.
+    public bool IsSlow(int column) => Descriptors[column].Name.Split('.')[^1] is "throttled_time" or "io";
+
+    public ReadingTime ReadAt(int column) => new(_shown[column / (Descriptors.Length / _shown.Length)].UsageReadAtMs);
 
     public void Dispose()
     {

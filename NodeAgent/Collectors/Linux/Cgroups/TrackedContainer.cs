@@ -30,6 +30,9 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long sinc
 
     public CgroupUsage Usage { get; private set; } = CgroupUsage.None;
 
+    /// <summary>When <see cref="Usage"/> was read, in milliseconds since the agent's start.</summary>
+    public long UsageReadAtMs { get; private set; }
+
     public long Restarts { get; private set; }
 
     /// <summary>Counted across restarts; missing where the kernel doesn't count them.</summary>
@@ -75,8 +78,9 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long sinc
     /// <summary>
     /// Reads everything but its CPU time, and returns how many of its processes were killed for want of memory since the last call.
     /// </summary>
-    public long ReadUsage(Span<byte> buffer, DiskLayers disks)
+    public long ReadUsage(Span<byte> buffer, DiskLayers disks, long nowMs)
     {
+        UsageReadAtMs = nowMs;
         var before = Usage.OomKills;
         Usage = _files.Read(buffer, disks);
         return before == MetricValue.Missing || Usage.OomKills == MetricValue.Missing ? 0 : Math.Max(0, Usage.OomKills - before);

@@ -1,0 +1,53 @@
+using ClusterMonitor.Seed.Nodes.History;
+
+namespace ClusterMonitor.Seed.Tests.Nodes;
+
+public sealed class RollupLayoutTests
+{
+    [Fact]
+    public void The_sums_are_exactly_those_that_selectors_resolve_to()
+    {
+        var schema = new MetricSchema([.. NodeData.Schema.Descriptors, .. Schema("container.disk.io", "container", 6).Descriptors]);
+        var expected = schema.Descriptors
+            .SelectMany(metric => Enumerable.Range(0, 1 << metric.Attributes.Length).Select(mask => NodeData.Selector(
+                metric.Name, [.. metric.Attributes.Where((_, a) => (mask & (1 << a)) != 0).Select(a => (a.Key, a.Value))])))
+            .Select(Resolve)
+            .Where(columns => columns.Length > 1)
+            .Select(columns => string.Join(',', columns))
+            .Distinct();
+
+        Assert.Equal(expected, new RollupLayout(schema).Sums.Select(columns => string.Join(',', columns)));
+
+        int[] Resolve(MetricSelector selector)
+        {
+            try
+            {
+                return SeriesPlan.Columns(schema, selector);
+            }
+            catch (QueryRefusedException)
+            {
+                return [];
+            }
+        }
+    }
+
+    // Allocation stands in for time: every scan of the schema allocates.
+    [Theory]
+    [InlineData("requests_total", "path")]
+    [InlineData("system.network.io", "device")]
+    [InlineData("container.disk.io", "container")]
+    public void Finding_the_sums_allocates_a_constant_amount_per_series(string metric, string attribute)
+    {
+        var schema = Schema(metric, attribute, 4_900);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var layout = new RollupLayout(schema);
+        var memberships = Enumerable.Range(0, schema.Count).Sum(column => layout.SumsWith(column).Count());
+        var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+
+        Assert.InRange(allocated, 0, schema.Count * 8_192L);
+        Assert.Equal(layout.Sums.Sum(columns => columns.Length), memberships);
+    }
+
+    private static MetricSchema Schema(string metric, string attribute, int series) => new(Enumerable.Range(0, series).Select(i =>
+        MetricDescriptor.Of(metric, "By", MetricKind.Counter, 0, (attribute, $"x{i / 2}"), ("direction", i % 2 == 0 ? "in" : "out"))));
+}
