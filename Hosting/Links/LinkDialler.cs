@@ -2,7 +2,8 @@ using System.Security.Authentication;
 
 namespace ClusterMonitor.Hosting.Links;
 
-internal sealed class LinkDialler(LinkSettings settings, Func<DateTimeOffset> now)
+/// <param name="refuse">Returns the reason to reject a peer, or null to accept it. Called before anything is sent to the peer.</param>
+internal sealed class LinkDialler(LinkSettings settings, Func<DateTimeOffset> now, Func<PeerCard, string?>? refuse = null)
 {
     /// <returns>The stream, the peer's identity, its own address, and the bytes that it has sent already.</returns>
     public async Task<(LinkStream Stream, PeerCard Peer, LinkAddress Address, FrameReader Reader)> DialAsync(
@@ -29,6 +30,12 @@ internal sealed class LinkDialler(LinkSettings settings, Func<DateTimeOffset> no
 
             stage = "TLS connected, no hello";
             var stream = new LinkStream(socket, secure);
+            if (refuse?.Invoke(peer) is { } why)
+            {
+                stream.Close();
+                throw new LinkException($"{seed} is rejected: {why}");
+            }
+
             await stream.WriteAsync(new LinkHello(own.ToString(), seed.ToString()).ToFrame(), late.Token).ConfigureAwait(false);
             var reader = new FrameReader(secure, LinkHello.LargestFrame);
             var hello = await HelloAsync(reader, late.Token).ConfigureAwait(false);

@@ -48,7 +48,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
         _system = system;
         Settings = LinkSettings.Read(system.Settings.Config.GetConfig(LinkSettings.Section));
         _tls = LinkTls.Load(Settings.Certificate);
-        _dialler = new LinkDialler(Settings, () => system.Scheduler.Now);
+        _dialler = new LinkDialler(Settings, () => system.Scheduler.Now, peer => _guard?.Refuse(peer));
         Refusals = new RefusalLog(() => NowMs, line => system.Log.Warning("{Text}", line));
     }
 
@@ -303,6 +303,13 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
             // The call that closed all links did not include this one.
             await link.CloseAsync(GoodbyeCode.StartsAnew, "it restarts").ConfigureAwait(false);
             throw new LinkException("this system ends");
+        }
+
+        // A revocation during the handshake did not see this link.
+        if (_guard?.Refuse(peer) is { } revoked)
+        {
+            await link.CloseAsync(GoodbyeCode.Refused, revoked).ConfigureAwait(false);
+            throw new LinkException($"{seed} is rejected: {revoked}");
         }
 
         BeatIn(Settings.HeartbeatEvery);

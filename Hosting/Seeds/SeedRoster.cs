@@ -102,6 +102,45 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
         return next;
     }
 
+    /// <summary>Applies a seed's report of the other seeds, including the addresses of revoked seeds of a shared database.</summary>
+    public SeedRoster Apply(SeedsKnown known)
+    {
+        ArgumentNullException.ThrowIfNull(known);
+        var running = Places(known.Others).ToList();
+        var next = Told(running, known.Gone);
+
+        // A new seed may have taken over the address of a revoked one.
+        var gone = next.Gone.RemoveAll(s => running.Any(r => s.Addresses.Contains(r.Address)));
+        foreach (var (name, address) in Places(known.Revoked).Where(r => NodeName.IsValid(r.Name)))
+        {
+            gone = gone.Any(s => s.Addresses.Contains(address)) ? gone : gone.Add(new KnownSeed(name, [address]));
+        }
+
+        return gone.SequenceEqual(next.Gone) ? next : next with { Gone = gone };
+    }
+
+    /// <summary>The addresses to try for the seed with this key. Those of revoked seeds are left out, unless there is no other.</summary>
+    public IReadOnlyList<HostPort> AddressesOf(string key)
+    {
+        var all = Seeds.FirstOrDefault(s => s.Key == key)?.Addresses ?? [];
+        var usable = all.RemoveAll(address => Gone.Any(s => s.Addresses.Contains(address)));
+        return usable.IsEmpty ? all : usable;
+    }
+
+    /// <summary>Replaces a seed's addresses by its current one, and adds the seed if it is new.</summary>
+    public SeedRoster WithAddress(string name, HostPort address)
+    {
+        var next = Told([(name, address)], []);
+        return next.Seeds.FirstOrDefault(s => s.Name == name) is { Addresses.Length: > 1 } seed
+            ? next with { Seeds = next.Seeds.Replace(seed, seed with { Addresses = [address] }) }
+            : next;
+    }
+
+    /// <summary>Moves a seed to the front, if it is known.</summary>
+    public SeedRoster WithFirst(string name) => Seeds.Skip(1).FirstOrDefault(s => s.Name == name) is { } seed
+        ? this with { Seeds = Seeds.Remove(seed).Insert(0, seed) }
+        : this;
+
     /// <summary>For a file: a line each.</summary>
     public IEnumerable<string> ToLines() =>
         Seeds.Where(s => s.Name.Length > 0).Select(s => Line("seed", s)).Concat(Gone.Select(s => Line("gone", s)));

@@ -30,7 +30,7 @@ internal sealed class AgentLife
     public Action Renewed { get; init; } = () => { };
 
     /// <summary>The seed's current addresses: it may have moved.</summary>
-    private IReadOnlyList<HostPort> Addresses => _state.Seeds.Now.Seeds.FirstOrDefault(s => s.Key == _seed)?.Addresses ?? [];
+    private IReadOnlyList<HostPort> Addresses => _state.Seeds.Now.AddressesOf(_seed);
 
     /// <summary>Runs until it is asked to leave, and then does so in good order.</summary>
     /// <param name="leave">The agent leaves this seed, and goes on with others.</param>

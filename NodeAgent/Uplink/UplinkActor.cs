@@ -50,7 +50,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Receive<ChecksAssigned>(assigned => _state.Checks?.Assign(_settings.Seed, assigned.Tasks.Concat(assigned.Peers)));
         Receive<SeedsKnown>(known =>
         {
-            _state.Seeds.Learn(seeds => seeds.Told(SeedRoster.Places(known.Others), known.Gone));
+            _state.Seeds.Learn(seeds => seeds.Apply(known));
             _hasOthers = known.Together;
             if (_hasOthers)
             {

@@ -1,3 +1,5 @@
+using ClusterMonitor.Messages;
+
 namespace Hocon.Tests.Hosting;
 
 public sealed class SeedRosterTests
@@ -15,6 +17,26 @@ public sealed class SeedRosterTests
         var again = SeedRoster.Of([A], SeedRoster.Parse(told.ToLines()));
         Assert.Equal(told.ToLines(), again.ToLines());
         Assert.Same(again, again.Met($"{A}", "a").Told([("b", B)], []));
+    }
+
+    [Fact]
+    public void The_address_of_a_revoked_seed_is_not_tried_until_another_seed_uses_it()
+    {
+        var roster = SeedRoster.Of([A], SeedRoster.Empty).Met($"{A}", "a").Told([("a", A), ("a", B)], []);
+        roster = roster.Apply(new SeedsKnown { Others = { Place(B) }, Revoked = { Place(A) } });
+        Assert.Equal([B], roster.AddressesOf($"{A}"));
+        Assert.Equal([B], SeedRoster.Of([A], SeedRoster.Parse(roster.ToLines())).AddressesOf($"{A}"));
+        Assert.Equal([A, B], roster.Apply(new SeedsKnown { Others = { Place(A), Place(B) } }).AddressesOf($"{A}"));
+
+        static SeedPlace Place(HostPort address) => new() { Name = "a", Address = $"{address}" };
+    }
+
+    [Fact]
+    public void Addresses_that_were_stored_under_the_first_seeds_name_are_corrected()
+    {
+        var roster = SeedRoster.Parse([$"seed b {B}", $"seed a {A} {B} {C}"]).WithAddress("a", A).WithFirst("a");
+        Assert.Equal([$"seed a {A}", $"seed b {B}"], roster.ToLines());
+        Assert.Same(roster, roster.WithAddress("a", A).WithFirst("a"));
     }
 
     [Fact]
