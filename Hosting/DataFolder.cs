@@ -49,6 +49,9 @@ public sealed class DataFolder
     /// <summary>The seed's journal and snapshots.</summary>
     public string SeedDatabase => System.IO.Path.Combine(Seed, "journal.db");
 
+    /// <summary>Exists if the seed's history is in a shared database.</summary>
+    public string StoreMarker => System.IO.Path.Combine(Seed, "store");
+
     /// <summary>When to call people, and whom, unless the settings name another file.</summary>
     public string Rules => In("rules.conf");
 

@@ -97,6 +97,7 @@ internal abstract class BookSupervisor<TBook>(
             WriteAgain();
             Begin();
             Stash.UnstashAll();
+            Context.System.EventStream.Publish(new JournalLoaded(persistenceId));
         });
         ReceiveAny(meanwhile);
     }

@@ -382,7 +382,7 @@ internal sealed class NodeStore(
         if (needs.Clock.GetElapsedTime(_readAt!.Value) >= settings.ArchiveLag)
         {
             // Not right after a start: blocks that waited while there was no seed have to be archived first.
-            _state.Expire(NowMs - (long)(settings.KeepRaw + settings.ArchiveLag).TotalMilliseconds);
+            _state.Expire(NowMs - (long)((settings.SharedKeepRaw?.Invoke() ?? settings.KeepRaw) + settings.ArchiveLag).TotalMilliseconds);
         }
 
         _journal!.Tell(new SaveState(_state.ToSnapshot()), context.Self);

@@ -13,6 +13,9 @@ internal sealed record NodesSettings(string SeedName, ulong SeedIncarnation)
     /// <summary>How long samples are kept as they came.</summary>
     public TimeSpan KeepRaw { get; init; } = TimeSpan.FromHours(24);
 
+    /// <summary>With a shared database: overrides <see cref="KeepRaw"/>, and may change while the seed runs.</summary>
+    public Func<TimeSpan>? SharedKeepRaw { get; init; }
+
     /// <summary>
     /// Blocks that the archive has not taken this long after their time are deleted all the same, so that its faults can't fill the disk.
     /// </summary>

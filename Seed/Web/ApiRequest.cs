@@ -84,9 +84,12 @@ internal static class DoorQuestions
             T answer => answer,
             QueryRefused no => throw new BadHttpRequestException(
                 no.Text,
-                no.Reason is QueryRefusal.UnknownNode or QueryRefusal.UnknownMetric
-                    ? StatusCodes.Status404NotFound
-                    : StatusCodes.Status400BadRequest),
+                no.Reason switch
+                {
+                    QueryRefusal.UnknownNode or QueryRefusal.UnknownMetric => StatusCodes.Status404NotFound,
+                    QueryRefusal.Unavailable => StatusCodes.Status503ServiceUnavailable,
+                    _ => StatusCodes.Status400BadRequest,
+                }),
             var other => throw new InvalidOperationException($"{question.GetType().Name} was answered by {other.GetType().Name}"),
         };
 }

@@ -106,7 +106,7 @@ internal sealed class LiveFeed(IActorRef door, TimeProvider time)
             }
 
             pull ??= new FleetPull { SeedIncarnation = _fleet.SeedIncarnation, KnownVersion = _fleet.Version };
-            var changes = await door.Ask<FleetFrame>(pull, s_patience).ConfigureAwait(false);
+            var changes = await door.AskAsync<FleetFrame>(pull, CancellationToken.None, s_patience).ConfigureAwait(false);
             if (changes.Nodes.Count + changes.Removed.Count > 0 || changes.TimeMs / 1_000 != _newest?.TimeMs / 1_000)
             {
                 if (Take(changes, await AlertsAsync().ConfigureAwait(false)) is { } frame)

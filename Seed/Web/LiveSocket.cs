@@ -39,7 +39,8 @@ internal sealed class LiveSocket(LiveFeed feed, IActorRef door, Places places, F
         {
             await TalkAsync(http, socket, place, isNeeded.Task).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is WebSocketException or OperationCanceledException or AskTimeoutException)
+        catch (Exception e) when (e is WebSocketException or OperationCanceledException or AskTimeoutException
+            or BadHttpRequestException { StatusCode: StatusCodes.Status503ServiceUnavailable })
         {
             // The page is gone, or the seed does not answer it just now: the page dials again.
         }

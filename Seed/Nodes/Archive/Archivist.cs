@@ -6,6 +6,11 @@ namespace ClusterMonitor.Seed.Nodes.Archive;
 /// <param name="Retention">How long seconds, minutes and hours are kept.</param>
 internal sealed record ArchiveSettings(ArchiveRetention Retention)
 {
+    /// <summary>With a shared database: overrides <see cref="Retention"/>, and may change while the seed runs.</summary>
+    public Func<ArchiveRetention>? SharedRetention { get; init; }
+
+    public ArchiveRetention CurrentRetention => SharedRetention?.Invoke() ?? Retention;
+
     /// <summary>Blocks are moved in spans of this, by the clock.</summary>
     public TimeSpan Every { get; init; } = TimeSpan.FromHours(1);
 
@@ -145,7 +150,7 @@ internal sealed class Archivist : ReceiveActor, IWithTimers
         }
 
         _sizedMs = NowMs;
-        var (writer, database, retention) = (_writer, _history.Database, _settings.Retention);
+        var (writer, database, retention) = (_writer, _history.Database, _settings.CurrentRetention);
         Task.Run(() => new HistorySized(writer.Bytes(), ArchiveForecast.Expect(database, ids, retention)))
             .PipeTo(Self, Self, null, e => new Unsized(e.Message));
     }
@@ -189,11 +194,11 @@ internal sealed class Archivist : ReceiveActor, IWithTimers
         var (change, more, before) = await PatientThread.Run(() =>
         {
             using var session = _history.Open();
-            var compaction = new NodeCompaction(session, job, _settings.Retention, text => log.Warning("{Text}", text));
+            var compaction = new NodeCompaction(session, job, _settings.CurrentRetention, text => log.Warning("{Text}", text));
             return (compaction.Prepare(boundaryMs, nowMs), compaction.IsMore, session.CompactedTo(job.NodeId));
         }).ConfigureAwait(false);
 
-        _writer.Write(change ?? NodeCompaction.Expire(job.NodeId, _settings.Retention, nowMs));
+        _writer.Write(change ?? NodeCompaction.Expire(job.NodeId, _settings.CurrentRetention, nowMs));
         _writer.GiveBack(pages: 256);
         return new Worked(job.NodeId, boundaryMs, change?.CompactedTo ?? before, more, _clock.GetElapsedTime(began), null);
     }

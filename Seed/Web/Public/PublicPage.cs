@@ -155,7 +155,7 @@ internal sealed class PublicPage : IAsyncDisposable
         }
     }
 
-    private Task<T> AskAsync<T>(object question) => _door.Ask<T>(question, s_patience, _end.Token);
+    private Task<T> AskAsync<T>(object question) => _door.AskAsync<T>(question, _end.Token, s_patience);
 
     /// <summary>An incident that was opened from an alert is over with it.</summary>
     private async Task EndWithAlertsAsync()
