@@ -85,6 +85,11 @@ public sealed class ProgramCommand
         return run(new ProgramRun(_context, settings, arguments));
     });
 
+    /// <summary>Like <see cref="OnRun"/>, for a command that loads its settings itself, to reload them or to handle their errors.</summary>
+    /// <param name="run">Its second argument loads the settings; see <see cref="SettingsLoader.Load"/> for the callback.</param>
+    public void OnRunWithLoader(Func<ProgramContext, Func<Action<string>, MonitorSettings>, Task<int>> run) => Command.SetAction(
+        arguments => run(_context, beforeRead => SettingsLoader.Load(_context.Environment, Layer(arguments), beforeRead)));
+
     private void Bind(Option option, string key, string? @fixed, Func<string, string?> check)
     {
         if (SettingsLoader.Reference.Find(key) is null)

@@ -38,14 +38,16 @@ public static class SettingsLoader
     /// <summary>Reads the defaults, the file, the environment and the options, each over the one before.</summary>
     /// <param name="environment">Environment variables; <c>MONITOR_…</c> sets the key of the same letters.</param>
     /// <param name="options">Options of the command line, as a tree under <c>monitor</c>.</param>
-    public static MonitorSettings Load(IReadOnlyDictionary<string, string> environment, HoconObject options)
+    /// <param name="beforeRead">Called with the path of each config file. It throws to reject the file.</param>
+    public static MonitorSettings Load(
+        IReadOnlyDictionary<string, string> environment, HoconObject options, Action<string>? beforeRead = null)
     {
         var warnings = new List<string>();
         var above = options.Over(FromEnvironment(environment, warnings));
         var file = above.Find(ConfigKey) is HoconScalar { Text.Length: > 0 } path ? path : null;
         try
         {
-            var root = file is null ? Reference : HoconFile.Read(file.Text, environment.GetValueOrDefault, Reference);
+            var root = file is null ? Reference : HoconFile.Read(file.Text, environment.GetValueOrDefault, Reference, beforeRead);
             CheckTopLevel(root);
             Check(root, Reference, []);
             warnings.AddRange(Retired.Where(k => root.Find(k) is not null).Select(k => $"{root.Find(k)!.Origin}: {k} {NoEffect}"));

@@ -7,12 +7,21 @@ public static class HoconFile
     /// <param name="environment">Looks up substitutions that the file does not define.</param>
     /// <param name="fallback">Settings below it, or null.</param>
     /// <exception cref="HoconException">It is malformed or can't be read.</exception>
-    public static HoconObject Read(string path, Func<string, string?> environment, HoconObject? fallback = null)
+    public static HoconObject Read(string path, Func<string, string?> environment, HoconObject? fallback = null) =>
+        Read(path, environment, fallback, beforeRead: null);
+
+    /// <inheritdoc cref="Read(string, Func{string, string?}, HoconObject?)"/>
+    /// <param name="beforeRead">Called with the path of the file and of each include that exists. It throws to reject the file.</param>
+    public static HoconObject Read(string path, Func<string, string?> environment, HoconObject? fallback, Action<string>? beforeRead)
     {
         path = AtHome(path, environment);
-        var text = Load(path) ?? throw new HoconException(new HoconOrigin(path, 0, 0), "no such file");
+        var text = Load(path, beforeRead) ?? throw new HoconException(new HoconOrigin(path, 0, 0), "no such file");
         return HoconReader.Read(
-            text, Normalise(path), (including, requested) => Include(including, AtHome(requested, environment)), environment, fallback);
+            text,
+            Normalise(path),
+            (including, requested) => Include(including, AtHome(requested, environment), beforeRead),
+            environment,
+            fallback);
     }
 
     private static string AtHome(string path, Func<string, string?> environment)
@@ -21,12 +30,12 @@ public static class HoconFile
         return problem is null ? whole : throw new HoconException(new HoconOrigin(path, 0, 0), $"this path {problem}");
     }
 
-    private static HoconSource? Include(string including, string requested)
+    private static HoconSource? Include(string including, string requested, Action<string>? beforeRead)
     {
         var path = Path.Combine(Path.GetDirectoryName(including) ?? "", requested);
         string[] candidates = Path.HasExtension(path) ? [path] : [path, path + ".conf", path + ".json"];
         return candidates
-            .Select(c => Load(c) is { } text ? new HoconSource(Normalise(c), text) : null)
+            .Select(c => Load(c, beforeRead) is { } text ? new HoconSource(Normalise(c), text) : null)
             .FirstOrDefault(s => s is not null);
     }
 
@@ -34,7 +43,7 @@ public static class HoconFile
     private static string Normalise(string path) =>
         Path.IsPathRooted(path) ? Path.GetFullPath(path) : Path.GetRelativePath(".", path);
 
-    private static string? Load(string path)
+    private static string? Load(string path, Action<string>? beforeRead)
     {
         try
         {
@@ -43,6 +52,7 @@ public static class HoconFile
                 return Directory.Exists(path) ? throw Unreadable(path, "it is a folder") : null;
             }
 
+            beforeRead?.Invoke(path);
             return TextFile.Read(path, HoconLimits.TextLength)
                 ?? throw Unreadable(path, $"it is longer than {HoconLimits.TextLength} characters, far too long for a configuration");
         }

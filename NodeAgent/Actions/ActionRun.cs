@@ -8,19 +8,18 @@ internal sealed class ActionRun(DoAction action, TimeProvider time)
     /// <summary>A log is no longer read when nobody has asked about it for this long.</summary>
     private static readonly TimeSpan LogPatience = TimeSpan.FromSeconds(15);
 
-    /// <summary>The most that is kept of an action's output, in characters. Of a log the newest is kept.</summary>
-    private const int MostKept = 1024 * 1024;
+    /// <summary>The limit of an action's output, in characters.</summary>
+    private const int MaxActionOutput = 1024 * 1024;
 
     /// <summary>The most of one answer, in characters.</summary>
     private const int MostAtOnce = 256 * 1024;
 
-    private readonly Queue<string> _lines = [];
+    private readonly OutputBuffer _lines = new();
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource _ended = NewSignal();
     private TaskCompletionSource _news = NewSignal();
     private ActionEnd? _end;
-    private long _first;
-    private int _length;
+    private long _length;
     private bool _isFull;
 
     public DoAction Action => action;
@@ -36,11 +35,25 @@ internal sealed class ActionRun(DoAction action, TimeProvider time)
 
     public bool IsLog => action.Verb == ActionVerbs.Log;
 
+    public long BufferedBytes => _lines.Bytes;
+
+    /// <summary>Whether it has ended and its reader has stopped polling.</summary>
+    public bool IsAbandoned => HasEnded && time.GetElapsedTime(AskedAt) > LogPatience;
+
+    /// <summary>Drops the oldest lines. A reader that has not received them gets a notice instead.</summary>
+    public void ShrinkTo(long maxBytes)
+    {
+        lock (_lock)
+        {
+            _lines.ShrinkTo(maxBytes);
+        }
+    }
+
     public void Print(string line)
     {
         lock (_lock)
         {
-            if (!IsLog && _length + line.Length > MostKept)
+            if (!IsLog && (_isFull || _length + line.Length > MaxActionOutput))
             {
                 line = "(it prints more than 1 MiB: the rest is not kept)";
                 if (_isFull)
@@ -51,14 +64,8 @@ internal sealed class ActionRun(DoAction action, TimeProvider time)
                 _isFull = true;
             }
 
-            _lines.Enqueue(line);
+            _lines.Add(line);
             _length += line.Length + 1;
-            while (IsLog && _length > MostKept)
-            {
-                _length -= _lines.Dequeue().Length + 1;
-                _first++;
-            }
-
             Signal();
         }
     }
@@ -86,29 +93,35 @@ internal sealed class ActionRun(DoAction action, TimeProvider time)
                 Stop.CancelAfter(LogPatience);
             }
 
-            news = after < 0 ? _ended.Task : _end is not null || after < _first + _lines.Count ? Task.CompletedTask : _news.Task;
+            if (IsLog)
+            {
+                // The request confirms the lines before its position.
+                _lines.DropBefore(after);
+            }
+
+            news = after < 0 ? _ended.Task : _end is not null || after < _lines.Next ? Task.CompletedTask : _news.Task;
         }
 
         await Task.WhenAny(news, Task.Delay(patience, time, CancellationToken.None)).ConfigureAwait(false);
         lock (_lock)
         {
             var output = new ActionOutput { Id = action.Ticket };
-            after = after < 0 ? _first + _lines.Count : Math.Min(after, _first + _lines.Count);
-            if (after < _first)
+            after = after < 0 ? _lines.Next : Math.Min(after, _lines.Next);
+            if (after < _lines.First)
             {
-                output.Lines.Add($"({_first - after} lines were printed too fast to be shown)");
-                after = _first;
+                output.Lines.Add($"({_lines.First - after} lines are no longer buffered by the agent)");
+                after = _lines.First;
             }
 
             var length = 0;
-            foreach (var line in _lines.Skip((int)(after - _first)).TakeWhile(line => (length += line.Length + 1) <= MostAtOnce))
+            foreach (var line in _lines.From(after).TakeWhile(line => (length += line.Length + 1) <= MostAtOnce))
             {
                 output.Lines.Add(line);
                 after++;
             }
 
             output.Next = after;
-            output.End = after >= _first + _lines.Count ? _end : null;
+            output.End = after >= _lines.Next ? _end : null;
             return output;
         }
     }

@@ -19,8 +19,14 @@ internal sealed class ActionRuns(HelperClient helper, TimeProvider time)
 
     private const int Most = 50;
 
+    private const int MaxFinishedRuns = 500;
+
+    /// <summary>For the output of all runs together. It holds a log of 10,000 lines of 300 characters.</summary>
+    private const long MaxBufferedBytes = 8 << 20;
+
     private readonly ActionTickets _tickets = new(time);
     private readonly Dictionary<ulong, ActionRun> _runs = [];
+    private ITimer? _pruneTimer;
 
     public async Task<ActionAnswered> AnswerAsync(ActionAsked asked)
     {
@@ -87,11 +93,7 @@ internal sealed class ActionRuns(HelperClient helper, TimeProvider time)
                 throw new IOException("it arrived too late, so it was not begun");
             }
 
-            foreach (var old in _runs.Where(r => r.Value.HasEnded && time.GetElapsedTime(r.Value.AskedAt) > Kept).ToList())
-            {
-                _runs.Remove(old.Key);
-            }
-
+            Prune();
             var twin = _runs.Values.FirstOrDefault(r => IsSameRepair(r, action));
             isNew = twin is null;
             run = twin ?? New(action);
@@ -117,7 +119,7 @@ internal sealed class ActionRuns(HelperClient helper, TimeProvider time)
     private ActionRun New(DoAction action)
     {
         var open = _runs.Values.Where(r => !r.HasEnded).ToList();
-        if (open.Find(r => !r.IsLog && action.Verb != ActionVerbs.Log && r.Action.Target == action.Target) is { Action: var other })
+        if (open.Find(r => !r.IsLog && action.Verb != ActionVerbs.Log && TargetOf(r.Action) == TargetOf(action)) is { Action: var other })
         {
             throw new IOException($"{other.Who} has begun another action on it: {other.Verb} {other.Target}");
         }
@@ -132,6 +134,39 @@ internal sealed class ActionRuns(HelperClient helper, TimeProvider time)
             : new ActionRun(action, time);
     }
 
+    /// <summary>Identifies the target: <c>nginx</c> and <c>nginx.service</c> are one unit, and a command of that name is not.</summary>
+    private static string TargetOf(DoAction action) =>
+        !ActionVerbs.OfTargets.Contains(action.Verb) ? $"{action.Verb} {action.Target}"
+        : ActionRights.IsContainer(action.Target) ? action.Target
+        : ActionRights.UnitName(action.Target);
+
+    /// <summary>Removes finished runs that have expired or exceed their limit.</summary>
+    private void Prune()
+    {
+        lock (_runs)
+        {
+            // The seed may still need the outcome of an action, so logs go first.
+            var finished = _runs.Where(r => r.Value.HasEnded).OrderBy(r => r.Value.IsLog).ThenByDescending(r => r.Value.AskedAt).ToList();
+            foreach (var old in finished.Where((r, index) => index >= MaxFinishedRuns || time.GetElapsedTime(r.Value.AskedAt) > Kept))
+            {
+                _runs.Remove(old.Key);
+            }
+        }
+    }
+
+    /// <summary>Drops abandoned output first, then the older half of the largest buffer, so that a flood doesn't evict other runs.</summary>
+    private void EnforceBufferLimit()
+    {
+        lock (_runs)
+        {
+            while (_runs.Values.Sum(r => r.BufferedBytes) > MaxBufferedBytes)
+            {
+                var victim = _runs.Values.MaxBy(r => (r.IsAbandoned && r.BufferedBytes > 0, r.BufferedBytes))!;
+                victim.ShrinkTo(victim.IsAbandoned ? 0 : victim.BufferedBytes / 2);
+            }
+        }
+    }
+
     private async Task RunAsync(ActionRun run)
     {
         try
@@ -142,6 +177,7 @@ internal sealed class ActionRuns(HelperClient helper, TimeProvider time)
                 if (line.StartsWith(ActTask.Output))
                 {
                     run.Print(line[1..]);
+                    EnforceBufferLimit();
                 }
                 else
                 {
@@ -165,6 +201,11 @@ internal sealed class ActionRuns(HelperClient helper, TimeProvider time)
         catch (IOException e)
         {
             run.End(1, (e as HelperException)?.Why ?? e.Message);
+        }
+
+        lock (_runs)
+        {
+            _pruneTimer ??= time.CreateTimer(_ => Prune(), null, Kept, Kept);
         }
     }
 

@@ -62,6 +62,10 @@ internal sealed record HelperTask(string Name, Func<HelperRequest, Task> RunAsyn
 internal sealed record HelperRequest(ImmutableArray<string> Arguments, string Root, Func<string, Task> AnswerAsync, CancellationToken Stop)
 {
     public ActionRights Rights { get; init; } = ActionRights.None;
+
+    /// <summary>Reads the allowed actions from the config file again.</summary>
+    public Func<ActionRights> ReloadRights { get; init; } = () => ActionRights.None;
+
     public required TimeProvider Time { get; init; }
 
     /// <summary>Writes a line into the machine's journal.</summary>

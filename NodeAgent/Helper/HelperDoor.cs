@@ -7,9 +7,8 @@ namespace ClusterMonitor.NodeAgent.Helper;
 /// separated by tabs. Each line of the answer starts with a blank; the last line doesn't, and is <c>done</c>, <c>refused: WHY</c> or
 /// <c>failed: WHY</c>. An answer without a last line was cut off.
 /// </summary>
-/// <param name="allowed">Tasks that the owner of the machine allows.</param>
-/// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
-internal sealed class HelperDoor(IReadOnlyCollection<string> allowed, string root, TimeProvider time, Action<string> log)
+/// <param name="loadConfig">Called after the request has been read, so that the agent gets config errors as the response.</param>
+internal sealed class HelperDoor(Func<HelperConfig> loadConfig, TimeProvider time, Action<string> log)
 {
     public const string Done = "done";
     public const string Refused = "refused: ";
@@ -17,9 +16,6 @@ internal sealed class HelperDoor(IReadOnlyCollection<string> allowed, string roo
 
     /// <summary>The most bytes of a request.</summary>
     private const int Longest = 4096;
-
-    /// <summary>Reads what operators may do here. A fault in that setting fails their requests, and no others.</summary>
-    public Func<ActionRights> Actions { get; init; } = () => ActionRights.None;
 
     public async Task AnswerAsync(Stream agent, CancellationToken stop)
     {
@@ -44,7 +40,18 @@ internal sealed class HelperDoor(IReadOnlyCollection<string> allowed, string roo
             return $"{Refused}this version of the helper has no task \"{words[0]}\"";
         }
 
-        if (forOperators is null && !allowed.Contains(task.Name))
+        HelperConfig config;
+        try
+        {
+            config = loadConfig();
+        }
+        catch (UserError e)
+        {
+            log($"{task.Name} failed: {e.Message}");
+            return Failed + e.Message;
+        }
+
+        if (forOperators is null && !config.Tasks.Contains(task.Name))
         {
             log($"refused {task.Name}: {HelperCatalog.AllowedKey} doesn't have it");
             return $"{Refused}the owner of this machine doesn't allow it: add {task.Name} to {HelperCatalog.AllowedKey}";
@@ -56,9 +63,10 @@ internal sealed class HelperDoor(IReadOnlyCollection<string> allowed, string roo
         var hangingUp = NoticeEndAsync(agent, gone);
         try
         {
-            var request = new HelperRequest([.. words[1..]], root, AnswerLineAsync, task.GoesOn ? end.Token : gone.Token)
+            var request = new HelperRequest([.. words[1..]], config.Root, AnswerLineAsync, task.GoesOn ? end.Token : gone.Token)
             {
-                Rights = forOperators is null ? ActionRights.None : Actions(),
+                Rights = forOperators is null ? ActionRights.None : config.ReadActions(),
+                ReloadRights = () => loadConfig().ReadActions(),
                 Time = time,
                 Log = log,
             };

@@ -1,9 +1,10 @@
 using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
 /// <summary>Lines that a program prints, without what a terminal would obey. One that never ends comes in pieces.</summary>
-internal static class PrintedLines
+internal static partial class PrintedLines
 {
     private const int Longest = 2_000;
 
@@ -35,9 +36,13 @@ internal static class PrintedLines
         }
     }
 
+    /// <summary>A control sequence of ECMA-48, section 5.4, such as a colour.</summary>
+    [GeneratedRegex(@"\e\[[0-?]*[ -/]*[@-~]")]
+    private static partial Regex ControlSequence { get; }
+
     private static string Take(StringBuilder line)
     {
-        var text = Printable.Escape(line.ToString());
+        var text = Printable.Escape(ControlSequence.Replace(line.ToString(), ""));
         line.Clear();
         return text;
     }

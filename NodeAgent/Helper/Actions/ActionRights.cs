@@ -54,6 +54,11 @@ internal sealed record ActionRights
 
     public static bool IsContainer(string target) => target.StartsWith(Container, StringComparison.Ordinal);
 
+    /// <summary>Whether a pattern for this verb matches the unit or container.</summary>
+    public bool Allows(string verb, string target) => IsContainer(target)
+        ? Containers.GetValueOrDefault(verb, []).Any(p => Fits(p, target[Container.Length..]))
+        : Units.GetValueOrDefault(verb, []).Any(p => Fits(p, UnitName(target)));
+
     public static bool HasWildcard(string pattern) => pattern.AsSpan().ContainsAny('*', '?');
 
     /// <summary>Whether a pattern with <c>*</c> and <c>?</c> fits a name. Backslashes are part of the names of units.</summary>

@@ -63,24 +63,50 @@ internal static class ActTask
     }
 }
 
-/// <summary>Reads a log, as <see cref="ActTask"/> does something. It ends when the agent hangs up.</summary>
+/// <summary>Reads a log, as <see cref="ActTask"/> does something. It ends when the agent hangs up or the permission is removed.</summary>
 internal static class LogTask
 {
     /// <summary>The newest lines that are searched for a text.</summary>
     private const int Searched = 20_000;
 
+    private static readonly TimeSpan PermissionCheckInterval = TimeSpan.FromSeconds(1);
+
     public static async Task RunAsync(HelperRequest request)
     {
         var order = ActionOrder.Read(request.Arguments);
+        if (order.Verb != ActionVerbs.Log)
+        {
+            throw new IOException("this task only reads logs");
+        }
+
         request.Log($"{order.Who}: {order.Verb} {order.Target}");
+        using var cancel = CancellationTokenSource.CreateLinkedTokenSource(request.Stop);
+        var reader = request with { Stop = cancel.Token };
         var from = order.Filter.Length > 0 ? order with { Lines = Searched } : order;
-        await (ActionRights.IsContainer(order.Target)
-            ? ContainerActions.ReadLogAsync(from, request, PrintAsync)
-            : UnitActions.ReadLogAsync(from, request, PrintAsync)).ConfigureAwait(false);
+        var reading = ActionRights.IsContainer(order.Target)
+            ? ContainerActions.ReadLogAsync(from, reader, PrintAsync)
+            : UnitActions.ReadLogAsync(from, reader, PrintAsync);
+        var watching = WatchPermissionAsync(order, reader);
+        var first = await Task.WhenAny(reading, watching).ConfigureAwait(false);
+        await cancel.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(reading, watching).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first.ConfigureAwait(false);
         await request.AnswerAsync("0 end of the log").ConfigureAwait(false);
 
         Task PrintAsync(string line) => line.Contains(order.Filter, StringComparison.OrdinalIgnoreCase)
             ? request.AnswerAsync(ActTask.Output + line)
             : Task.CompletedTask;
+    }
+
+    /// <summary>Throws as soon as the config no longer allows the log or can't be read.</summary>
+    private static async Task WatchPermissionAsync(ActionOrder order, HelperRequest request)
+    {
+        do
+        {
+            await Task.Delay(PermissionCheckInterval, request.Time, request.Stop).ConfigureAwait(false);
+        }
+        while (request.ReloadRights().Allows(order.Verb, order.Target));
+
+        throw new NotAllowedException(order.What, $"{ActionRights.Key}.{order.Verb}");
     }
 }

@@ -37,7 +37,7 @@ internal static class ContainerActions
     private static async Task<ContainerFacts> AllowedAsync(ActionOrder order, HelperRequest request)
     {
         var name = order.Target[ActionRights.Container.Length..];
-        return request.Rights.Containers.GetValueOrDefault(order.Verb, []).Any(p => ActionRights.Fits(p, name))
+        return request.Rights.Allows(order.Verb, order.Target)
             ? await FindAsync(name, request).ConfigureAwait(false)
             : throw new NotAllowedException(order.What, $"{ActionRights.Key}.{order.Verb}");
     }

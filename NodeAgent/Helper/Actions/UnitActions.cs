@@ -69,7 +69,7 @@ internal static partial class UnitActions
     private static async Task<string> AllowedAsync(ActionOrder order, HelperRequest request, Systemctl systemctl)
     {
         var (unit, patterns) = (ActionRights.UnitName(order.Target), request.Rights.Units.GetValueOrDefault(order.Verb, []));
-        if (!UnitNames.IsMatch(unit) || !patterns.Any(p => ActionRights.Fits(p, unit)))
+        if (!UnitNames.IsMatch(unit) || !request.Rights.Allows(order.Verb, order.Target))
         {
             throw new NotAllowedException(order.What, $"{ActionRights.Key}.{order.Verb}");
         }

@@ -122,6 +122,117 @@ public sealed class ActionRunsTests : IDisposable
         Assert.Equal(["aö"], await PrintedLines.ReadAsync(text, CancellationToken.None).ToListAsync());
     }
 
+    [Fact]
+    public async Task Colour_codes_are_removed_and_other_control_characters_are_escaped()
+    {
+        using var text = new StringReader("\e[1;31mfailed\e[0m\a\n");
+        Assert.Equal(["failed\\u0007"], await PrintedLines.ReadAsync(text, CancellationToken.None).ToListAsync());
+    }
+
+    [Fact]
+    public async Task A_unit_has_one_action_at_a_time_with_or_without_its_suffix()
+    {
+        Allow("restart = [web], stop = [web]");
+        Tool("systemctl", $$"""
+            case "$*" in
+              *show*) printf 'LoadState=loaded\nActiveState=active\nSubState=running\n' ;;
+              *) echo begun; until [ -e {{_root}}/go ]; do sleep 0.05; done ;;
+            esac
+            """);
+        await OrderAsync((await ListAsync()).Ticket, "restart", "web");
+        var second = await OrderAsync((await ListAsync()).Ticket, "stop", "web.service");
+        await File.WriteAllTextAsync($"{_root}/go", "");
+        Assert.Equal("ann has begun another action on it: restart web", second.Refused);
+        _last--;
+        Assert.Equal(0, (await ReadAsync()).End.ExitCode);
+    }
+
+    [Fact]
+    public async Task An_open_log_ends_when_its_permission_is_removed()
+    {
+        AllowLogs("echo first; exec sleep 60");
+        await OrderAsync((await ListAsync()).Ticket, "log", "web");
+        while ((await NextAsync(_last, 0)).Lines.Count == 0)
+        {
+        }
+
+        Allow("");
+        Assert.Contains("doesn't allow the log of web", (await ReadAsync()).End.Text);
+    }
+
+    [Fact]
+    public async Task Unread_logs_share_one_memory_budget_and_their_readers_are_told()
+    {
+        AllowLogs($"yes {new string('x', 1_000)} 2>/dev/null | head -n 1500");
+        for (var i = 0; i < 6; i++)
+        {
+            await OrderAsync((await ListAsync()).Ticket, "log", "web");
+            while ((await NextAsync(_last, -1)).End is null)
+            {
+            }
+        }
+
+        var lines = new List<string>();
+        for (; _last > 0; _last--)
+        {
+            lines.AddRange((await ReadAsync()).Lines);
+        }
+
+        var dropped = lines.Where(l => l.EndsWith("no longer buffered by the agent)")).Sum(l => int.Parse(l[1..l.IndexOf(' ')]));
+        var delivered = lines.Count(l => l[0] == 'x');
+        Assert.Equal(9_000, dropped + delivered);
+        Assert.InRange(delivered * 2_000, 4 << 20, 8 << 20);
+    }
+
+    [Fact]
+    public async Task A_log_of_the_maximum_length_arrives_whole_and_is_then_released()
+    {
+        AllowLogs($"yes {new string('x', 300)} 2>/dev/null | head -n 10000");
+        Assert.Equal(10_000, (await DoAsync("log", "web")).Lines.Count);
+        Assert.EndsWith("no longer buffered by the agent)", (await NextAsync(_last, 0)).Lines[0]);
+    }
+
+    [Theory]
+    [InlineData("700", "644", "")]
+    [InlineData("755", "644", "")]
+    [InlineData("664", "644", "agent.conf is writable by other users")]
+    [InlineData("644", "666", "actions.conf is writable by other users")]
+    public async Task Only_files_that_others_cannot_change_are_obeyed(string mainMode, string includedMode, string problem)
+    {
+        LoadFromFile("include \"actions.conf\"");
+        File.WriteAllText($"{_root}/actions.conf", "monitor.agent.deeds.end = on");
+        File.SetUnixFileMode($"{_root}/agent.conf", (UnixFileMode)Convert.ToInt32(mainMode, 8));
+        File.SetUnixFileMode($"{_root}/actions.conf", (UnixFileMode)Convert.ToInt32(includedMode, 8));
+        var allowed = await ListAsync();
+        Assert.Equal(problem.Length == 0 ? 1 : 0, allowed.Actions.Count);
+        Assert.Contains(problem, allowed.Problem);
+    }
+
+    [Fact]
+    public async Task A_syntax_error_in_the_config_reaches_the_operator_with_its_place()
+    {
+        LoadFromFile("\nmonitor.agent.deeds.restart = [web");
+        Assert.Contains($"{_root}/agent.conf:2", (await ListAsync()).Problem);
+    }
+
+    private void LoadFromFile(string text)
+    {
+        File.WriteAllText($"{_root}/agent.conf", text);
+        File.SetUnixFileMode($"{_root}/agent.conf", FileModes.OwnerFile);
+        var environment = new Dictionary<string, string> { ["MONITOR_CONFIG"] = $"{_root}/agent.conf", ["MONITOR_AGENT_ROOT"] = _root };
+        _helper.LoadConfig = () => HelperConfig.Load(check => SettingsLoader.Load(environment, Hocon.HoconObject.Empty, check));
+    }
+
+    private void AllowLogs(string journalctl)
+    {
+        Allow("log = [web]");
+        Tool("systemctl", "printf 'LoadState=loaded\\nActiveState=active\\nSubState=running\\n'");
+        Tool("journalctl", journalctl);
+    }
+
+    private async Task<ActionOutput> NextAsync(ulong id, long after) =>
+        (await _runs.AnswerAsync(new ActionAsked { Next = new ActionNext { Id = id, After = after } })).Output;
+
     private static async Task<string> RunAsync(string program, params string[] arguments)
     {
         using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;

@@ -137,7 +137,8 @@ public sealed class HelperTests : IDisposable
         return (agent, helper);
     }
 
-    private HelperDoor Door(params string[] allowed) => new(allowed, _root, TimeProvider.System, _ => { });
+    private HelperDoor Door(params string[] allowed) =>
+        new(() => new HelperConfig(allowed, _root, () => NodeAgent.Helper.Actions.ActionRights.None), TimeProvider.System, _ => { });
 
     /// <summary>Asks as the agent does, and answers as systemd lets the helper do.</summary>
     private async Task<ContainerFacts[]> AskForContainers(params string[] allowed)

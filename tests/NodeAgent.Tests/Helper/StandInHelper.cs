@@ -13,7 +13,7 @@ internal sealed class StandInHelper : IDisposable
     /// <param name="root">The machine's root: the socket is made there, and its programs are asked.</param>
     public StandInHelper(string root, params string[] allowed)
     {
-        _door = new HelperDoor(allowed, root, TimeProvider.System, _ => { }) { Actions = () => Rights };
+        _door = new HelperDoor(() => LoadConfig?.Invoke() ?? new HelperConfig(allowed, root, () => Rights), TimeProvider.System, _ => { });
         Directory.CreateDirectory(Path.Combine(root, "run"));
         _listener.Bind(new UnixDomainSocketEndPoint(Path.Combine(root, "run/clustermonitor-helper")));
         _listener.Listen();
@@ -21,6 +21,9 @@ internal sealed class StandInHelper : IDisposable
     }
 
     public ActionRights Rights { get; set; } = ActionRights.None;
+
+    /// <summary>Replaces the fixed config.</summary>
+    public Func<HelperConfig>? LoadConfig { get; set; }
 
     /// <summary>Requests that have been answered.</summary>
     public int Answers { get; private set; }
