@@ -21,6 +21,13 @@ internal sealed class LinkReports : ReceiveActor
     private static string Diagnosis(Exception cause) => cause.GetBaseException().Message.ReplaceLineEndings(" ").TrimEnd('.');
 }
 
+/// <summary>Completes a task with the reason when a seed closes an open link and refuses the client.</summary>
+internal sealed class LinkRefusalListener : ReceiveActor
+{
+    public LinkRefusalListener(TaskCompletionSource<string> refusal) =>
+        Receive<Hosting.Links.LinkEnded>(ended => ended.End.IsRefused, ended => refusal.TrySetResult(ended.End.Why));
+}
+
 /// <summary>Asks for the last <see cref="LinkProblem"/>; its text is empty if there was none.</summary>
 internal sealed record LinkQuestion
 {

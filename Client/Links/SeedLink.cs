@@ -13,6 +13,7 @@ internal sealed class SeedLink : IAsyncDisposable
 
     private readonly ProgramContext _context;
     private readonly IActorRef _problems;
+    private readonly TaskCompletionSource<string> _refusal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _renewed;
     private readonly string _who;
 
@@ -20,6 +21,8 @@ internal sealed class SeedLink : IAsyncDisposable
     {
         _who = Viewer.Name(context.Environment.GetValueOrDefault);
         _problems = system.ActorOf(Props.Create(() => new LinkReports(ActorRefs.Nobody)));
+        var listener = system.ActorOf(Props.Create(() => new LinkRefusalListener(_refusal)));
+        system.EventStream.Subscribe(listener, typeof(Hosting.Links.LinkEnded));
         System = system;
         Doors = doors;
         _context = context;
@@ -29,6 +32,9 @@ internal sealed class SeedLink : IAsyncDisposable
     public ActorSystem System { get; }
     public SeedDoors Doors { get; }
     public HostPort Seed => Doors.Seed;
+
+    /// <summary>Whether the seed has closed the link and refused this client, so that retrying is pointless.</summary>
+    public bool IsRefused => _refusal.Task.IsCompleted;
 
     /// <summary>Every request of dashboard.proto goes here.</summary>
     public IActorRef Door => Doors.Door;
@@ -121,7 +127,7 @@ internal sealed class SeedLink : IAsyncDisposable
         object answer;
         try
         {
-            answer = await KnockAsync().ConfigureAwait(false) ?? await Door.Ask<object>(request, wait).ConfigureAwait(false);
+            answer = await KnockAsync().ConfigureAwait(false) ?? await SendAsync(request, wait).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {
@@ -169,6 +175,15 @@ internal sealed class SeedLink : IAsyncDisposable
         }
     }
 
+    /// <exception cref="UserError">The seed has closed the link and refused this client.</exception>
+    private async Task<object> SendAsync(object request, TimeSpan timeout)
+    {
+        var response = Door.Ask<object>(request, timeout);
+        return await Task.WhenAny(response, _refusal.Task).ConfigureAwait(false) == response
+            ? await response.ConfigureAwait(false)
+            : throw new UserError($"seed {Seed} closed the connection: {await _refusal.Task.ConfigureAwait(false)}");
+    }
+
     /// <summary>Says hello until a seed answers: the request itself may only be sent once, and is lost while nobody listens.</summary>
     /// <returns>A refusal; null when the door is open.</returns>
     /// <exception cref="AskTimeoutException">Nobody answered in time.</exception>
@@ -179,7 +194,7 @@ internal sealed class SeedLink : IAsyncDisposable
         {
             try
             {
-                var answer = await Door.Ask<object>(new DashboardHello { Who = _who, Version = ProgramContext.Version }, Knock)
+                var answer = await SendAsync(new DashboardHello { Who = _who, Version = ProgramContext.Version }, Knock)
                     .ConfigureAwait(false);
                 if (answer is DashboardWelcome welcome)
                 {

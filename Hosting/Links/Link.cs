@@ -7,6 +7,9 @@ public readonly record struct LinkEnd(string Why, bool Left)
 {
     /// <summary>The peer said that it comes back with another actor system.</summary>
     public bool StartsAnew { get; init; }
+
+    /// <summary>The peer closed the link because it no longer accepts it, for example after a revocation.</summary>
+    public bool IsRefused { get; init; }
 }
 
 internal interface ILinkOwner
@@ -260,6 +263,7 @@ internal sealed class Link
         return new LinkEnd(LinkFrame.Texts(frame.Body[1..], 1)[0], code == GoodbyeCode.Leaves)
         {
             StartsAnew = code == GoodbyeCode.StartsAnew,
+            IsRefused = code == GoodbyeCode.Refused,
         };
     }
 

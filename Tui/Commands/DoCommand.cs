@@ -142,7 +142,7 @@ internal static class DoCommand
         {
             return await link.AskAsync<object>(request, ActionTalk.Patience).ConfigureAwait(false);
         }
-        catch (UserError e)
+        catch (UserError e) when (!link.IsRefused)
         {
             return new NoAnswer(e.Message);
         }
