@@ -67,6 +67,7 @@ internal sealed class DashboardDoor : ReceiveActor, IWithTimers
         PassOn<ActionStop>(actions);
         PassOn<FleetPull>(needs.Fleet);
         PassOn<AlertsPull>(needs.Alerts);
+        Receive<AlertsQuery>(_ => Sender.Path.Address.HasGlobalScope, QueryAlertsForRemote);
         PassOn<AlertsQuery>(needs.Alerts);
         PassOn<AckAlert>(needs.Alerts);
         PassOn<SetSilence>(needs.Alerts);
@@ -129,16 +130,17 @@ internal sealed class DashboardDoor : ReceiveActor, IWithTimers
         }
         else
         {
-            to.Tell(request!, Sender);
+            to.Tell(RequestLimits.Truncate(request!), Sender);
         }
     });
 
     /// <summary>Sends requests about a node on by way of the fleet, which knows the id of each node by its name.</summary>
     /// <param name="elsewhere">Gets the request if no node has this name; null: the asker hears that there is none.</param>
     private void PassOnById<T>(Func<T, string> node, Action<T, string> setId, IActorRef to, ICanTell? elsewhere = null)
-        where T : class, IDeepCloneable<T> => Receive<T>(request =>
+        where T : class, IDeepCloneable<T> => Receive<T>(original =>
     {
         Heard();
+        var request = (T)RequestLimits.Truncate(original);
         _needs.Fleet.Tell(new NodeRequest(node(request), WithId, to, request, elsewhere), Sender);
 
         // Within the seed's own process the request is the asker's object.
@@ -149,6 +151,17 @@ internal sealed class DashboardDoor : ReceiveActor, IWithTimers
             return copy;
         }
     });
+
+    private void QueryAlertsForRemote(AlertsQuery query)
+    {
+        Heard();
+        var maxFrameBytes = Context.System.Settings.Config.GetInt($"{Hosting.Links.LinkSettings.Section}.maximum-frame-size", int.MaxValue);
+        _needs.Alerts.Ask<IMessage>(query, Patience).PipeTo(
+            Sender,
+            Self,
+            response => RequestLimits.FitFrame(response, maxFrameBytes),
+            e => new QueryRefused { Text = $"the seed could not read the alerts: {e.Message}" });
+    }
 
     private void Welcome(DashboardHello hello)
     {

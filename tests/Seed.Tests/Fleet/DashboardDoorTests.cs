@@ -40,6 +40,30 @@ public sealed class DashboardDoorTests : TestKit
         });
     }
 
+    [Fact]
+    public void Long_reasons_are_truncated_before_they_are_stored()
+    {
+        var alerts = CreateTestProbe();
+        var dependencies = _needs with { Alerts = alerts.Ref };
+        var router = Sys.ActorOf(Props.Create(() => new DashboardDoor(dependencies)));
+        var reason = new string('x', 498) + string.Concat(Enumerable.Repeat("🙂", 7_000));
+        var expected = new string('x', 498) + "…";
+        router.Tell(new AckAlert { Id = "a1", Why = reason }, TestActor);
+        Assert.Equal(expected, alerts.ExpectMsg<AckAlert>().Why);
+        router.Tell(new SetSilence { Rule = "*", Why = reason }, TestActor);
+        Assert.Equal(expected, alerts.ExpectMsg<SetSilence>().Why);
+        router.Tell(new SetMaintenance { Node = "b", Why = reason }, TestActor);
+        Assert.Equal(expected, _membership.FishForMessage<SetMaintenance>(_ => true).Why);
+    }
+
+    [Fact]
+    public void A_response_that_exceeds_a_frame_becomes_an_error()
+    {
+        var response = new AlertsAnswer { Deeds = { new AlertDeed { What = new string('x', 70_000) } } };
+        Assert.Same(response, RequestLimits.FitFrame(response, 128 << 10));
+        Assert.Equal(QueryRefusal.TooLarge, Assert.IsType<QueryRefused>(RequestLimits.FitFrame(response, 64 << 10)).Reason);
+    }
+
     [Theory]
     [InlineData("b")]
     [InlineData("id-b")]
