@@ -14,6 +14,7 @@ internal sealed class AlertEngine
 {
     private readonly SortedDictionary<string, ReceiverTrouble> _troubles = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _unwatchedSince = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _bootTimes = new(StringComparer.Ordinal);
     private NotificationPlanner _planner = null!;
     private bool _isChanged;
     private long _lagMs;
@@ -31,6 +32,8 @@ internal sealed class AlertEngine
     public string? WhyNobodyHears => Evaluator.Rules.Receivers.Count == 0 ? "there are no receivers of alerts"
         : Evaluator.Rules.Receivers.Keys.All(_troubles.ContainsKey) ? "no receiver of alerts can be reached"
         : null;
+
+    private bool HasRepairs => Evaluator.Rules.Rules.Any(r => r.Repair is not null);
 
     /// <summary>Continues from another book; rules and receivers' faults stay.</summary>
     public void GoOn(AlertBook book, Moment now)
@@ -83,6 +86,7 @@ internal sealed class AlertEngine
         if (changed.Identity is { } identity)
         {
             Evaluator.Identity(changed.NodeId, identity, now);
+            _bootTimes[changed.NodeId] = identity.BootedMs;
         }
 
         if (changed.Standing is { } standing)
@@ -111,6 +115,7 @@ internal sealed class AlertEngine
     public void Forget(string nodeId, Moment now)
     {
         Evaluator.Forget(nodeId);
+        _bootTimes.Remove(nodeId);
         End(a => a.NodeId == nodeId, "the node was forgotten", now);
     }
 
@@ -192,16 +197,19 @@ internal sealed class AlertEngine
     }
 
     /// <summary>Starts the repairs of alerts that have just fired. The events come first, then the actions that they allow.</summary>
-    public IReadOnlyList<MachineAction> Repair(Moment now) =>
-        Evaluator.Rules.Rules.Any(r => r.Repair is not null) ? Repairs.Begin(Look(now), Evaluator.NameOf, now) : [];
+    public IReadOnlyList<MachineAction> Repair(Moment now) => HasRepairs ? Repairs.Begin(Look(now), Evaluator.NameOf, now) : [];
 
     public void Plan(Moment now)
     {
-        foreach (var alert in Book.Open.Values.ToList())
+        if (HasRepairs)
         {
-            if (Repairs.Remark(alert, Book, Evaluator.Rules, now) is { } remark && !alert.Text.EndsWith(remark, StringComparison.Ordinal))
+            var situation = Look(now);
+            foreach (var alert in Book.Open.Values.ToList())
             {
-                Life.Remark(alert, remark, now);
+                if (Repairs.Remark(alert, situation, now) is { } remark && !alert.Text.EndsWith(remark, StringComparison.Ordinal))
+                {
+                    Life.Remark(alert, remark, now);
+                }
             }
         }
 
@@ -214,6 +222,7 @@ internal sealed class AlertEngine
         Evaluator.Rules,
         [.. Evaluator.Pending.Select(f => (f.ToAlert(AlertState.Pending, now.WallOf(f.SinceMonoMs)), f.Progress.DueMs))],
         id => Evaluator.IsHeld(id, now),
+        _bootTimes,
         now);
 
     /// <summary>Events since this was last called, to be journalled in this order.</summary>

@@ -51,7 +51,9 @@ public sealed class ActionTests : ChromiumTestBase
         await UntilAsync("[...document.querySelectorAll('tbody tr')].filter(event => /restart/.test(event.textContent)).length === 2");
         Assert.Empty(Complaints);
 
-        await WriteAsync("rules.conf", "rules { service-down { for = 0s, repair = restart web.service }, read.state = up }");
+        // With a longer wait, the operator's restart above would count as the repair.
+        await WriteAsync(
+            "rules.conf", "rules { service-down { for = 0s, repair = restart web.service, repair-wait = 1s }, read.state = up }");
         await Wait.ForAsync("the rule is read", () => AlertsAsync(), all => all.Any(a => Text(a, "rule") == "read"));
         await machine.RunAsync("systemctl kill --signal STOP web");
         await Wait.ForAsync(

@@ -18,8 +18,8 @@ internal static class Repairs
     private const long LongestMs = 10 * 60_000;
 
     /// <summary>The repair that an alert waits for, and the milliseconds left; 0: it waits for none.</summary>
-    public static long WaitMs(AlertInfo alert, AlertBook book, RuleSet rules, Moment now) =>
-        rules.Find(alert.Rule)?.Repair is not { } plan || book.RepairOf(alert.Id) is not { } repair ? 0
+    public static long WaitMs(AlertInfo alert, Situation situation, Moment now) =>
+        situation.Rules.Find(alert.Rule)?.Repair is not { } plan || FindRepair(alert, plan, situation) is not { } repair ? 0
         : repair.EndedMs == 0 ? Left(repair.Word.TimeMs, LongestMs, now)
         : repair.ExitCode == 0 ? Left(repair.EndedMs, plan.WaitMs, now)
         : 0;
@@ -28,33 +28,38 @@ internal static class Repairs
     /// <param name="nameOf">Of a node, by its id; null: it is not known.</param>
     public static IReadOnlyList<MachineAction> Begin(Situation situation, Func<string, string?> nameOf, Moment now) =>
     [
-        .. from alert in situation.Book.Open.Values
-           let plan = situation.Rules.Find(alert.Rule)?.Repair
-           where plan is not null && IsFresh(alert, now) && situation.Speaks(alert) && situation.Book.RepairOf(alert.Id) is null
-           let machine = MachineOf(alert)
-           let name = nameOf(machine)
-           where name is not null && !IsAtLimit(alert, plan, situation.Book, now) && StopOf(alert, plan, situation.Book) is null
-           select new MachineAction
-           {
-               Id = IdOf(alert),
-               Word = new AlertWord { Who = AlertBook.RulePrefix + alert.Rule, TimeMs = now.WallMs },
-               NodeId = machine,
-               Node = name,
-               Verb = plan.Verb,
-               Target = plan.Target,
-               Alert = alert.Id,
-           },
+        .. Due(situation, nameOf, now).DistinctBy(a => (a.NodeId, a.Verb, StoppedTargets.Normalize(a.Target))),
     ];
 
+    private static IEnumerable<MachineAction> Due(Situation situation, Func<string, string?> nameOf, Moment now) =>
+        from alert in situation.Book.Open.Values
+        let plan = situation.Rules.Find(alert.Rule)?.Repair
+        where plan is not null && IsFresh(alert, now) && situation.Speaks(alert) && FindRepair(alert, plan, situation) is null
+        let machine = MachineOf(alert)
+        let name = nameOf(machine)
+        where name is not null && !IsAtLimit(alert, plan, situation.Book, now) && StopOf(alert, plan, situation.Book) is null
+        select new MachineAction
+        {
+            Id = IdOf(alert),
+            Word = new AlertWord { Who = AlertBook.RulePrefix + alert.Rule, TimeMs = now.WallMs },
+            NodeId = machine,
+            Node = name,
+            Verb = plan.Verb,
+            Target = plan.Target,
+            Alert = alert.Id,
+        };
+
     /// <summary>A sentence for an alert that a repair did not end; null: there was no repair.</summary>
-    public static string? Remark(AlertInfo alert, AlertBook book, RuleSet rules, Moment now)
+    public static string? Remark(AlertInfo alert, Situation situation, Moment now)
     {
-        if (alert.State != AlertState.Firing || rules.Find(alert.Rule)?.Repair is not { } plan || WaitMs(alert, book, rules, now) > 0)
+        var book = situation.Book;
+        if (alert.State != AlertState.Firing || situation.Rules.Find(alert.Rule)?.Repair is not { } plan
+            || WaitMs(alert, situation, now) > 0)
         {
             return null;
         }
 
-        return book.RepairOf(alert.Id) switch
+        return FindRepair(alert, plan, situation) switch
         {
             { EndedMs: 0 } repair => $" ({repair.Verb} of {repair.Target} failed: it takes too long)",
             { ExitCode: 0 } repair => $" ({repair.Verb} of {repair.Target} did not help)",
@@ -67,6 +72,41 @@ internal static class Repairs
         };
     }
 
+    /// <summary>
+    /// The rule's own action for this alert, or an equivalent one that was still taking effect when the alert fired: by an operator, by
+    /// another rule, or a boot of the machine. Repeating it would interrupt a service that is starting.
+    /// </summary>
+    private static MachineAction? FindRepair(AlertInfo alert, RepairPlan plan, Situation situation)
+    {
+        if (situation.Book.RepairOf(alert.Id) is { } own)
+        {
+            return own;
+        }
+
+        // A repair whose alert has resolved is complete: a new failure gets a new repair, up to the hourly limit.
+        if (LastActionOn(alert, plan, situation.Book) is { } last && IsEquivalent(last.Verb) && IsRecent(last) && !HasWorked(last))
+        {
+            return last;
+        }
+
+        var bootedMs = situation.BootTimes.GetValueOrDefault(MachineOf(alert));
+        var boot = new MachineAction { Verb = "boot", Target = "the machine", Word = new() { TimeMs = bootedMs }, EndedMs = bootedMs };
+        return bootedMs > 0 && IsEquivalent("start") && IsRecent(boot) ? boot : null;
+
+        bool IsEquivalent(string verb) => verb == plan.Verb || (verb is "start" or "restart" && plan.Verb is "start" or "restart");
+
+        bool HasWorked(MachineAction action) => action.Word.Who.StartsWith(AlertBook.RulePrefix, StringComparison.Ordinal)
+            && situation.Book.Find(action.Alert) is { ResolvedMs: > 0 } repaired && repaired.ResolvedMs <= alert.FiredMs;
+
+        bool IsRecent(MachineAction action) => action.Word.TimeMs < alert.FiredMs + FreshMs
+            && alert.FiredMs < (action.EndedMs == 0 ? action.Word.TimeMs + LongestMs : action.EndedMs + plan.WaitMs);
+    }
+
+    /// <summary>The latest action on the rule's target that has succeeded or is still running.</summary>
+    private static MachineAction? LastActionOn(AlertInfo alert, RepairPlan plan, AlertBook book) =>
+        book.Deeds.Select(d => d.Action).LastOrDefault(a => a is { ExitCode: 0 } && a.NodeId == MachineOf(alert) && plan.IsAbout(a.Target))
+            ?? book.OlderStops.Find(MachineOf(alert), plan.Target);
+
     private static bool IsFresh(AlertInfo alert, Moment now) => Left(alert.FiredMs, FreshMs, now) > 0;
 
     private static bool IsAtLimit(AlertInfo alert, RepairPlan plan, AlertBook book, Moment now) =>
@@ -74,8 +114,7 @@ internal static class Repairs
 
     /// <summary>A rule does not undo an operator's stop, until an operator starts the target again. Null: there is no such stop.</summary>
     private static MachineAction? StopOf(AlertInfo alert, RepairPlan plan, AlertBook book) =>
-        book.Deeds.Select(d => d.Action).LastOrDefault(a => a is { ExitCode: 0 } && a.NodeId == MachineOf(alert) && plan.IsAbout(a.Target))
-            is { Verb: "stop" } stop && plan.Verb != "stop" ? stop : null;
+        LastActionOn(alert, plan, book) is { Verb: "stop" } stop && plan.Verb != "stop" ? stop : null;
 
     private static string MachineOf(AlertInfo alert) => alert.MachineId.Length > 0 ? alert.MachineId : alert.NodeId;
 

@@ -23,8 +23,14 @@ internal sealed class Situation
 
     /// <param name="pending">What may fire soon, without ids, and when (steady clock).</param>
     public Situation(
-        AlertBook book, RuleSet rules, IReadOnlyList<(AlertInfo Alert, long DueMs)> pending, Func<string, bool> isHeld, Moment now)
+        AlertBook book,
+        RuleSet rules,
+        IReadOnlyList<(AlertInfo Alert, long DueMs)> pending,
+        Func<string, bool> isHeld,
+        IReadOnlyDictionary<string, long> bootTimes,
+        Moment now)
     {
+        BootTimes = bootTimes;
         Book = book;
         Rules = rules;
         Pending = pending;
@@ -41,7 +47,7 @@ internal sealed class Situation
                     silence?.Info.UntilMs ?? 0,
                     isHeld(alert.NodeId) || (alert.MachineId.Length > 0 && isHeld(alert.MachineId)),
                     causes.Of(alert),
-                    Repairs.WaitMs(alert, book, rules, now)));
+                    Repairs.WaitMs(alert, this, now)));
         }
     }
 
@@ -50,6 +56,10 @@ internal sealed class Situation
 
     public AlertBook Book { get; }
     public RuleSet Rules { get; }
+
+    /// <summary>When each machine booted, in Unix milliseconds, by node ID.</summary>
+    public IReadOnlyDictionary<string, long> BootTimes { get; }
+
     public IReadOnlyList<(AlertInfo Alert, long DueMs)> Pending { get; }
 
     public Hush Of(string id) => _hushes.GetValueOrDefault(id, new Hush("", 0, false, ""));

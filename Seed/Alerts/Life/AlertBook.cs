@@ -51,6 +51,8 @@ internal sealed class AlertBook : IEventBook
 
     public FireTimes Fires => _fires;
 
+    public StoppedTargets OlderStops { get; } = new();
+
     public long LastAlert { get; private set; }
     public long LastSilence { get; private set; }
     public long LastIncident { get; private set; }
@@ -152,6 +154,7 @@ internal sealed class AlertBook : IEventBook
         }
 
         _deeds.AddRange(snapshot.Deeds);
+        snapshot.Stops.ToList().ForEach(OlderStops.Apply);
         snapshot.Held.ToList().ForEach(Hold);
         foreach (var told in snapshot.Reports)
         {
@@ -168,6 +171,7 @@ internal sealed class AlertBook : IEventBook
         snapshot.Incidents.Add(_incidents.Values.Select(i => i.ToProto()));
         snapshot.Pages.Add(_notifications.Values);
         snapshot.Deeds.Add(_deeds);
+        snapshot.Stops.Add(OlderStops.All);
         snapshot.Held.Add(_held.Where(h => h.Value.Count > 0).Select(h => new PageHeld { Receiver = h.Key, Alerts = { h.Value } }));
         snapshot.Reports.Add(_reportsUntil.Select(r => new ReportsTold { Receiver = r.Key, UntilMs = r.Value }));
         return snapshot;
@@ -376,6 +380,11 @@ internal sealed class AlertBook : IEventBook
         _deeds.Add(deed);
         if (_deeds.Count > MostDeeds)
         {
+            if (_deeds[0].Action is { } evicted)
+            {
+                OlderStops.Apply(evicted);
+            }
+
             _deeds.RemoveAt(0);
         }
     }

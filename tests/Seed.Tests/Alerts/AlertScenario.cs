@@ -210,6 +210,12 @@ internal sealed class AlertScenario
         return this;
     }
 
+    public AlertScenario Booted(string node)
+    {
+        _engine.Take(new StandingChanged(node, new NodeIdentity { Name = node, BootedMs = WallMs }, null), Now);
+        return this;
+    }
+
     public object Ack(string id, bool undo = false) =>
         _engine.Operate(new AckAlert { Id = id, Who = "ann", Why = "on it", Undo = undo }, Now);
 

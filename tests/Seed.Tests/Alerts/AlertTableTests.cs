@@ -27,7 +27,8 @@ public sealed class AlertTableTests(ITestOutputHelper output)
         }
 
         var table = new AlertTable(1);
-        table.Show(new Situation(book, RuleSet.Empty, [], _ => false, Now), [], "", Now.WallMs);
+        table.Show(new Situation(book, RuleSet.Empty, [], _ => false, new Dictionary<string, long>(), Now),
+            [], "", Now.WallMs);
         var frame = table.FrameSince(0, Now.WallMs);
         output.WriteLine($"{frame.Alerts.Count} alerts in {frame.CalculateSize()} bytes");
         Assert.Equal(10_000, frame.Counts.Critical);

@@ -7,6 +7,8 @@ public sealed class RepairTests
         rules.disk { metric = system.filesystem.utilization, above = 90%, repair = run tidy, repair-wait = 30s, repair-limit = 2 }
         """;
 
+    private const string RestartRule = "rules.web { service = down, repair = restart nginx.service }";
+
     [Fact]
     public void Nobody_is_notified_of_what_a_repair_has_ended()
     {
@@ -103,9 +105,51 @@ public sealed class RepairTests
         Assert.EndsWith(" (no restart of nginx.service: ann has stopped it)", s.Alert("a1").Text);
         Assert.Single(s.Pages);
 
-        s.Acted("a", "start", "nginx.service").Service("shop", AvailabilityUp, machine: "a").Pass(3);
+        s.Acted("a", "start", "nginx.service").Service("shop", AvailabilityUp, machine: "a").Pass(61);
         s.Service("shop", AvailabilityDown, machine: "a").Pass(3);
         Assert.Single(Repairs(s));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_stop_outlives_its_audit_entry(bool snapshot)
+    {
+        var s = AlertScenario.ToOps(RestartRule).Nodes("a", "b").Pass(2).Acted("a", "stop", "nginx");
+        for (var i = 0; i < 1_001; i++)
+        {
+            s.Pass(1).Acted("b", "restart", "cron");
+        }
+
+        s.Restart(TimeSpan.FromSeconds(5), snapshot).Service("shop", AvailabilityDown, machine: "a").Pass(3);
+        Assert.DoesNotContain(s.Book.Deeds, d => d.Action.Verb == "stop");
+        Assert.Empty(Repairs(s));
+        Assert.EndsWith("ann has stopped it)", s.Alert("a1").Text);
+    }
+
+    [Theory]
+    [InlineData("start", " (start of nginx did not help)")]
+    [InlineData("restart", " (restart of nginx did not help)")]
+    [InlineData("boot", " (boot of the machine did not help)")]
+    public void A_recent_start_counts_as_the_repair(string verb, string remark)
+    {
+        var s = AlertScenario.ToOps(RestartRule).Nodes("a").Pass(2);
+        (verb == "boot" ? s.Booted("a") : s.Acted("a", verb, "nginx")).Pass(10).Service("shop", AvailabilityDown, machine: "a").Pass(45);
+        Assert.Empty(s.Pages);
+        s.Pass(10);
+        Assert.Single(s.Pages);
+        Assert.Empty(Repairs(s));
+        Assert.EndsWith(remark, s.Alert("a1").Text);
+    }
+
+    [Fact]
+    public void Two_alerts_with_one_target_restart_it_once()
+    {
+        var s = AlertScenario.ToOps(RestartRule + "\nrules.other { service = down, repair = restart nginx }").Nodes("a").Pass(2);
+        s.Service("shop", AvailabilityDown, machine: "a").Service("blog", AvailabilityDown, machine: "a").Pass(3).Repaired().Pass(30);
+        Assert.Equal(4, s.Book.Open.Count);
+        Assert.Single(Repairs(s));
+        Assert.Empty(s.Pages);
     }
 
     [Theory]
