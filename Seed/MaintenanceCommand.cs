@@ -80,9 +80,12 @@ internal static class MaintenanceCommand
     {
         await using var link = run.OpenLink();
         var planned = await link.AskAsync<PlannedMaintenances>(new MaintenanceQuery()).ConfigureAwait(false);
+        var nowMs = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         foreach (var plan in planned.Plans)
         {
-            var next = plan.FromMs == 0 ? "never again" : $"next {Words.Time(plan.FromMs)} UTC";
+            var next = plan.FromMs == 0 ? "never again"
+                : plan.FromMs <= nowMs ? $"in progress until {Words.Time(plan.ToMs)} UTC"
+                : $"next {Words.Time(plan.FromMs)} UTC";
             await run.PrintAsync($"{plan.Name}: {plan.Nodes}, {plan.When}, {next}{(plan.Why.Length > 0 ? $": {plan.Why}" : "")}")
                 .ConfigureAwait(false);
         }

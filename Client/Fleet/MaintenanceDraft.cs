@@ -10,6 +10,9 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string At, st
     /// <summary>How to write it in one line, behind the nodes.</summary>
     public const string Hint = "every first sunday 02:00 2h new kernels";
 
+    /// <summary>The longest recurring window.</summary>
+    public static readonly TimeSpan MaxLength = TimeSpan.FromDays(31);
+
     /// <summary>For the public page; empty: it is not shown there.</summary>
     public string Public { get; init; } = "";
 
@@ -31,8 +34,8 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string At, st
     public KeepMaintenance? ToCommand(string name, string who, out string? problem)
     {
         problem = !TryClock(At, out var from) ? $"\"{At}\" is no time of the day such as 02:00"
-            : !HoconUnits.TryDuration(For, out var length) || length <= TimeSpan.Zero || length > TimeSpan.FromDays(1)
-                ? $"\"{For}\" is no length of up to a day, such as 2h"
+            : !HoconUnits.TryDuration(For, out var length) || length <= TimeSpan.Zero || length > MaxLength
+                ? $"\"{For}\" is no length of up to {MaxLength.Days} days, such as 2h or 3d"
             : null;
         if (problem is not null)
         {
@@ -40,11 +43,10 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string At, st
         }
 
         HoconUnits.TryDuration(For, out length);
-        (string Key, string Value)[] fields =
-        [
-            ("from", Text(from)), ("to", Text(from.Add(length))), ("zone", Zone), ("why", Why),
-            ("public", Public),
-        ];
+
+        // Seeds of earlier releases know only `to`, which reaches up to a day.
+        var end = length > TimeSpan.FromDays(1) ? ("for", For) : ("to", Text(from.Add(length)));
+        (string Key, string Value)[] fields = [("from", Text(from)), end, ("zone", Zone), ("why", Why), ("public", Public)];
         var here = new HoconOrigin("", 0, 0);
         var block = new HoconObject(
             [

@@ -91,7 +91,7 @@ internal sealed class AlertEngine
 
         if (changed.Standing is { } standing)
         {
-            _isChanged |= Evaluator.Standing(changed.NodeId, standing, now);
+            _isChanged |= Evaluator.Standing(changed.NodeId, standing, now, changed.LeftBeforeUpgrade);
         }
     }
 

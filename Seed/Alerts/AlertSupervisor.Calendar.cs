@@ -9,7 +9,7 @@ internal sealed partial class AlertSupervisor
     private void FollowCalendar(Moment now)
     {
         _engine.PlanReports(now);
-        foreach (var due in _engine.Evaluator.Rules.Maintenance.Select(m => m.Due(now.WallMs)).OfType<MaintenanceDue>())
+        foreach (var due in _engine.Evaluator.Rules.DueMaintenance(now.WallMs))
         {
             _needs.Membership.Tell(due, Self);
             _needs.Checks.Tell(due, Self);

@@ -91,12 +91,18 @@ internal sealed record CalendarHours(CalendarDays Days, TimeOnly From, TimeOnly 
     /// <summary>So that the 29th of February is found.</summary>
     private const int FarDays = 366 * 8;
 
+    /// <summary>Bounds the merging of windows that follow each other without end.</summary>
+    private const long MaxMergeMs = 366L * 86_400_000;
+
+    /// <summary>Length by the zone's clocks, which replaces <see cref="To"/> and may exceed a day; null: not set.</summary>
+    public TimeSpan? Length { get; init; }
+
     /// <summary>The hours that a moment is in, Unix milliseconds; null: none. Of several, those that end last.</summary>
     public (long FromMs, long ToMs)? At(long wallMs)
     {
         var today = DayOf(wallMs);
         (long FromMs, long ToMs)? found = null;
-        for (var day = today.AddDays(-1); day <= today; day = day.AddDays(1))
+        for (var day = today.AddDays(-1 - (Length?.Days ?? 0)); day <= today; day = day.AddDays(1))
         {
             if (Days.Fit(day) && Of(day) is var hours && wallMs >= hours.FromMs && wallMs < hours.ToMs)
             {
@@ -123,6 +129,23 @@ internal sealed record CalendarHours(CalendarDays Days, TimeOnly From, TimeOnly 
         return null;
     }
 
+    /// <summary>Extends a window by all windows that touch or overlap it, up to a year in each direction.</summary>
+    public (long FromMs, long ToMs) Merge((long FromMs, long ToMs) window)
+    {
+        var (fromMs, toMs) = window;
+        while (window.FromMs - fromMs < MaxMergeMs && At(fromMs - 1) is { } previous)
+        {
+            fromMs = previous.FromMs;
+        }
+
+        while (toMs - window.ToMs < MaxMergeMs && At(toMs) is { } next)
+        {
+            toMs = next.ToMs;
+        }
+
+        return (fromMs, toMs);
+    }
+
     private DateOnly DayOf(long wallMs) =>
         DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(wallMs), Zone).DateTime);
 
@@ -130,7 +153,8 @@ internal sealed record CalendarHours(CalendarDays Days, TimeOnly From, TimeOnly 
     private (long FromMs, long ToMs) Of(DateOnly day)
     {
         var from = Moments.FirstAt(day.ToDateTime(From), Zone).ToUnixTimeMilliseconds();
-        var to = Moments.LastAt((To > From ? day : day.AddDays(1)).ToDateTime(To), Zone).ToUnixTimeMilliseconds();
-        return (from, to > from ? to : from + (long)(To - From).TotalMilliseconds);
+        var length = Length ?? (To == From ? TimeSpan.FromDays(1) : To - From);
+        var to = Moments.LastAt(day.ToDateTime(From) + length, Zone).ToUnixTimeMilliseconds();
+        return (from, to > from ? to : from + (long)length.TotalMilliseconds);
     }
 }

@@ -68,7 +68,11 @@ internal sealed record ReadyQuery;
 internal sealed record NodeRemoved(string NodeId);
 
 /// <summary>membership -> fleet: identity or standing changed; null parts are unchanged.</summary>
-internal sealed record StandingChanged(string NodeId, NodeIdentity? Identity, NodeStanding? Standing);
+internal sealed record StandingChanged(string NodeId, NodeIdentity? Identity, NodeStanding? Standing)
+{
+    /// <summary>The node left before the upgrade to a release that alerts on departures, and has not been back since.</summary>
+    public bool LeftBeforeUpgrade { get; init; }
+}
 
 /// <summary>NodeAggregate -> fleet: the node's journal was read for the first time, so its history can be asked for.</summary>
 internal sealed record HistoryReadable(string NodeId);
@@ -148,11 +152,22 @@ internal sealed record ChecksPlanned(IReadOnlyDictionary<string, ChecksAssigned>
 internal sealed record MaintenanceDue(
     string Plan, Func<string, IReadOnlyDictionary<string, string>, bool> Fits, long FromMs, long ToMs, string Why)
 {
+    private const string CalendarPrefix = "maintenance.";
+
+    /// <summary>The window has not started yet. It only extends a maintenance that lasts until its start, so that no gap opens.</summary>
+    public bool IsUpcoming { get; init; }
+
     /// <param name="last">The last maintenance that was announced.</param>
-    public bool IsNews(MaintenanceSet? last) => last is null || (last.FromMs < FromMs && last.ToMs < ToMs);
+    public bool IsNews(MaintenanceSet? last) => last switch
+    {
+        null => !IsUpcoming,
+        _ when last.ToMs >= ToMs => false,
+        _ when IsUpcoming => last.ToMs >= FromMs,
+        _ => last.FromMs < FromMs || last.Who.StartsWith(CalendarPrefix, StringComparison.Ordinal),
+    };
 
     public MaintenanceSet For(string id, long nowMs) =>
-        new() { NodeId = id, FromMs = nowMs, ToMs = ToMs, Why = Why, Who = $"maintenance.{Plan}" };
+        new() { NodeId = id, FromMs = nowMs, ToMs = ToMs, Why = Why, Who = CalendarPrefix + Plan };
 }
 
 /// <summary>checks -> alerts: all services that are watched; what fires about another one is over.</summary>

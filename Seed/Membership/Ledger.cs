@@ -46,6 +46,27 @@ internal sealed class Ledger
     public MaintenanceSet? MaintenanceAt(long nowMs) =>
         Maintenance is [.., var last] && nowMs >= last.FromMs && nowMs < last.ToMs ? last : null;
 
+    /// <summary>When the node left, if it has been left or in maintenance ever since; otherwise null. 0: before the oldest transition.</summary>
+    public long? LeftAtMs()
+    {
+        long? leftAtMs = null;
+        for (var i = _transitions.Count - 1; i >= 0; i--)
+        {
+            if (_transitions[i].To == AvailabilityState.AvailabilityLeft)
+            {
+                leftAtMs = _transitions[i].TimeMs;
+            }
+            else if (_transitions[i].To != AvailabilityState.AvailabilityExpectedOff)
+            {
+                return leftAtMs;
+            }
+        }
+
+        // Recurring maintenance adds transitions, so the first departure may have been compacted away.
+        return leftAtMs is not null
+            && _transitions[0].From is AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityExpectedOff ? 0 : leftAtMs;
+    }
+
     /// <summary>The transitions that a query asks for, oldest first; if there are more than it wants, the newest.</summary>
     public static IEnumerable<StateChanged> Find(EventsQuery query, IEnumerable<Ledger> ledgers)
     {

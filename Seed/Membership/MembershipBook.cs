@@ -16,6 +16,9 @@ internal sealed class MembershipBook : IEventBook
     /// <summary>Limits the snapshot where machines come and go all day.</summary>
     private const int MaxFormer = 2000;
 
+    /// <summary>An agent that was stopped this long before an upgrade may have been stopped for it, and is expected back.</summary>
+    private const long UpgradeWindowMs = 3_600_000;
+
     private readonly Dictionary<string, NodeRecord> _nodes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _idOfName = new(StringComparer.Ordinal);
     private readonly List<ClaimRefused> _refusals = [];
@@ -26,6 +29,8 @@ internal sealed class MembershipBook : IEventBook
     /// not change with them.
     /// </summary>
     private readonly List<NodeRecord> _former = [];
+
+    private long _departureCutoffMs;
 
     /// <summary>Every node, by id.</summary>
     public IReadOnlyDictionary<string, NodeRecord> Nodes => _nodes;
@@ -38,6 +43,13 @@ internal sealed class MembershipBook : IEventBook
 
     /// <summary>The last time at which a seed is known to have watched; 0 = never.</summary>
     public long LastWatchedMs { get; private set; }
+
+    /// <summary>
+    /// Nodes that left before this time raise no alert: earlier releases had no rule for them, so they are mostly retired machines. It is
+    /// fixed at the first start of a release that stores it, and moves back if the clock was ahead then.
+    /// </summary>
+    public long DepartureCutoffMs(long nowMs) =>
+        _departureCutoffMs == 0 || _departureCutoffMs > nowMs ? nowMs - UpgradeWindowMs : _departureCutoffMs;
 
     /// <summary>The node of this id, or null.</summary>
     public NodeRecord? Find(string nodeId) => _nodes.GetValueOrDefault(nodeId);
@@ -94,6 +106,7 @@ internal sealed class MembershipBook : IEventBook
                 break;
             case SeedWatched watched:
                 Watched(watched.TimeMs);
+                _departureCutoffMs = watched.DepartureCutoffMs == 0 ? _departureCutoffMs : watched.DepartureCutoffMs;
                 break;
             case MaintenanceSet set:
                 _nodes.GetValueOrDefault(set.NodeId)?.Ledger.Maintenance.Add(set);
@@ -110,7 +123,7 @@ internal sealed class MembershipBook : IEventBook
     /// <summary>A snapshot of all of it.</summary>
     public MembershipSnapshot ToSnapshot(long nowMs)
     {
-        var snapshot = new MembershipSnapshot { LastWatchedMs = LastWatchedMs };
+        var snapshot = new MembershipSnapshot { LastWatchedMs = LastWatchedMs, DepartureCutoffMs = _departureCutoffMs };
         _former.RemoveAll(node => node.UntilMs < nowMs - Ledger.KeptMs);
         snapshot.Nodes.Add(_nodes.Values.Select(Compact));
         snapshot.Former.Add(_former.Select(Compact));
@@ -129,6 +142,7 @@ internal sealed class MembershipBook : IEventBook
     public void Load(MembershipSnapshot snapshot)
     {
         LastWatchedMs = snapshot.LastWatchedMs;
+        _departureCutoffMs = snapshot.DepartureCutoffMs;
         foreach (var ledger in snapshot.Nodes)
         {
             _nodes[Whole(ledger.Hello).NodeId] = new NodeRecord(ledger);

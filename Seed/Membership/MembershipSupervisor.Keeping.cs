@@ -38,7 +38,13 @@ internal sealed partial class MembershipSupervisor
 
     private void Watched(bool started, Action? then)
     {
-        var watched = new SeedWatched { TimeMs = Now.WallMs, SeedIncarnation = _settings.SeedIncarnation, Started = started };
+        var watched = new SeedWatched
+        {
+            TimeMs = Now.WallMs,
+            SeedIncarnation = _settings.SeedIncarnation,
+            Started = started,
+            DepartureCutoffMs = Book.DepartureCutoffMs(Now.WallMs),
+        };
         Book.Apply(watched);
 
         // While nothing can be written, one waiting event is as good as many.

@@ -322,7 +322,8 @@ internal sealed partial class MembershipSupervisor : BookSupervisor<MembershipBo
     private void Show(NodeRecord node, NodeStanding standing, NodeIdentity? identity)
     {
         _shown[node.Hello.NodeId] = standing;
-        _needs.Fleet.Tell(new StandingChanged(node.Hello.NodeId, identity, standing), Self);
+        var leftBeforeUpgrade = node.Ledger.LeftAtMs() < Book.DepartureCutoffMs(Now.WallMs);
+        _needs.Fleet.Tell(new StandingChanged(node.Hello.NodeId, identity, standing) { LeftBeforeUpgrade = leftBeforeUpgrade }, Self);
     }
 
     private void RefreshStandings(long nowMs)

@@ -78,15 +78,16 @@ internal sealed class NodeRecord
     {
         var last = Ledger.Transitions.Count == 0 ? null : Ledger.Transitions[^1];
         var announced = Ledger.Maintenance.LastOrDefault();
+        var hasLeft = Ledger.LeftAtMs() is not null;
         Facts = Facts with
         {
             Incarnation = Hello.Incarnation,
             State = Ledger.State,
             SinceMs = last?.TimeMs ?? FirstSeenMs,
             Reason = last?.Reason ?? "",
-            Judged = Ledger.State,
-            JudgedReason = last?.Reason ?? "",
-            Goodbye = Ledger.State == AvailabilityState.AvailabilityLeft,
+            Judged = hasLeft ? AvailabilityState.AvailabilityLeft : Ledger.State,
+            JudgedReason = hasLeft ? StateRules.GoodbyeReason : last?.Reason ?? "",
+            Goodbye = hasLeft,
             HeardMs = last?.Evidence?.LastHeartbeatMs ?? 0,
             SampleMs = last?.Evidence?.LastSampleMs ?? 0,
             MaintenanceFromMs = announced?.FromMs ?? 0,

@@ -60,6 +60,12 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
 
         known = Settle(known);
         var (shown, shownReason) = StateRules.Show(known, now);
+        if (input is NodeInput.Maintenance && shown == known.State && shown == AvailabilityState.AvailabilityExpectedOff)
+        {
+            // The reason names the end of the maintenance, which has moved.
+            known = known with { Reason = shownReason };
+        }
+
         return shown == known.State
             ? new Step(known, null)
             : Change(known, shown, shownReason, now, now.WallMs);

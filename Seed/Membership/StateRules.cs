@@ -5,12 +5,14 @@ namespace ClusterMonitor.Seed.Membership;
 /// <summary>The rules that make a state of the facts, strongest evidence first.</summary>
 internal static class StateRules
 {
+    public const string GoodbyeReason = "agent said goodbye";
+
     /// <summary>The state, were no maintenance announced, and why.</summary>
     public static (AvailabilityState State, string Reason) Of(NodeFacts f, Moment now, AvailabilityTiming timing)
     {
         if (f.Goodbye)
         {
-            return (AvailabilityLeft, "agent said goodbye");
+            return (AvailabilityLeft, GoodbyeReason);
         }
 
         var alive = f.IsAlive(now.MonoMs, timing);
@@ -26,7 +28,7 @@ internal static class StateRules
 
         if (f.LeftElsewhere)
         {
-            return (AvailabilityLeft, "agent said goodbye");
+            return (AvailabilityLeft, GoodbyeReason);
         }
 
         if (alive)
@@ -62,9 +64,15 @@ internal static class StateRules
         }
 
         return away && f.State == AvailabilityExpectedOff
-            ? (f.Judged, "maintenance is over: " + f.JudgedReason)
+            ? (f.Judged, "maintenance is over: " + CurrentReason(f, now))
             : (f.Judged, f.JudgedReason);
     }
+
+    /// <summary><see cref="NodeFacts.JudgedReason"/> dates from the transition, which a maintenance may have hidden for days.</summary>
+    private static string CurrentReason(NodeFacts f, Moment now) =>
+        f.Judged is AvailabilityUnreachable or AvailabilityDown && f.HeardMono != NodeFacts.Never
+            ? $"silent for {Durations.Say(now.MonoMs - f.HeardMono)}"
+            : f.JudgedReason;
 
     private static (AvailabilityState State, string Reason) Away(NodeFacts f, Moment now, AvailabilityTiming timing)
     {

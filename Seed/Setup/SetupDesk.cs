@@ -116,9 +116,11 @@ internal sealed class SetupDesk : ReceiveActor
 
         var rules = _file.Add("maintenance", keep.Name, HoconReader.Read(keep.Maintenance, keep.Name), $"{Now()}, {keep.Who}");
         _log.Info("{Who} added the maintenance {Name}", keep.Who, keep.Name);
-        var next = rules.Maintenance.Single(m => m.Name == keep.Name).ToProto(_needs.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        var nowMs = _needs.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var next = rules.Maintenance.Single(m => m.Name == keep.Name).ToProto(nowMs);
         return next.FromMs == 0
             ? $"{keep.Name} is in {_needs.RulesFile}, but there is no such day to come"
+            : next.FromMs <= nowMs ? $"{keep.Name} is in {_needs.RulesFile}; it is in progress until {Words.Time(next.ToMs)} UTC"
             : $"{keep.Name} is in {_needs.RulesFile}; it starts at {Words.Time(next.FromMs)} UTC and ends at {Words.Time(next.ToMs)}";
     }
 

@@ -5,11 +5,16 @@ namespace ClusterMonitor.Seed.Alerts.Conditions;
 /// <summary><c>absent = on</c>: no column that fits has a value, though the node reports.</summary>
 internal sealed record AbsenceCondition(string Metric, KeyedPatterns Attributes) : ColumnCondition(Metric, Attributes, Sum: true)
 {
-    public override string DefaultText => $"{{node}} reports no {Metric}";
+    public override string DefaultText => $"{{node}} reports no {Subject}";
 
-    public override string ClearText => $"{{node}} reports {Metric} again";
+    public override string ClearText => $"{{node}} reports {Subject} again";
 
     public override bool IsAboutAbsence => true;
+
+    /// <summary>The metric with the attributes that the rule selects. Braces are doubled, as this is part of a text template.</summary>
+    private string Subject => (Attributes.Keys.Any() ? $"{Metric} ({Attributes})" : Metric)
+        .Replace("{", "{{", StringComparison.Ordinal)
+        .Replace("}", "}}", StringComparison.Ordinal);
 
     public static AbsenceCondition Read(ConfigBlock fields)
     {

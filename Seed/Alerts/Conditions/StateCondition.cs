@@ -29,5 +29,19 @@ internal record StateCondition(ImmutableArray<AvailabilityState> States) : Condi
     protected static ImmutableArray<AvailabilityState> ReadStates(ConfigBlock fields, string key) => fields.Words(key, ByWord);
 
     /// <summary>Whether it is true; null: nobody watched the node.</summary>
-    public bool? Test(AvailabilityState state) => state is AvailabilityUnknown ? null : States.Contains(state);
+    /// <param name="isFiring">The alert is open. It stays open until its subject recovers, whatever other state comes in between.</param>
+    public bool? Test(AvailabilityState state, bool isFiring) =>
+        state is AvailabilityUnknown ? null : States.Contains(state) || (isFiring && !Resolves(state));
+
+    private bool Resolves(AvailabilityState state) => state switch
+    {
+        AvailabilityExpectedOff => false,
+
+        // Both count as available in the ledger.
+        AvailabilityUp or AvailabilitySuspect => true,
+
+        // The service's check was removed.
+        AvailabilityLeft when IsAboutServices => true,
+        _ => States.Contains(AvailabilityUp),
+    };
 }

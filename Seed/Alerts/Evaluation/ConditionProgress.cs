@@ -78,6 +78,9 @@ internal sealed class ConditionProgress(Rule rule, AlertKey key)
     /// <summary>Whether the condition counts as true now: for hysteresis.</summary>
     public bool IsTrue => Phase is ConditionPhase.Pending or ConditionPhase.Firing or ConditionPhase.Clearing;
 
+    /// <summary>Whether its alert is open.</summary>
+    public bool IsFiring => Phase is ConditionPhase.Firing or ConditionPhase.Clearing;
+
     /// <summary>Whether time alone may change it.</summary>
     public bool Waits => Phase is ConditionPhase.Pending or ConditionPhase.Clearing && _latest is not null;
 

@@ -14,6 +14,9 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
     /// <summary>A column must be missing for this long before its subject counts as removed.</summary>
     public const long GoneAfterMs = 60_000;
 
+    /// <summary>Time for agents to reconnect after the seed's start: a node that is recorded as left may have been back for long.</summary>
+    private const long ReconnectGraceMs = 60_000;
+
     private const int MostCompiled = 512;
 
     private readonly Dictionary<string, NodeConditions> _nodes = new(StringComparer.Ordinal);
@@ -86,12 +89,14 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
     }
 
     /// <summary>Takes a node's state from the ledger. True when its alerts were held and are no longer, or the other way round.</summary>
-    public bool Standing(string nodeId, NodeStanding standing, Moment now)
+    public bool Standing(string nodeId, NodeStanding standing, Moment now, bool leftBeforeUpgrade = false)
     {
         var node = NodeOf(nodeId);
         var wasHeld = IsHeld(nodeId, now);
         node.State = standing.State;
         node.Reason = standing.Reason;
+        node.LeftBeforeUpgrade = leftBeforeUpgrade;
+        node.WatchedSinceMs ??= now.MonoMs;
         node.MaintenanceUntilMs = standing.MaintenanceUntilMs;
         AnyHeld |= standing.MaintenanceUntilMs > 0;
         node.StateSinceMs = now.MonoMs - Math.Max(0, now.WallMs - standing.SinceMs);
@@ -191,15 +196,22 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
 
     private void TestState(NodeConditions node, Moment now)
     {
-        if (node.StateSinceMs is not { } sinceMs)
+        if (node is not { StateSinceMs: { } stateSinceMs, WatchedSinceMs: { } watchedSinceMs })
         {
             return;
         }
 
         foreach (var progress in node.States)
         {
-            var condition = (StateCondition)progress.Rule.Condition;
-            Note(node, null, progress, progress.Observe(condition.Test(node.State), now.MonoMs, sinceMs));
+            var isTrue = ((StateCondition)progress.Rule.Condition).Test(node.State, progress.IsFiring);
+            var sinceMs = stateSinceMs;
+            if (node.State is AvailabilityLeft && !progress.IsFiring)
+            {
+                isTrue &= !node.LeftBeforeUpgrade;
+                sinceMs = Math.Max(sinceMs, watchedSinceMs - Math.Max(0, progress.Rule.ForMs - ReconnectGraceMs));
+            }
+
+            Note(node, null, progress, progress.Observe(isTrue, now.MonoMs, sinceMs));
         }
     }
 

@@ -15,6 +15,12 @@ internal sealed class NodeConditions(string nodeId)
     /// <summary>Start of the state on the steady clock; null: membership has not sent it.</summary>
     public long? StateSinceMs { get; set; }
 
+    /// <summary>When this evaluator got the node's first state, on the steady clock.</summary>
+    public long? WatchedSinceMs { get; set; }
+
+    /// <summary>See <see cref="StandingChanged.LeftBeforeUpgrade"/>.</summary>
+    public bool LeftBeforeUpgrade { get; set; }
+
     /// <summary>Until when an operator expects it to be away; 0 = not announced.</summary>
     public long MaintenanceUntilMs { get; set; }
 

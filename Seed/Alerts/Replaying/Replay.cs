@@ -39,7 +39,7 @@ internal sealed class Replay(Rule rule)
         Pass(timeMs);
         if (rule.Condition is StateCondition condition)
         {
-            Note(timeMs, _progress.Observe(condition.Test(state), timeMs));
+            Note(timeMs, _progress.Observe(condition.Test(state, _progress.IsFiring), timeMs));
         }
     }
 

@@ -43,6 +43,8 @@ internal sealed class KeyedPatterns(IEnumerable<KeyValuePair<string, Patterns>> 
 
     /// <param name="textOf">The text of a key, null when there is none.</param>
     public bool Fit(Func<string, string?> textOf) => _patterns.All(p => p.Value.Fit(textOf(p.Key) ?? ""));
+
+    public override string ToString() => string.Join(", ", _patterns.Select(p => $"{p.Key}={string.Join('|', p.Value.All)}"));
 }
 
 /// <param name="Labels">The node's labels; a group is the label <c>group</c>.</param>

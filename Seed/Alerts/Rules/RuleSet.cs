@@ -31,6 +31,10 @@ internal sealed record RuleSet(
 
     public Rule? Find(string name) => Rules.FirstOrDefault(r => r.Name == name);
 
+    /// <summary>The maintenance windows in progress, then those that are about to start and may extend them.</summary>
+    public IEnumerable<MaintenanceDue> DueMaintenance(long wallMs) =>
+        Maintenance.Select(m => m.Due(wallMs)).Concat(Maintenance.Select(m => m.Upcoming(wallMs))).OfType<MaintenanceDue>();
+
     /// <summary>The processes and units of a node that rules name.</summary>
     public WatchProcesses WatchedOn(string name, IReadOnlyDictionary<string, string> labels)
     {

@@ -161,13 +161,14 @@ internal static class RuleSetReader
 
         var hours = ReadHours(fields, TimeZoneInfo.Utc);
         var days = fields.Texts("days");
+        var end = hours.Length is null ? $"to {hours.To:HH:mm}" : $"for {fields.Text("for")}";
         var nodes = fields.Inner("nodes");
         var plan = new MaintenancePlan(
             name,
             RuleReader.ReadNodes(fields),
             nodes is null ? "all" : string.Join(' ', nodes.Texts("name").Concat(nodes.Keys.Where(k => k != "name"))),
             hours,
-            $"{(days.IsEmpty ? "every day" : string.Join(", ", days))} {hours.From:HH:mm} to {hours.To:HH:mm}, {hours.Zone.Id}",
+            $"{(days.IsEmpty ? "every day" : string.Join(", ", days))} {hours.From:HH:mm} {end}, {hours.Zone.Id}",
             fields.OptionalText("why") ?? "",
             fields.OptionalText("public") ?? "");
         fields.NoOthers();
@@ -178,6 +179,15 @@ internal static class RuleSetReader
     {
         var days = CalendarDays.TryParse(fields.Texts("days"), out var unknown)
             ?? throw fields.Problem("days", $"has \"{unknown}\"; it must be {CalendarDays.Hint}");
+
+        if (fields.Has("for"))
+        {
+            var length = fields.Duration("for", default, TimeSpan.FromMinutes(1), MaintenanceDraft.MaxLength);
+            var from = fields.Has("from") ? Clock(fields, "from") : TimeOnly.MinValue;
+            return fields.Has("to")
+                ? throw fields.Problem("for", "and to both set the end; remove one of them")
+                : new CalendarHours(days, from, from.Add(length), ReadZone(fields, zone)) { Length = length };
+        }
 
         // Days without hours are whole days.
         var isWhole = fields.Has("days") && !fields.Has("from") && !fields.Has("to");

@@ -36,11 +36,30 @@ public sealed class AlertLifeTests
         Assert.Empty(s.Book.Incidents);
     }
 
-    [Fact]
-    public void What_ends_as_an_operator_expects_the_node_to_be_away_says_so_in_the_words_of_the_dashboard()
+    [Theory]
+    [InlineData(AvailabilityExpectedOff)]
+    [InlineData(AvailabilityLeft)]
+    [InlineData(AvailabilityJoining)]
+    public void An_outage_stays_open_and_acknowledged_until_the_node_is_up(AvailabilityState between)
     {
-        var s = Begin().State("web-1", AvailabilityDown).Pass(15).State("web-1", AvailabilityExpectedOff).Pass(10);
-        Assert.Equal("web-1 is expected-off: the test says so", Assert.Single(s.Book.Over).Text);
+        var s = Begin().State("web-1", AvailabilityDown).Pass(15);
+        s.Ack("a1");
+        s.State("web-1", between).Pass(60);
+        Assert.Equal(between == AvailabilityExpectedOff, s.Look().Of("a1").Held);
+        s.Restart(TimeSpan.FromMinutes(1)).Pass(60).State("web-1", AvailabilityDown).Pass(60);
+        Assert.NotNull(Assert.Single(s.Book.Open.Values).Acknowledged);
+        Assert.Equal([NotificationKind.Firing], Kinds(s));
+
+        s.State("web-1", AvailabilityUp).Pass(10);
+        Assert.Equal("web-1 is up", Assert.Single(s.Book.Over).Text);
+        Assert.Equal([NotificationKind.Firing, NotificationKind.Resolved], Kinds(s));
+    }
+
+    [Fact]
+    public void Maintenance_drops_an_outage_that_is_only_pending()
+    {
+        var s = Begin().State("web-1", AvailabilityDown).Pass(5).State("web-1", AvailabilityExpectedOff).Pass(60);
+        Assert.Empty(s.Journal);
     }
 
     [Fact]

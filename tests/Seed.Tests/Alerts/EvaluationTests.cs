@@ -13,6 +13,13 @@ public sealed class EvaluationTests
     }
 
     [Fact]
+    public void The_default_text_of_an_absence_names_the_attributes()
+    {
+        var s = AlertScenario.ToOps("rules.x { metric = container.cpu.time, attributes { container = \"web{1}\" }, absent = on }");
+        Assert.Equal("a reports no container.cpu.time (container=web{1})", s.Nodes("a").Pass(3).Alert("a1").Text);
+    }
+
+    [Fact]
     public void A_counter_is_compared_by_its_rate()
     {
         var s = AlertScenario.ToOps("rules.errors { metric = system.network.errors, above = 5, clear = 1 }").Nodes("x").Pass(3);

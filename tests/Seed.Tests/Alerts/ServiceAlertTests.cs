@@ -24,6 +24,15 @@ public sealed class ServiceAlertTests
     }
 
     [Fact]
+    public void Maintenance_neither_resolves_an_outage_nor_opens_a_second_one()
+    {
+        var s = new AlertScenario(Rules).Service("shop", AvailabilityDown).Pass(10);
+        s.Service("shop", AvailabilityExpectedOff).Pass(60).Service("shop", AvailabilityDown).Pass(60);
+        Assert.Equal("a1", Assert.Single(s.Book.Open.Keys));
+        Assert.Single(s.Pages);
+    }
+
+    [Fact]
     public void Twelve_services_of_a_dead_machine_are_its_consequences()
     {
         var s = new AlertScenario(Rules).Nodes("web-1", "web-2").Pass(3);

@@ -169,6 +169,13 @@ public sealed class NodeStateMachineTests
         Assert.Equal("maintenance is over: agent said goodbye", node.Last.Reason);
     }
 
+    [Fact]
+    public void After_a_maintenance_the_reason_has_the_whole_silence()
+    {
+        var node = NodeScenario.Up();
+        node.Do(new NodeInput.Maintenance(node.Now.WallMs, node.Now.WallMs + 50_000, "")).Wait(51_000);
+        Assert.Equal("maintenance is over: silent for 50s", node.Last.Reason);
+    }
 
     [Fact]
     public void The_time_without_a_seed_is_unknown_and_a_node_that_returns_goes_on()

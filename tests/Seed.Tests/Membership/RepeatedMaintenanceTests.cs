@@ -61,6 +61,61 @@ public sealed class RepeatedMaintenanceTests
     }
 
     [Theory]
+    [InlineData("""a { days = [friday, saturday], from = "18:00", to = "18:00" }""")]
+    [InlineData("""a { days = friday, from = "18:00", to = "18:00" }, b { days = saturday, from = "18:00", for = 1d }""")]
+    [InlineData("""a { days = friday, from = "18:00", for = 48h }""")]
+    [InlineData("""a { days = saturday, from = "17:00", to = "18:00" }, b { days = "saturday to sunday" }""")]
+    public void Windows_that_touch_leave_no_gap(string plans)
+    {
+        var rules = AlertScenario.Read($"maintenance {{ {plans} }}");
+        var node = _book.FindByName("web-1")!;
+        _now = At("2026-12-12T17:58:00.500Z");
+        Poll();
+        _judge.Goodbye(node.Address!, _now);
+        for (var second = 0; second < 240; second++)
+        {
+            _now = new Moment(_now.WallMs + 1_000, _now.MonoMs + 1_000);
+            _judge.Tick(new NoLinks(), _now);
+            Assert.Equal(AvailabilityExpectedOff, node.Facts.State);
+            Poll();
+        }
+
+        Assert.InRange(node.Ledger.Maintenance.Count, 1, 2);
+        Assert.Contains(Words.Time(node.Facts.MaintenanceToMs), node.Facts.Reason, StringComparison.Ordinal);
+
+        void Poll() => rules.DueMaintenance(_now.WallMs).ToList().ForEach(due => _judge.Maintenance(due, _now));
+    }
+
+    [Fact]
+    public void A_window_that_follows_no_other_does_not_start_early()
+    {
+        _judge.Maintenance(Assert.Single(AlertScenario.Read(Rules).DueMaintenance(_now.WallMs)), _now);
+        Assert.Empty(Of("web-1"));
+    }
+
+    [Theory]
+    [InlineData("days = \"monday to friday\"", "2026-12-09T12:00Z", "2026-12-07T00:00Z", "2026-12-12T00:00Z")]
+    [InlineData("days = \"monday to friday\"", "2026-12-06T12:00Z", "2026-12-07T00:00Z", "2026-12-12T00:00Z")]
+    [InlineData(
+        "days = friday, from = \"18:00\", for = 62h, zone = Europe/Berlin", "2026-10-26T06:00Z", "2026-10-23T16:00Z", "2026-10-26T07:00Z")]
+    public void Windows_that_touch_are_listed_as_one(string plan, string now, string from, string to)
+    {
+        var listed = AlertScenario.Read($"maintenance.a {{ {plan} }}").Maintenance.Single().ToProto(At(now).WallMs);
+        Assert.Equal((At(from).WallMs, At(to).WallMs), (listed.FromMs, listed.ToMs));
+    }
+
+    [Fact]
+    public void The_command_accepts_a_window_of_several_days()
+    {
+        var keep = new Client.MaintenanceDraft("web-*", "friday", "18:00", "48h", "UTC", "").ToCommand("a", "ann", out _)!;
+        var listed = AlertScenario.Read($"maintenance.a {{ {keep.Maintenance} }}").Maintenance.Single().ToProto(_now.WallMs);
+        Assert.Equal((At("2026-12-04T18:00Z").WallMs, At("2026-12-06T18:00Z").WallMs), (listed.FromMs, listed.ToMs));
+        Assert.Equal("friday 18:00 for 48h, UTC", listed.When);
+    }
+
+    [Theory]
+    [InlineData("maintenance.x { from = \"02:00\", to = \"04:00\", for = 2d }", "maintenance.x.for and to both set the end")]
+    [InlineData("maintenance.x { days = sunday, for = 32d }", "from 1m to 31d")]
     [InlineData("maintenance.x { days = someday }", "maintenance.x.days has \"someday\"")]
     [InlineData("maintenance.x { from = \"2:00\", to = \"04:00\" }", "maintenance.x.from must be a time of the day")]
     [InlineData("maintenance.x { days = sunday, form = \"02:00\" }", "maintenance.x.form is no key")]
