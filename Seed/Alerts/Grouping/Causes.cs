@@ -11,12 +11,12 @@ internal sealed class Causes
 {
     private readonly RuleSet _rules;
     private readonly Rule[] _inhibiting;
-    private readonly Dictionary<(string Rule, string Common), string> _causes = [];
+    private readonly Dictionary<(string Rule, int Inhibition, string Common), string> _causes = [];
 
     public Causes(RuleSet rules, IEnumerable<AlertInfo> alerts)
     {
         _rules = rules;
-        _inhibiting = [.. rules.Rules.Where(r => r.Inhibits is not null)];
+        _inhibiting = [.. rules.Rules.Where(r => !r.Inhibits.IsEmpty)];
         var byName = _inhibiting.ToDictionary(r => r.Name, StringComparer.Ordinal);
         if (byName.Count == 0)
         {
@@ -25,9 +25,13 @@ internal sealed class Causes
 
         foreach (var alert in alerts)
         {
-            if (byName.TryGetValue(alert.Rule, out var rule) && Common(rule.Inhibits!, alert) is { } common)
+            var inhibitions = byName.GetValueOrDefault(alert.Rule)?.Inhibits ?? [];
+            for (var i = 0; i < inhibitions.Length; i++)
             {
-                _causes.TryAdd((rule.Name, common), alert.Id.Length > 0 ? alert.Id : rule.Name);
+                if (Common(inhibitions[i], alert) is { } common)
+                {
+                    _causes.TryAdd((alert.Rule, i, common), alert.Id.Length > 0 ? alert.Id : alert.Rule);
+                }
             }
         }
     }
@@ -42,13 +46,16 @@ internal sealed class Causes
 
         foreach (var rule in _inhibiting)
         {
-            if (rule.Name != alert.Rule
-                && rule.Inhibits!.Rules.Fit(alert.Rule)
-                && Common(rule.Inhibits, alert) is { } common
-                && _causes.TryGetValue((rule.Name, common), out var cause)
-                && !GivesWay(rule, alert))
+            for (var i = 0; i < rule.Inhibits.Length; i++)
             {
-                return cause;
+                if (rule.Name != alert.Rule
+                    && rule.Inhibits[i].Rules.Fit(alert.Rule)
+                    && Common(rule.Inhibits[i], alert) is { } common
+                    && _causes.TryGetValue((rule.Name, i, common), out var cause)
+                    && !GivesWay(rule, alert))
+                {
+                    return cause;
+                }
             }
         }
 
@@ -57,8 +64,8 @@ internal sealed class Causes
 
     /// <summary>If two rules name each other, the more severe is the cause, else the first by name, so that one of them is sent.</summary>
     private bool GivesWay(Rule cause, AlertInfo alert) =>
-        _rules.Find(alert.Rule) is { Inhibits: { } back } other
-        && back.Rules.Fit(cause.Name)
+        _rules.Find(alert.Rule) is { } other
+        && other.Inhibits.Any(back => back.Rules.Fit(cause.Name))
         && (other.Severity > cause.Severity || (other.Severity == cause.Severity && string.CompareOrdinal(other.Name, cause.Name) < 0));
 
     /// <summary>The values that an alert must share with its cause; null when it lacks any of them.</summary>

@@ -26,7 +26,7 @@ internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin
 
     public TextTemplate Text { get; init; } = TextTemplate.Empty;
     public TextTemplate ClearText { get; init; } = TextTemplate.Empty;
-    public Inhibition? Inhibits { get; init; }
+    public ImmutableArray<Inhibition> Inhibits { get; init; } = [];
     public RepairPlan? Repair { get; init; }
 
     /// <summary>A command line whose processes agents have to count; null: none.</summary>

@@ -40,7 +40,7 @@ internal static class RuleReader
             Text = ReadText(fields, "text", condition.DefaultText),
             ClearText = ReadText(fields, "clear-text", condition.ClearText),
             Nodes = ReadNodes(fields),
-            Inhibits = fields.Has("inhibits") ? fields.Block("inhibits", ReadInhibition) : null,
+            Inhibits = ReadInhibitions(fields),
             Repair = RepairPlan.Read(fields),
         };
         fields.NoOthers();
@@ -56,6 +56,13 @@ internal static class RuleReader
         return problem is null ? text : throw fields.Problem(key, problem);
     }
 
-    private static Inhibition ReadInhibition(ConfigBlock fields) =>
-        new(fields.Patterns("rules"), fields.Texts("same") is { IsEmpty: false } same ? same : ["node"]);
+    private static ImmutableArray<Inhibition> ReadInhibitions(ConfigBlock fields) =>
+        fields.IsBlock("inhibits") ? [ReadInhibition(fields.Inner("inhibits")!)] : [.. fields.Blocks("inhibits").Select(ReadInhibition)];
+
+    private static Inhibition ReadInhibition(ConfigBlock fields)
+    {
+        var inhibition = new Inhibition(fields.Patterns("rules"), fields.Texts("same") is { IsEmpty: false } same ? same : ["node"]);
+        fields.NoOthers();
+        return inhibition;
+    }
 }
