@@ -3,17 +3,28 @@ using System.Text.Json.Nodes;
 namespace ClusterMonitor.NodeAgent.Helper;
 
 /// <summary>
-/// Answers with the containers of all engines on the machine, a JSON object in each line (see <see cref="ContainerFacts"/>).
+/// Answers with the containers of all engines on the machine, a JSON object in each line (see <see cref="ContainerFacts"/>). With the two
+/// times of an <see cref="EventWindow"/> as arguments, the answer is a complete <see cref="EngineReport"/>.
 /// </summary>
 internal static class ContainersTask
 {
     public static async Task RunAsync(HelperRequest request)
     {
-        foreach (var container in await ContainerEngines.ListAsync(request.Root, request.Stop).ConfigureAwait(false))
+        var report = request.Arguments switch
         {
-            await request.AnswerAsync(container.ToJson()).ConfigureAwait(false);
+            [] => new EngineReport(await ContainerEngines.ListAsync(request.Root, request.Stop).ConfigureAwait(false)),
+            [var first, var second] when TryParseTime(first, out var since) && TryParseTime(second, out var until) =>
+                await ContainerEngines.ReportAsync(request.Root, new EventWindow(since, until), request.Stop).ConfigureAwait(false),
+            _ => throw new IOException("the arguments must be a start and an end time in Unix seconds"),
+        };
+        foreach (var line in report.ToLines())
+        {
+            await request.AnswerAsync(line).ConfigureAwait(false);
         }
     }
+
+    private static bool TryParseTime(string text, out long seconds) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out seconds);
 }
 
 /// <summary>Facts about a container that only its engine knows.</summary>
@@ -26,6 +37,14 @@ internal sealed record ContainerFacts(string Engine, string Id, string Name, str
     /// <summary>Socket of its engine; empty: not known here.</summary>
     public string Socket { get; init; } = "";
 
+    /// <summary>The version segment of its engine's URLs, such as <c>v1.47/</c>; empty: not known here.</summary>
+    public string ApiPrefix { get; init; } = "";
+
+    /// <summary>Restarts by the engine's restart policy. Null: not requested, as it can't have changed, or not available.</summary>
+    public long? RestartCount { get; init; }
+
+    public bool IsLive => State is "running" or "restarting" or "paused";
+
     public string ToJson() => new JsonObject
     {
         ["engine"] = Engine,
@@ -34,13 +53,18 @@ internal sealed record ContainerFacts(string Engine, string Id, string Name, str
         ["image"] = Image,
         ["state"] = State,
         ["health"] = Health,
+        ["restarts"] = RestartCount,
     }.ToJsonString();
 
     /// <exception cref="System.Text.Json.JsonException">It is malformed.</exception>
-    public static ContainerFacts Parse(string json)
+    public static ContainerFacts Parse(string json) => From(JsonNode.Parse(json));
+
+    public static ContainerFacts From(JsonNode? fields)
     {
-        var fields = JsonNode.Parse(json);
-        return new ContainerFacts(Text("engine"), Text("id"), Text("name"), Text("image"), Text("state"), Text("health"));
+        return new ContainerFacts(Text("engine"), Text("id"), Text("name"), Text("image"), Text("state"), Text("health"))
+        {
+            RestartCount = (long?)fields?["restarts"],
+        };
 
         string Text(string key) => (string?)fields?[key] ?? "";
     }

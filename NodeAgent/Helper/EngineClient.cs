@@ -34,13 +34,16 @@ internal static class EngineClient
         disposeHandler: true)
     { Timeout = patience, MaxResponseContentBufferSize = longestAnswer };
 
+    public static string UrlOf(ContainerFacts container) =>
+        $"http://engine/{container.ApiPrefix}containers/{Uri.EscapeDataString(container.Id)}";
+
     /// <param name="verb">restart, start or stop.</param>
     /// <exception cref="IOException">The engine refuses; the message is its own.</exception>
     public static async Task DoAsync(ContainerFacts container, string verb, CancellationToken stop)
     {
         using var client = Of(container.Socket, Patience, LongestAnswer);
         using var answer = await CallAsync(
-            () => client.PostAsync($"http://engine/containers/{container.Id}/{verb}", content: null, stop)).ConfigureAwait(false);
+            () => client.PostAsync($"{UrlOf(container)}/{verb}", content: null, stop)).ConfigureAwait(false);
         if (!answer.IsSuccessStatusCode && answer.StatusCode != System.Net.HttpStatusCode.NotModified) // it was so already
         {
             throw new IOException(MessageOf(await answer.Content.ReadAsStringAsync(stop).ConfigureAwait(false)));
@@ -51,7 +54,7 @@ internal static class EngineClient
         ContainerFacts container, int lines, bool follow, Func<string, Task> print, CancellationToken stop)
     {
         using var client = Of(container.Socket, Patience, LongestAnswer);
-        var address = $"http://engine/containers/{container.Id}/logs?stdout=1&stderr=1&tail={lines}&follow={(follow ? 1 : 0)}";
+        var address = $"{UrlOf(container)}/logs?stdout=1&stderr=1&tail={lines}&follow={(follow ? 1 : 0)}";
         using var answer = await CallAsync(
             () => client.GetAsync(address, HttpCompletionOption.ResponseHeadersRead, stop)).ConfigureAwait(false);
         if (!answer.IsSuccessStatusCode)
@@ -59,7 +62,7 @@ internal static class EngineClient
             throw new IOException(MessageOf(await answer.Content.ReadAsStringAsync(stop).ConfigureAwait(false)));
         }
 
-        var facts = await client.GetStringAsync($"http://engine/containers/{container.Id}/json", stop).ConfigureAwait(false);
+        var facts = await client.GetStringAsync($"{UrlOf(container)}/json", stop).ConfigureAwait(false);
         using var document = JsonDocument.Parse(facts);
         var hasTerminal = document.RootElement.GetProperty("Config").GetProperty("Tty").GetBoolean();
         await using var body = await answer.Content.ReadAsStreamAsync(stop).ConfigureAwait(false);

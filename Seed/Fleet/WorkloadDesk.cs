@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Fleet;
 /// <summary>Answers for the door what runs on a machine, or on all machines together: their agents look at that moment.</summary>
 internal sealed class WorkloadDesk : ReceiveActor
 {
-    /// <summary>Some 1 MB; the busiest of them.</summary>
+    /// <summary>Some 1 MB: the failed and unhealthy ones, then the busiest.</summary>
     private const int Most = 5000;
 
     /// <summary>An agent that is asked for the first time looks twice, half a second apart.</summary>
@@ -74,15 +74,14 @@ internal sealed class WorkloadDesk : ReceiveActor
         {
             TimeMs = NowMs,
             Silent = answers.Length - lists.Count,
-            Total = all.Count,
-            Workloads =
-            {
-                all.OrderByDescending(w => isJobs && w.InTrouble)
-                    .ThenByDescending(w => w.CpuPermyriad)
-                    .ThenByDescending(w => w.MemoryBytes)
-                    .Take(Most),
-            },
+            Total = lists.Sum(l => l.Total),
+            Workloads = { Sort(Sort(all, failedFirst: true).Take(Most), failedFirst: isJobs) },
         };
+
+        static IEnumerable<WorkloadLine> Sort(IEnumerable<WorkloadLine> lines, bool failedFirst) => lines
+            .OrderByDescending(w => failedFirst && w.InTrouble)
+            .ThenByDescending(w => w.CpuPermyriad)
+            .ThenByDescending(w => w.MemoryBytes);
     }
 
     private async Task<IMessage> OneAsync(FleetNode node, WorkloadKind kind)
@@ -95,7 +94,7 @@ internal sealed class WorkloadDesk : ReceiveActor
 
         // An actor of the same process sends its own object.
         var list = seen.Clone();
-        list.Total = list.Workloads.Count;
+        list.Total = Math.Max(list.Total, list.Workloads.Count); // older agents send no total
         foreach (var workload in list.Workloads)
         {
             workload.Node = NameOf(node);

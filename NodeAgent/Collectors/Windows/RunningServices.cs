@@ -3,8 +3,6 @@ namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 /// <summary>The services that run or have failed, for somebody who looks. Those that share a process share its numbers.</summary>
 internal sealed class RunningServices(IWindows windows) : ILiveTable
 {
-    private const int Most = 1000;
-
     private readonly ServiceWatch _services = new(windows);
     private WindowsProcesses? _processes;
     private long _lookedAt;
@@ -25,11 +23,7 @@ internal sealed class RunningServices(IWindows windows) : ILiveTable
             .OfType<WindowsService>()
             .Where(s => s.Active != "inactive")
             .Select(s => Line(s, _processes.All.GetValueOrDefault(s.Process), elapsed));
-        return new WorkloadList
-        {
-            TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
-            Workloads = { lines.OrderByDescending(l => l.CpuPermyriad).ThenByDescending(l => l.MemoryBytes).Take(Most) },
-        };
+        return WorkloadLimit.Apply([.. lines], time.GetUtcNow().ToUnixTimeMilliseconds());
     }
 
     private static WorkloadLine Line(WindowsService service, WindowsProcess? process, TimeSpan elapsed) => new()

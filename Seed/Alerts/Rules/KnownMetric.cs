@@ -55,6 +55,7 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("system.updates.age", "s"),
         new("hw.temperature", "Cel", "sensor") { Least = -273.15 },
         .. Workload("container", "container"),
+        Share("container.unhealthy", "container"),
         .. Workload("systemd.unit", "unit"),
         Share("hw.status", "device", "state", "type"),
         new("hw.errors", "{error}/s", "device", "type"),

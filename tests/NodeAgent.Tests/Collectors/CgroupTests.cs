@@ -16,11 +16,11 @@ public sealed class CgroupTests : IDisposable
     private int _asked;
     private long _number;
 
-    public CgroupTests() => _names = new ContainerNames(_tree.Root, _clock, () =>
+    public CgroupTests() => _names = new ContainerNames(_tree.Root, new EnginePoller(_tree.Root, _clock, _ =>
     {
         _asked++;
-        return Task.FromResult<IReadOnlyCollection<ContainerFacts>>([.. _engine]);
-    });
+        return Task.FromResult(new EngineReport([.. _engine]));
+    }));
 
     public void Dispose() => _tree.Dispose();
 
@@ -36,6 +36,7 @@ public sealed class CgroupTests : IDisposable
     [InlineData($"kubepods.slice/kubepods-podab_c1.slice/crio-{A}.scope", "Kubernetes", A, "ab-c1")]
     [InlineData($"kubepods.slice/kubepods-podab_c1.slice/docker-{A}.scope", "Kubernetes", A, "ab-c1")]
     [InlineData($"system.slice/containerd.service/kubepods-besteffort-podab_c1.slice:cri-containerd:{A}", "Kubernetes", A, "ab-c1")]
+    [InlineData($"system.slice/web.service/libpod-payload-{A}", "Podman", A, "")]
     [InlineData("lxc.payload.web", "Lxc", "web", "")]
     [InlineData("lxc/101", "Lxc", "101", "")]
     [InlineData(@"machine.slice/machine-qemu\x2d3\x2dbuild\x2dhost.scope", "VirtualMachine", "build-host", "")]
@@ -63,6 +64,11 @@ public sealed class CgroupTests : IDisposable
     [InlineData("fluentd-x8z2k_logging_fluentd", "logging/fluentd")]
     [InlineData("db-0_shop_postgres", "shop/db-0/postgres")]
     [InlineData("kube-proxy-node1_kube-system_kube-proxy", "kube-system/kube-proxy-node1/kube-proxy")]
+    [InlineData("backup-29104320-x8z2k_shop_backup", "shop/backup")]
+    [InlineData("backup-29104320-3-x8z2k_shop_dump", "shop/backup-3/dump")]
+    [InlineData(
+        "nightly-export-of-all-orders-and-customers-to-the-dwh-2910x8z2k_a_b", "a/nightly-export-of-all-orders-and-customers-to-the-dwh/b")]
+    [InlineData("report-2024-x8z2k_shop_report", "shop/report-2024/report")]
     [InlineData("nonsense", null)]
     public void A_pod_is_called_by_its_workload(string log, string? name) => Assert.Equal(name, ContainerNames.OfLog($"{log}-{A}.log"));
 
@@ -111,6 +117,12 @@ public sealed class CgroupTests : IDisposable
         using var collector = Collector();
         Assert.Equal([2_500_000, 7, 60_000, MetricValue.Missing, 4096, 512, 0, 2], Run(collector, 10).Values);
     }
+
+    [Theory]
+    [InlineData(4096)]
+    [InlineData(65536)]
+    public void Version_1_has_no_limit_whatever_the_page_size(long page) =>
+        Assert.Equal(MetricValue.Missing, CgroupUsage.ParseLimit(Encoding.ASCII.GetBytes($"{long.MaxValue / page * page}\n")));
 
     [Fact]
     public void Without_containers_there_are_no_columns_and_nobody_is_asked()
@@ -304,7 +316,7 @@ public sealed class CgroupTests : IDisposable
         {
             _clock.Advance(TimeSpan.FromSeconds(1));
             collector.Read(new CollectorTick(_number, TimeSpan.FromSeconds(_number++ == 0 ? 0 : 1)));
-            Assert.True(_names.Asking.Wait(TimeSpan.FromSeconds(10)));
+            Assert.True(_names.Engines.Pending.Wait(TimeSpan.FromSeconds(10)));
         }
 
         var values = new long[collector.Descriptors.Length];

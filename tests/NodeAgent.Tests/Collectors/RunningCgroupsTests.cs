@@ -34,14 +34,43 @@ public sealed class RunningCgroupsTests : IDisposable
         Assert.Equal([Id[..12]], NamesOf(units: false));
     }
 
+    [Fact]
+    public async Task A_list_over_the_limit_has_the_true_total_and_keeps_failed_containers()
+    {
+        var list = await ListAsync(
+            [.. Enumerable.Range(0, 1500).Select(n => new ContainerFacts("docker", $"{n:x12}", $"build-{n}", "ci", "exited (0)", "")),
+                new("docker", Id, "shop", "shop", "restarting", "")]);
+        Assert.Equal((1501, 1000), (list.Total, list.Workloads.Count));
+        Assert.Contains(list.Workloads, w => w.Name == "shop");
+    }
+
+    [Fact]
+    public async Task A_container_has_ended_only_when_its_cgroup_is_gone()
+    {
+        With($"machine.slice/libpod-{Id}.scope", "usage_usec 8\n");
+        var list = await ListAsync([new("podman", Id, "web", "nginx", "running", ""), new("podman", "bb", "db", "pg", "running", "")]);
+        Assert.Equal(["db ended", "web running"], list.Workloads.Select(w => $"{w.Name} {w.State}").Order());
+    }
+
+    private async Task<WorkloadList> ListAsync(ContainerFacts[] containers)
+    {
+        var engines = new EnginePoller(_tree.Root, _clock, _ => Task.FromResult(new EngineReport(containers)));
+        engines.Refresh(TimeSpan.Zero);
+        await engines.Pending;
+        return Look(engines, units: false);
+    }
+
     private void With(string cgroup, string cpu) => _tree.With($"sys/fs/cgroup/{cgroup}/cpu.stat", cpu);
 
-    private IEnumerable<string> NamesOf(bool units)
+    private IEnumerable<string> NamesOf(bool units) =>
+        Look(new EnginePoller(_tree.Root, _clock, _ => Task.FromResult(EngineReport.Empty)), units).Workloads
+            .Select(w => w.Name)
+            .Order(StringComparer.Ordinal);
+
+    private WorkloadList Look(EnginePoller engines, bool units)
     {
         var jobs = new JobBook(null, _clock, _ => { });
         using var systemd = new SystemdWatch(new SystemdBus(_tree.Root, _clock), jobs, _clock);
-        var names = new ContainerNames(_tree.Root, _clock, () => Task.FromResult<IReadOnlyCollection<ContainerFacts>>([]));
-        var table = new RunningCgroups(_tree.Root, names, systemd, units);
-        return ((WorkloadList)table.Look(_clock)).Workloads.Select(w => w.Name).Order(StringComparer.Ordinal);
+        return (WorkloadList)new RunningCgroups(_tree.Root, new ContainerNames(_tree.Root, engines), systemd, units).Look(_clock);
     }
 }

@@ -13,11 +13,18 @@ internal sealed class StandInEngine : IDisposable
     /// <param name="socket">Its folder is made.</param>
     /// <param name="path">The path that it knows; null: it never answers.</param>
     public StandInEngine(string socket, string? path, string json)
+        : this(path is null ? null : target => target == path ? json : null, socket)
+    {
+    }
+
+    /// <param name="respond">Returns the body for a request target, or null for 404.</param>
+    /// <param name="headers">Added to each response; each ends with CRLF.</param>
+    public StandInEngine(Func<string, string?>? respond, string socket, string headers = "")
     {
         Directory.CreateDirectory(Path.GetDirectoryName(socket)!);
         _listener.Bind(new UnixDomainSocketEndPoint(socket));
         _listener.Listen();
-        _serving = ServeAsync(path, json);
+        _serving = ServeAsync(respond, headers);
     }
 
     /// <summary>Completed by the first request.</summary>
@@ -31,7 +38,7 @@ internal sealed class StandInEngine : IDisposable
         _stop.Dispose();
     }
 
-    private async Task ServeAsync(string? path, string json)
+    private async Task ServeAsync(Func<string, string?>? respond, string headers)
     {
         try
         {
@@ -47,13 +54,13 @@ internal sealed class StandInEngine : IDisposable
                     }
 
                     _asked.TrySetResult();
-                    if (path is null)
+                    if (respond is null)
                     {
                         await new TaskCompletionSource().Task.WaitAsync(_stop.Token);
                     }
 
-                    var (status, body) = request.Split(' ')[1] == path ? ("200 OK", json) : ("404 Not Found", "{}");
-                    var answer = $"HTTP/1.1 {status}\r\nContent-Length: {Encoding.UTF8.GetByteCount(body)}\r\n\r\n{body}";
+                    var (status, body) = respond!(request.Split(' ')[1]) is { } json ? ("200 OK", json) : ("404 Not Found", "{}");
+                    var answer = $"HTTP/1.1 {status}\r\n{headers}Content-Length: {Encoding.UTF8.GetByteCount(body)}\r\n\r\n{body}";
                     await asker.WriteAsync(Encoding.UTF8.GetBytes(answer), _stop.Token);
                 }
             }

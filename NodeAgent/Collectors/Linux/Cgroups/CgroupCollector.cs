@@ -16,6 +16,13 @@ internal sealed class CgroupCollector(string root, ContainerNames names, Watched
     // Most of those that live for less are never listed, and need no name.
     private const int NameAfter = 40;
 
+    // A rule sees a counter rise only between two samples with the same columns.
+    private const int PublishRestartsAfter = 2;
+
+    private const int ColumnsPerContainer = 8;
+
+    private readonly ContainerStatusReader? _status =
+        watched is null ? new ContainerStatusReader(root, new CgroupTree($"{root}/sys"), names.Engines) : null;
     private readonly CgroupTree _tree = new($"{root}/sys");
     private readonly DiskLayers _disks = new($"{root}/sys", "dev/block");
     private readonly CgroupFile _vmstat = new($"{root}/proc/vmstat");
@@ -23,26 +30,31 @@ internal sealed class CgroupCollector(string root, ContainerNames names, Watched
     private readonly List<TrackedContainer> _all = [];
     private readonly byte[] _buffer = new byte[16 * 1024];
     private ImmutableArray<TrackedContainer> _shown = [];
+    private ImmutableArray<TrackedContainer> _withHealth = [];
     private ImmutableArray<string> _units = [];
     private (long All, long Open, long Noticed) _kills = (MetricValue.Missing, 0, -1);
     private double _seconds;
     private long _nextFind;
+    private long _columnsChanged;
 
     public string Name => watched is null ? "containers" : "units";
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
+
+    public IReadOnlyList<string> Faults => _status?.Faults ?? [];
 
     private long Now => (long)_seconds;
 
     public void Read(in CollectorTick tick)
     {
         _seconds += tick.Elapsed.TotalSeconds;
-        if (tick.Number >= _nextFind || (watched is not null && watched.Units != _units))
+        if (tick.Number >= _nextFind || _status is { HasUpdate: true } || (watched is not null && watched.Units != _units))
         {
             _units = watched?.Units ?? [];
             _nextFind = tick.Number + (Find() ? FindSoon : FindEvery);
         }
 
+        _status?.PollIfDue(tick.Number, _all);
         if (_shown.Length == 0)
         {
             return;
@@ -52,6 +64,7 @@ internal sealed class CgroupCollector(string root, ContainerNames names, Watched
         if (ended.Count > 0)
         {
             _nextFind = Math.Min(_nextFind, tick.Number + FindSoon);
+            _status?.PollBy(tick.Number + FindSoon);
         }
 
         if (ended.Count > 0 || tick.Number % ReadEvery == 0)
@@ -62,6 +75,11 @@ internal sealed class CgroupCollector(string root, ContainerNames names, Watched
         for (var i = 0; i < _shown.Length; i++)
         {
             var container = _shown[i];
+            if (Now - _columnsChanged >= PublishRestartsAfter)
+            {
+                container.PublishRestarts();
+            }
+
             if (container.Ended is null
                 && ((tick.Number + i) % ReadEvery == 0 || _kills.Noticed == tick.Number || container.Usage == CgroupUsage.None))
             {
@@ -91,12 +109,17 @@ internal sealed class CgroupCollector(string root, ContainerNames names, Watched
             values[at++] = container.Restarts;
             values[at++] = container.OomKills;
         }
+
+        foreach (var container in _withHealth)
+        {
+            values[at++] = container.Unhealthy;
+        }
     }
 
     // Restarts and OOM kills are events: they are counted in the second in which they are noticed.
     public bool IsSlow(int column) => Descriptors[column].Name.Split('.')[^1] is "throttled_time" or "io";
 
-    public ReadingTime ReadAt(int column) => new(_shown[column / (Descriptors.Length / _shown.Length)].UsageReadAtMs);
+    public ReadingTime ReadAt(int column) => new(_shown[column / ColumnsPerContainer].UsageReadAtMs);
 
     public void Dispose()
     {
@@ -122,15 +145,15 @@ internal sealed class CgroupCollector(string root, ContainerNames names, Watched
                 : MetricDescriptor.Of($"container.{metric}", unit, kind, scale, [("container", name), .. more]);
     }
 
+    /// <summary>The additional column of a container that has a health check.</summary>
+    internal static MetricDescriptor HealthDescriptorOf(string name) =>
+        MetricDescriptor.Of("container.unhealthy", "1", MetricKind.Gauge, 0, ("container", name));
+
     /// <summary>Returns whether something is about to change, so that the next look should be soon.</summary>
     private bool Find()
     {
         var found = watched is null ? _tree.Find() : _units.IsEmpty ? [] : _tree.Find(units: true).FindAll(c => IsWanted(c.Name));
-        if (found.Count == 0 && _all.Count == 0)
-        {
-            return false;
-        }
-
+        var snapshot = names.Engines.Latest;
         var known = _all.Select(c => c.Cgroup.Path).ToHashSet(StringComparer.Ordinal);
 
         // A container may be one of many that live for seconds. A unit has columns at once.
@@ -147,17 +170,33 @@ internal sealed class CgroupCollector(string root, ContainerNames names, Watched
         }
 
         var isSoon = NameThem();
+        _status?.Apply(snapshot, _all, Now);
         Forget();
-        if (_columns.Choose(
+        UpdateColumns();
+        return isSoon;
+    }
+
+    private void UpdateColumns()
+    {
+        var hasChanged = _columns.Choose(
             _all.Where(c => !string.IsNullOrEmpty(c.Name) && IsWanted(c.Cgroup.Name))
-                .Select(c => new ColumnCandidate(c.Name!, c.Since, c.Ended, c.RecentCpu)),
-            Now))
+                .Select(c => new ColumnCandidate(c.Name!, c.Since, c.Ended, c.RecentCpu) { HasProblem = c.HasProblem(Now) }),
+            Now,
+            isIncomplete: _all.Exists(c => c is { Since: 0, Name: null, Ended: null }));
+        if (!hasChanged && _shown.Count(c => c.HasHealthCheck) == _withHealth.Length)
         {
-            _shown = [.. _columns.Names.Select(n => _all.First(c => c.Name == n))];
-            Descriptors = [.. _columns.Names.SelectMany(n => DescriptorsOf(n, watched is not null))];
+            return;
         }
 
-        return isSoon;
+        // A fallback name stays in the set until its next change, although the container has got its real name.
+        _shown = [.. _columns.Names.Select(n => _all.Find(c => c.Name == n)).OfType<TrackedContainer>()];
+        _withHealth = [.. _shown.Where(c => c.HasHealthCheck)];
+        Descriptors =
+        [
+            .. _shown.SelectMany(c => DescriptorsOf(c.Name!, watched is not null)),
+            .. _withHealth.Select(c => HealthDescriptorOf(c.Name!)),
+        ];
+        _columnsChanged = Now;
     }
 
     /// <summary>Whether rules name it, if it is a unit.</summary>
@@ -170,7 +209,7 @@ internal sealed class CgroupCollector(string root, ContainerNames names, Watched
     {
         var hasEnded = _shown.Any(c => c.Ended is { } ended && Now - ended is >= 2 and < 2 * FindEvery);
         var isWaiting = hasEnded;
-        foreach (var container in _all.Where(c => c.Ended is null && c.Name is null or { Length: 12 }).ToList())
+        foreach (var container in _all.Where(c => c.Ended is null && (c.Name is null || c.Name == c.Cgroup.Name.FallbackName)).ToList())
         {
             var age = Now - container.Since;
             if (container.Since > 0 && age < NameAfter && !hasEnded)
@@ -179,7 +218,7 @@ internal sealed class CgroupCollector(string root, ContainerNames names, Watched
             }
 
             var folder = _tree.FolderOf(container.Cgroup.Path);
-            var name = names.Of(container.Cgroup.Name, folder, TimeSpan.FromSeconds(age));
+            var name = names.Of(container.Cgroup.Name, folder, container.Since == 0 ? TimeSpan.MaxValue : TimeSpan.FromSeconds(age));
             isWaiting |= name is null;
             if (name is null || name == container.Name)
             {
@@ -204,7 +243,7 @@ internal sealed class CgroupCollector(string root, ContainerNames names, Watched
     private void Forget()
     {
         var gone = _all
-            .Where(c => !IsWanted(c.Cgroup.Name) || (c.Ended is { } ended && Now - ended > FindEvery))
+            .Where(c => !IsWanted(c.Cgroup.Name) || (c.Ended is { } ended && Now - ended > FindEvery && !c.HasProblem(Now)))
             .Where(c => !_columns.Names.Contains(c.Name ?? ""))
             .ToList();
         foreach (var container in gone)

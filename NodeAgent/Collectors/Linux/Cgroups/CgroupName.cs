@@ -17,19 +17,30 @@ internal enum CgroupKind
 /// <param name="Pod">The unique id of a Kubernetes pod, or empty.</param>
 internal readonly record struct CgroupName(CgroupKind Kind, string Id, string Pod = "")
 {
+    /// <summary>With <c>--cgroups=split</c>, as Quadlet uses it, Podman puts a container below the unit that runs it.</summary>
+    public const string SplitPrefix = "libpod-payload-";
+
     private const int IdLength = 64;
+    private const int ShortIdLength = 12;
 
     private static readonly (string Prefix, CgroupKind Kind)[] Engines =
     [
         ("docker-", CgroupKind.Docker),
         ("nerdctl-", CgroupKind.Docker),
         ("libpod-", CgroupKind.Podman),
+        (SplitPrefix, CgroupKind.Podman),
         ("cri-containerd-", CgroupKind.Kubernetes),
         ("crio-", CgroupKind.Kubernetes),
     ];
 
     /// <summary>Whether <see cref="Id"/> is an engine's, and says nothing to people.</summary>
     public bool HasNumber => Kind is CgroupKind.Docker or CgroupKind.Podman or CgroupKind.Kubernetes;
+
+    /// <summary>Whether Docker or Podman may know its restarts and health.</summary>
+    public bool HasEngine => Kind is CgroupKind.Docker or CgroupKind.Podman;
+
+    /// <summary>Its name as long as no better one is known.</summary>
+    public string FallbackName => HasNumber && Id.Length > ShortIdLength ? Id[..ShortIdLength] : Id;
 
     /// <summary>Null: a folder that groups others, or one of no interest.</summary>
     /// <param name="path">Below the root of the cgroup tree, without a slash at either end.</param>

@@ -37,14 +37,14 @@ internal sealed class CgroupTree(string sys)
         var top = FolderOf("").TrimEnd('/');
         if (Directory.Exists(top))
         {
-            Search(top, "", 0);
+            Search(top, "", 0, "*");
         }
 
         return found;
 
-        void Search(string folder, string path, int depth)
+        void Search(string folder, string path, int depth, string pattern)
         {
-            foreach (var child in FoldersIn(folder))
+            foreach (var child in FoldersIn(folder, pattern))
             {
                 var name = Path.GetFileName(child);
                 var below = path.Length == 0 ? name : $"{path}/{name}";
@@ -57,17 +57,21 @@ internal sealed class CgroupTree(string sys)
 
                 if ((known is null || (isUnit && !units)) && depth < Deepest && CgroupName.MayHold(name))
                 {
-                    Search(child, below, depth + 1);
+                    Search(child, below, depth + 1, "*");
+                }
+                else if (!units && (isUnit || (known is null && name.EndsWith(".scope", StringComparison.Ordinal))))
+                {
+                    Search(child, below, depth + 1, $"{CgroupName.SplitPrefix}*");
                 }
             }
         }
     }
 
-    private static string[] FoldersIn(string folder)
+    public static string[] FoldersIn(string folder, string pattern)
     {
         try
         {
-            return Directory.GetDirectories(folder);
+            return Directory.GetDirectories(folder, pattern);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

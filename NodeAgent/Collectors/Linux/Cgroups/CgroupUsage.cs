@@ -9,8 +9,8 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 /// <param name="OomKills">Processes killed for want of memory.</param>
 internal readonly record struct CgroupUsage(long Throttled, long Memory, long MemoryLimit, long Read, long Written, long OomKills)
 {
-    /// <summary>Version 1 shows the highest multiple of a page when there is no limit.</summary>
-    private const long NoLimit = long.MaxValue / 4096 * 4096;
+    /// <summary>Version 1 shows the highest multiple of the page size, which varies, when there is no limit.</summary>
+    private const long NoLimit = 1L << 62;
 
     public static CgroupUsage None { get; } = new(
         MetricValue.Missing, MetricValue.Missing, MetricValue.Missing, MetricValue.Missing, MetricValue.Missing, MetricValue.Missing);

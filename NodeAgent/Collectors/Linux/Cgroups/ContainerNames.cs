@@ -7,37 +7,23 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 /// names of its log files. Docker's only the engine knows, which is asked in the background.
 /// </summary>
 /// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
-/// <param name="list">Asks the engines; may take seconds.</param>
-internal sealed class ContainerNames(string root, TimeProvider time, Func<Task<IReadOnlyCollection<ContainerFacts>>> list)
+internal sealed class ContainerNames(string root, EnginePoller engines)
 {
-    private const int ShortId = 12;
-
     // The lowest process id is not always the first process: the numbers start over.
     private const int MostParents = 10;
 
-    /// <summary>An engine that does not answer is asked again after this time.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMinutes(10);
+    // Kubernetes appends 5 random characters to a pod's name, and first cuts the name so that the result has at most 63.
+    private const int PodSuffixLength = 5;
+    private const int MaxPodNameLength = 63;
 
     private static readonly TimeSpan MostOften = TimeSpan.FromMinutes(1);
 
     private readonly CgroupProcesses _processes = new($"{root}/proc");
-    private readonly Lock _lock = new();
-    private volatile Answer? _answer;
+
+    public EnginePoller Engines => engines;
 
     /// <summary>The names of this machine, by the helper, or directly where this user may ask the engines.</summary>
-    public static ContainerNames Of(string root, TimeProvider time)
-    {
-        var helper = new HelperClient(root, time);
-        return new ContainerNames(root, time, async () => helper.IsThere
-            ? [.. (await helper.AskAsync("containers").ConfigureAwait(false)).Select(ContainerFacts.Parse)]
-            : await ContainerEngines.ListAsync(root, CancellationToken.None).ConfigureAwait(false));
-    }
-
-    /// <summary>Completed when no question to the engines is open.</summary>
-    public Task Asking { get; private set; } = Task.CompletedTask;
-
-    /// <summary>The last answer of the engines.</summary>
-    public IReadOnlyDictionary<string, ContainerFacts> Facts => _answer?.Containers ?? ImmutableDictionary<string, ContainerFacts>.Empty;
+    public static ContainerNames Of(string root, TimeProvider time) => new(root, EnginePoller.Create(root, time));
 
     /// <summary>
     /// The name of a container, without what changes with each deployment. Null: the engine has yet to answer. Empty: it only holds the
@@ -45,33 +31,19 @@ internal sealed class ContainerNames(string root, TimeProvider time, Func<Task<I
     /// </summary>
     /// <param name="folder">Its cgroup.</param>
     /// <param name="age">How long it has been known.</param>
-    public string? Of(CgroupName container, string folder, TimeSpan age)
+    public string? Of(CgroupName container, string folder, TimeSpan age) => container.Kind switch
     {
-        if (!container.HasNumber)
-        {
-            return container.Id;
-        }
+        CgroupKind.Lxc when IsProxmoxGuest(container) => OfEngine(container, age),
+        CgroupKind.VirtualMachine when IsProxmoxGuest(container) => OfQemu(folder) ?? container.Id,
+        _ when !container.HasNumber => container.Id,
+        CgroupKind.Kubernetes => OfLogs(container.Id) ?? (IsSandbox(folder) ? "" : container.FallbackName),
+        CgroupKind.Podman when OfPodman(CgroupProcesses.FirstOf(folder)) is { } name =>
+            name.EndsWith("-infra", StringComparison.Ordinal) ? "" : name,
+        _ => OfEngine(container, age),
+    };
 
-        var first = CgroupProcesses.FirstOf(folder);
-        return container.Kind switch
-        {
-            CgroupKind.Kubernetes => OfLogs(container.Id) ?? (IsPause(first) ? "" : container.Id[..ShortId]),
-            CgroupKind.Podman when OfPodman(first) is { } name => name.EndsWith("-infra", StringComparison.Ordinal) ? "" : name,
-            _ => OfEngine(container.Id, age),
-        };
-    }
-
-    /// <summary>Asks the engines, unless their last answer is newer than that.</summary>
-    public void Renew(TimeSpan age)
-    {
-        lock (_lock)
-        {
-            if (Asking.IsCompleted && !(_answer is { } last && time.GetElapsedTime(last.At) < age))
-            {
-                Asking = Task.Run(AskAsync);
-            }
-        }
-    }
+    /// <summary>Turns the name that an engine reports into the name in metrics.</summary>
+    public static string Normalize(string name) => Lasting(SafeName.Of(name));
 
     /// <summary>A container of Swarm has the id of its task behind its name: web.1.x8z3k….</summary>
     public static string Lasting(string name)
@@ -85,7 +57,7 @@ internal sealed class ContainerNames(string root, TimeProvider time, Func<Task<I
 
     /// <summary>
     /// POD_NAMESPACE_CONTAINER-ID.log becomes NAMESPACE/WORKLOAD/CONTAINER, or NAMESPACE/WORKLOAD when both have the same name. The pods
-    /// of a Deployment are called WORKLOAD-HASH-HASH, those of a DaemonSet WORKLOAD-HASH.
+    /// of a Deployment are called WORKLOAD-HASH-HASH, those of a DaemonSet WORKLOAD-HASH, those of a CronJob WORKLOAD-MINUTES-HASH.
     /// </summary>
     public static string? OfLog(string file)
     {
@@ -95,46 +67,78 @@ internal sealed class ContainerNames(string root, TimeProvider time, Func<Task<I
             return null;
         }
 
-        // Kubernetes makes hashes of letters that form no words.
-        var words = pod.Split('-');
-        var hashes = words.Reverse().TakeWhile((word, n) => n < 2 && (n == 0 ? word.Length == 5 : word.Length is >= 6 and <= 10)
-            && !word.AsSpan().ContainsAnyExcept("bcdfghjklmnpqrstvwxz2456789")).Count();
-        var workload = string.Join('-', words[..Math.Max(1, words.Length - hashes)]);
+        var workload = WorkloadOf(pod);
         return workload == container ? $"{space}/{workload}" : $"{space}/{workload}/{container}";
     }
 
-    private string? OfEngine(string id, TimeSpan age)
+    private static string WorkloadOf(string pod)
     {
-        if (_answer is { } answer)
+        var words = pod.Split('-').ToList();
+        var last = words[^1];
+        var isCut = pod.Length == MaxPodNameLength && last.Length > PodSuffixLength;
+        if (words.Count == 1 || !(isCut || last.Length == PodSuffixLength) || !IsHash(last.AsSpan(last.Length - PodSuffixLength)))
         {
-            if (answer.Containers.TryGetValue(id, out var facts) && facts.Name.Length > 0)
+            return pod;
+        }
+
+        if (isCut)
+        {
+            var rest = last[..^PodSuffixLength];
+            return IsHash(rest) || IsNumber(rest) ? pod[..^(last.Length + 1)] : pod[..^PodSuffixLength];
+        }
+
+        words.RemoveAt(words.Count - 1);
+        if (words is [_, .., var generated] && (IsSchedule(generated) || (generated.Length is >= 6 and <= 10 && IsHash(generated))))
+        {
+            words.RemoveAt(words.Count - 1);
+        }
+        else if (words is [_, .., var schedule, var index] && IsSchedule(schedule) && IsNumber(index))
+        {
+            words.RemoveAt(words.Count - 2); // an indexed job keeps its index
+        }
+
+        return string.Join('-', words);
+
+        // Minutes since 1970.
+        static bool IsSchedule(string word) => word.Length >= 8 && IsNumber(word);
+
+        // Kubernetes makes hashes of letters that form no words.
+        static bool IsHash(ReadOnlySpan<char> word) => !word.ContainsAnyExcept("bcdfghjklmnpqrstvwxz2456789");
+    }
+
+    private static bool IsNumber(ReadOnlySpan<char> word) => !word.ContainsAnyExceptInRange('0', '9');
+
+    private bool IsProxmoxGuest(CgroupName container) => IsNumber(container.Id) && ProxmoxGuests.IsProxmox(root);
+
+    private string? OfEngine(CgroupName container, TimeSpan age)
+    {
+        if (engines.Latest is { } snapshot)
+        {
+            var name = container.HasNumber
+                ? snapshot.Containers.GetValueOrDefault(container.Id)?.Name
+                : snapshot.Guests.GetValueOrDefault(container.Id);
+            if (!string.IsNullOrEmpty(name))
             {
-                return Lasting(SafeName.Of(Encoding.UTF8.GetBytes(facts.Name)));
+                return Normalize(name);
             }
 
             // One that is older than the container can't have it.
-            if (time.GetElapsedTime(answer.At) < (answer.HasFailed ? Pause : age))
+            if (engines.AgeOf(snapshot) < (snapshot.Error is null ? age : EnginePoller.RetryInterval))
             {
-                return id[..ShortId];
+                return container.FallbackName;
             }
         }
 
-        Renew(MostOften);
+        engines.Refresh(MostOften);
         return null;
     }
 
-    private async Task AskAsync()
-    {
-        try
-        {
-            var containers = (await list().ConfigureAwait(false)).ToImmutableDictionary(c => c.Id, StringComparer.Ordinal);
-            _answer = new Answer(time.GetTimestamp(), containers, HasFailed: false);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or System.Text.Json.JsonException)
-        {
-            _answer = new Answer(time.GetTimestamp(), ImmutableDictionary<string, ContainerFacts>.Empty, HasFailed: true);
-        }
-    }
+    /// <summary>QEMU has the name in its arguments: … -name web,debug-threads=on ….</summary>
+    private string? OfQemu(string folder) => _processes.CommandsOf(folder)
+        .Select(words => words.SkipWhile(word => word != "-name").ElementAtOrDefault(1)?.Split(',')[0])
+        .Where(name => !string.IsNullOrEmpty(name))
+        .Select(name => SafeName.Of(name!))
+        .FirstOrDefault();
 
     private string? OfLogs(string id)
     {
@@ -168,8 +172,7 @@ internal sealed class ContainerNames(string root, TimeProvider time, Func<Task<I
         return null;
     }
 
-    private bool IsPause(string? first) => _processes.CommandOf(first)[0] is "/pause" or "/usr/bin/pause";
-
-    /// <param name="HasFailed">No engine answered.</param>
-    private sealed record Answer(long At, IReadOnlyDictionary<string, ContainerFacts> Containers, bool HasFailed);
+    /// <summary>containerd runs a pause process in a pod's sandbox. CRI-O by default runs none.</summary>
+    private bool IsSandbox(string folder) =>
+        CgroupProcesses.FirstOf(folder) is not { } first || _processes.CommandOf(first)[0] is "/pause" or "/usr/bin/pause";
 }

@@ -11,7 +11,6 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 /// <param name="units">The services of systemd instead.</param>
 internal sealed class RunningCgroups(string root, ContainerNames names, SystemdWatch systemd, bool units) : ILiveTable
 {
-    private const int Most = 1000;
     private const int ShortId = 12;
 
     // Of processes and uptime: a hundredth of a second.
@@ -56,14 +55,10 @@ internal sealed class RunningCgroups(string root, ContainerNames names, SystemdW
             AskEngine(lines);
         }
 
-        lines.ForEach(l => l.InTrouble = l.Health == "unhealthy" || l.State is "failed" or "restarting" or "dead");
+        lines.ForEach(l => l.InTrouble = l is { Health: "unhealthy", State: "running" } || l.State is "failed" or "restarting" or "dead");
         _before = seen;
         _lookedAt = now;
-        return new WorkloadList
-        {
-            TimeMs = nowMs,
-            Workloads = { lines.OrderByDescending(l => l.CpuPermyriad).ThenByDescending(l => l.MemoryBytes).Take(Most) },
-        };
+        return WorkloadLimit.Apply(lines, nowMs);
     }
 
     private static int Share(long now, long before, double seconds) =>
@@ -89,7 +84,7 @@ internal sealed class RunningCgroups(string root, ContainerNames names, SystemdW
         var usage = files.Read(_buffer, _disks);
         var folder = _tree.FolderOf(cgroup.Path);
         var (id, hasId) = (cgroup.Name.Id, cgroup.Name.HasNumber);
-        var name = names.Of(cgroup.Name, folder, TimeSpan.Zero) ?? id[..ShortId];
+        var name = names.Of(cgroup.Name, folder, TimeSpan.Zero) ?? cgroup.Name.FallbackName;
         var started = _processes.StartOf(folder);
         if (name.Length == 0 || (cpu == MetricValue.Missing && started == 0))
         {
@@ -147,11 +142,13 @@ internal sealed class RunningCgroups(string root, ContainerNames names, SystemdW
     /// <summary>Image, state and health are the engine's. It is asked in the background, so its answer shows at the next look.</summary>
     private void AskEngine(List<WorkloadLine> lines)
     {
-        names.Renew(EngineEvery);
+        names.Engines.Refresh(EngineEvery);
         var byId = lines.Where(l => l.Id.Length > 0).ToDictionary(l => l.Id, StringComparer.Ordinal);
-        foreach (var facts in names.Facts.Values)
+        foreach (var facts in names.Engines.Latest?.Containers.Values ?? [])
         {
-            if (!byId.TryGetValue(facts.Id[..Math.Min(ShortId, facts.Id.Length)], out var line))
+            var line = byId.GetValueOrDefault(facts.Id[..Math.Min(ShortId, facts.Id.Length)]);
+            var hasCgroup = line is not null;
+            if (line is null)
             {
                 line = Ended(facts.Engine, facts.Name, facts.State);
                 line.Id = facts.Id[..Math.Min(ShortId, facts.Id.Length)];
@@ -163,7 +160,7 @@ internal sealed class RunningCgroups(string root, ContainerNames names, SystemdW
             // Since the engine's answer it may have ended, or started.
             line.State = (line.StartedMs > 0, facts.State) switch
             {
-                (false, "running") => "ended",
+                (_, "running") when !hasCgroup => "ended",
                 (true, "created") => "running",
                 (true, var state) when state.StartsWith("exited", StringComparison.Ordinal) => "running",
                 var (_, state) => state,

@@ -6,10 +6,12 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 /// <param name="since">Seconds since the agent's start, as all times here.</param>
 internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long since) : IDisposable
 {
-    /// <summary>Engines wait for up to 5 minutes before they start a failing container again.</summary>
-    private const int LongestGap = 6 * 60;
+    /// <summary>Seconds for which a restart or a failed health check keeps a container's columns.</summary>
+    private const int ProblemRetention = 60 * 60;
 
-    private CgroupFiles _files = new(tree, cgroup.Path);
+    private CgroupFiles? _files = cgroup.Path.Length > 0 ? new(tree, cgroup.Path) : null;
+    private long _pendingRestarts;
+    private long? _lastProblem;
     private long _killsBefore;
     private long _cpuBefore;
 
@@ -40,9 +42,54 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long sinc
         : _killsBefore > 0 ? _killsBefore
         : MetricValue.Missing;
 
+    /// <summary>Whether its engine or the kubelet reports its restarts. Otherwise they are inferred from its cgroup.</summary>
+    public bool HasRestartSource { get; set; }
+
+    /// <summary>Whether its engine has ever reported a health status.</summary>
+    public bool HasHealthCheck { get; private set; }
+
+    /// <summary>1 while it runs and fails its health check; missing while its engine doesn't answer.</summary>
+    public long Unhealthy { get; private set; } = MetricValue.Missing;
+
+    /// <summary>A container that is only known from its restarts.</summary>
+    public static TrackedContainer WithoutCgroup(CgroupTree tree, string name, long now) =>
+        new(tree, new Cgroup(new CgroupName(CgroupKind.Docker, ""), ""), now) { Name = name, Ended = now, HasRestartSource = true };
+
+    public bool HasProblem(long now) => now - _lastProblem < ProblemRetention;
+
+    /// <summary>The restarts show in <see cref="Restarts"/> after <see cref="PublishRestarts"/>.</summary>
+    public void AddRestarts(long count, long now)
+    {
+        _pendingRestarts += count;
+        _lastProblem = now;
+    }
+
+    public void PublishRestarts()
+    {
+        Restarts += _pendingRestarts;
+        _pendingRestarts = 0;
+    }
+
+    public void UpdateHealth(EngineSnapshot snapshot, long now)
+    {
+        var facts = snapshot.Containers.GetValueOrDefault(Cgroup.Name.Id);
+        HasHealthCheck |= facts is { Health.Length: > 0 };
+
+        // A stopped container keeps its last health status, and Docker calls a paused one unhealthy.
+        Unhealthy = facts is { State: "running", Health: "unhealthy" } ? 1
+            : facts is not null || (snapshot.Error is null && Ended is not null) ? 0
+            : MetricValue.Missing;
+        _lastProblem = Unhealthy == 1 ? now : _lastProblem;
+    }
+
     /// <summary>Reads its CPU time, and notices an end and a start. Returns whether it has just ended.</summary>
     public bool ReadCpu(Span<byte> buffer, long now)
     {
+        if (_files is null)
+        {
+            return false;
+        }
+
         Cpu = _files.ReadCpu(buffer);
         var hasEnded = Cpu == MetricValue.Missing && Ended is null;
         if (hasEnded)
@@ -82,7 +129,7 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long sinc
     {
         UsageReadAtMs = nowMs;
         var before = Usage.OomKills;
-        Usage = _files.Read(buffer, disks);
+        Usage = _files?.Read(buffer, disks) ?? CgroupUsage.None;
         return before == MetricValue.Missing || Usage.OomKills == MetricValue.Missing ? 0 : Math.Max(0, Usage.OomKills - before);
     }
 
@@ -94,7 +141,7 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long sinc
     public void Become(Cgroup next, long now)
     {
         var isRestart = next.Name.Pod.Length > 0 && next.Name.Pod == Cgroup.Name.Pod;
-        _files.Dispose();
+        _files?.Dispose();
         _files = new CgroupFiles(tree, next.Path);
         Cgroup = next;
         if (isRestart && Ended is { } ended)
@@ -105,11 +152,11 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long sinc
         Ended = null;
     }
 
-    public void Dispose() => _files.Dispose();
+    public void Dispose() => _files?.Dispose();
 
     private void Start(long ended, long now)
     {
-        Restarts += now - ended <= LongestGap ? 1 : 0;
+        Restarts += !HasRestartSource && now - ended <= RestartTracker.MaxRestartDelay ? 1 : 0;
         Ended = null;
     }
 }

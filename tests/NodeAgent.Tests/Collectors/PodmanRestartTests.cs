@@ -1,0 +1,72 @@
+using System.Diagnostics;
+using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
+using ClusterMonitor.NodeAgent.Helper;
+
+namespace ClusterMonitor.NodeAgent.Tests.Collectors;
+
+public sealed class PodmanRestartTests : IDisposable
+{
+    private readonly KernelTree _tree = new();
+
+    public void Dispose() => _tree.Dispose();
+
+    [FactWith("root own-mounts podman runc busybox")]
+    public async Task A_real_engine_tells_crashes_from_planned_restarts()
+    {
+        var script = Path.Combine(Clone.Root, ".ci/container-engine");
+        var engine = (await RunAsync(script, "start", $"{_tree.Root}/engine")).Trim().Split(' ');
+        var socket = $"{Directory.CreateDirectory($"{_tree.Root}/run/podman").FullName}/podman.sock";
+        using var service = Process.Start(engine[0], [.. engine[1..], "system", "service", "--time", "0", $"unix://{socket}"]);
+        try
+        {
+            await Task.WhenAll(ReplaceAfterCrashAsync(), RestartAsPlannedAsync(), RestartByPolicyAsync());
+            Assert.True(SpinWait.SpinUntil(() => File.Exists(socket), TimeSpan.FromSeconds(20)));
+            var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
+            var report = await ContainerEngines.ReportAsync(_tree.Root, new EventWindow(now - 600, now + 1), CancellationToken.None);
+            Assert.Equal(["policy 1", "replaced 1"], new RestartTracker().Update(report, now).Select(r => $"{r.Name} {r.Count}").Order());
+        }
+        finally
+        {
+            service.Kill();
+            await RunAsync(script, "stop", $"{_tree.Root}/engine");
+        }
+
+        async Task ReplaceAfterCrashAsync()
+        {
+            await StartAsync("replaced", "--rm", "exit 3");
+            await StartAsync("replaced", "--detach", "sleep 1000");
+        }
+
+        async Task RestartAsPlannedAsync()
+        {
+            await StartAsync("planned", "--detach", "sleep 1000");
+            await PodmanAsync("restart", "--time", "0", "planned");
+            await PodmanAsync("rm", "--force", "--time", "0", "planned");
+            await StartAsync("planned", "--detach", "sleep 1000");
+        }
+
+        async Task RestartByPolicyAsync()
+        {
+            await StartAsync("policy", "--restart=on-failure:1", "[ -e /tmp/ran ] && sleep 1000; : >/tmp/ran; exit 4", "--detach");
+            var waited = Stopwatch.StartNew();
+            while (await PodmanAsync("inspect", "--format", "{{.RestartCount}} {{.State.Status}}", "policy") != "1 running\n")
+            {
+                Assert.True(waited.Elapsed < TimeSpan.FromSeconds(60), "Podman did not restart the container.");
+            }
+        }
+
+        Task StartAsync(string name, string option, string command, params string[] more) => PodmanAsync([
+            "run", option, .. more, "--network", "none", "--ulimit", "nofile=1024:1024", "--ulimit", "nproc=1000:1000", "--name", name,
+            "tiny:1", "/bin/sh", "-c", command]);
+
+        Task<string> PodmanAsync(params string[] arguments) => RunAsync(engine[0], [.. engine[1..], .. arguments]);
+    }
+
+    private static async Task<string> RunAsync(string program, params string[] arguments)
+    {
+        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
+        var printed = await process.StandardOutput.ReadToEndAsync();
+        await process.WaitForExitAsync();
+        return printed;
+    }
+}
