@@ -31,7 +31,9 @@ internal sealed class SlowCounter(MetricDescriptor counter)
             // A file's modification time can stand still or go backwards.
             _intervalMs = Math.Max(MinIntervalMs, readAt.Ms > _readAtMs ? readAt.Ms - _readAtMs : nowMs - _seenAtMs);
             _rate = _total == MetricValue.Missing || total < _total ? MetricValue.Missing : PerSecond((double)((Int128)total - _total));
-            (_total, _readAtMs, _seenAtMs) = (total, readAt.Ms, nowMs);
+            _total = total;
+            _readAtMs = readAt.Ms;
+            _seenAtMs = nowMs;
             return _rate;
         }
 

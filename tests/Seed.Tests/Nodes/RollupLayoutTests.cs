@@ -33,10 +33,10 @@ public sealed class RollupLayoutTests
 
     // Allocation stands in for time: every scan of the schema allocates.
     [Theory]
-    [InlineData("requests_total", "path")]
-    [InlineData("system.network.io", "device")]
-    [InlineData("container.disk.io", "container")]
-    public void Finding_the_sums_allocates_a_constant_amount_per_series(string metric, string attribute)
+    [InlineData("requests_total", "path", 256)]
+    [InlineData("system.network.io", "device", 8_192)]
+    [InlineData("container.disk.io", "container", 8_192)]
+    public void Finding_the_sums_allocates_a_constant_amount_per_series(string metric, string attribute, long maxBytes)
     {
         var schema = Schema(metric, attribute, 4_900);
         var before = GC.GetAllocatedBytesForCurrentThread();
@@ -44,7 +44,7 @@ public sealed class RollupLayoutTests
         var memberships = Enumerable.Range(0, schema.Count).Sum(column => layout.SumsWith(column).Count());
         var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
 
-        Assert.InRange(allocated, 0, schema.Count * 8_192L);
+        Assert.InRange(allocated, 0, schema.Count * maxBytes);
         Assert.Equal(layout.Sums.Sum(columns => columns.Length), memberships);
     }
 
