@@ -18,6 +18,9 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
     /// <summary>A shorter past makes no trend.</summary>
     private const long LeastMs = 24 * ArchiveTimes.HourMs;
 
+    /// <summary>Rates are rounded, so their sum can differ from the increase without a reset. Reports show whole MB.</summary>
+    private const double ToleranceBytes = 1e6;
+
     /// <summary>Reads a node's disks and traffic from its history of hours.</summary>
     public static NodeUsage Of(NodePast past, long fromMs, long toMs, CancellationToken cancel)
     {
@@ -55,21 +58,27 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
 
     /// <summary>
     /// How much a counter grew in a range, by its last reading of each hour: so what it counted while nobody read it is in it. One that
-    /// starts over, as after a reboot, has grown from 0. Of an hour that is only partly in the range, that part counts.
+    /// starts over, as after a reboot, has grown from 0, and the hour's rates supply what it counted before the reset. Of an hour that
+    /// is only partly in the range, that part counts.
     /// </summary>
     /// <returns>NaN: it was not read.</returns>
     public static double Growth(IReadOnlyList<HistoryPoint> hours, long fromMs, long toMs)
     {
         var (sum, before, found) = (0.0, double.NaN, false);
-        var beforeMs = 0L;
+        var (beforeMs, excess) = (0L, 0.0);
         foreach (var hour in hours.Where(h => !double.IsNaN(h.Last)))
         {
             var hourEnd = hour.TimeMs + ArchiveTimes.HourMs;
             var share = (double)(Math.Min(hourEnd, toMs) - Math.Max(hour.TimeMs, fromMs)) / ArchiveTimes.HourMs;
+
+            // Without a reading before, its rates of this hour are all that is known. An hour with several schemas keeps its highest
+            // reading, so its reset shows only in the next hour, whose reading includes the excess that was already counted.
+            var sampled = hour.Mean * hour.Count;
+            var read = double.IsNaN(before) ? sampled : hour.Last >= before ? hour.Last - before : Math.Max(0, hour.Last - excess);
+            var growth = sampled > read + ToleranceBytes ? sampled : read;
+            excess = hour.Last >= before ? growth - read : 0;
             if (share > 0)
             {
-                // Without a reading before, its rates of this hour are all that is known.
-                var growth = double.IsNaN(before) ? hour.Mean * hour.Count : hour.Last >= before ? hour.Last - before : hour.Last;
                 var isAfterGap = !double.IsNaN(before) && hour.TimeMs > beforeMs + ArchiveTimes.HourMs;
                 sum += isAfterGap ? growth : growth * Math.Min(1, share);
                 found = true;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ClusterMonitor.Seed.Alerts.Notify;
+using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Reports;
 
@@ -16,7 +17,7 @@ internal static class ReportCommand
         var zone = new Option<string>("--zone")
         {
             HelpName = "ZONE",
-            Description = "Time zone of its days, such as Europe/Berlin [default: the seed's]",
+            Description = "Time zone of its days, such as Europe/Berlin [default: the receiver's, else the seed's]",
             DefaultValueFactory = _ => "",
         };
         var html = new Option<string?>("--html") { HelpName = "FILE", Description = "Write a page to this file" };
@@ -44,18 +45,32 @@ internal static class ReportCommand
                 throw new UsageError($"--csv is \"{table}\"; it must be one of {string.Join(", ", ReportSheets.Names)}");
             }
 
-            var length = isWeek ? ReportLength.Week : ReportLength.Month;
+            var plan = PlanOf(run, arguments.GetValue(to));
+            var length = isWeek ? ReportLength.Week : arguments.GetValue(month) is null ? plan.Length : ReportLength.Month;
+            var decimalComma = arguments.GetResult(comma) is { Implicit: false } ? arguments.GetValue(comma) : plan.DecimalComma;
             return RunAsync(
                 run,
-                PeriodOf(run, length, arguments.GetValue(isWeek ? week : month), arguments.GetValue(zone)!),
-                new Wishes(arguments.GetValue(html), table, arguments.GetValue(comma), arguments.GetValue(to)));
+                PeriodOf(run, length, arguments.GetValue(isWeek ? week : month), arguments.GetValue(zone)!, plan.Zone),
+                new Wishes(arguments.GetValue(html), table, decimalComma, arguments.GetValue(to)));
         });
     }
 
-    private static ReportPeriod PeriodOf(ProgramRun run, ReportLength length, string? text, string zoneName)
+    /// <summary>The defaults of the options: those of the receiver's scheduled reports, if it has any settings for them.</summary>
+    private static ReportPlan PlanOf(ProgramRun run, string? receiver)
     {
-        var time = run.Context.Time;
-        if (!ReportPeriod.TryZone(zoneName, time.LocalTimeZone, out var zone))
+        var fields = receiver is not null && File.Exists(run.RulesFile())
+            && HoconFile.Read(run.RulesFile(), run.Context.Environment.GetValueOrDefault).Find(["receivers", receiver]) is HoconObject block
+            ? new ConfigBlock(block, $"receivers.{receiver}")
+            : null;
+        return fields is not null && (fields.Has("report") || fields.Has("zone"))
+            ? RuleSetReader.ReadReport(fields)
+            : new ReportPlan(ReportLength.Month, run.Context.Time.LocalTimeZone, DecimalComma: false);
+    }
+
+    private static ReportPeriod PeriodOf(ProgramRun run, ReportLength length, string? text, string zoneName, TimeZoneInfo defaultZone)
+    {
+        var (time, zone) = (run.Context.Time, defaultZone);
+        if (zoneName.Length > 0 && !ReportPeriod.TryZone(zoneName, time.LocalTimeZone, out zone))
         {
             throw new UsageError($"--zone is \"{zoneName}\"; it must be a time zone such as Europe/Berlin");
         }
@@ -96,7 +111,8 @@ internal static class ReportCommand
 
         if (wishes.Csv is { } table)
         {
-            await run.Context.Out.WriteAsync(new ReportSheets(report, period.Zone, wishes.DecimalComma).Write(table)).ConfigureAwait(false);
+            var sheets = new ReportSheets(report, period.Zone, wishes.DecimalComma);
+            await run.Context.Out.WriteAsync(sheets.WriteFile(table)).ConfigureAwait(false);
         }
         else if (wishes is { Html: null, To: null })
         {

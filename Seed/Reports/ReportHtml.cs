@@ -186,7 +186,8 @@ internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int m
         _html.Append("</table>\n");
         if (list.More > 0)
         {
-            _html.Append($"<p style=\"margin:4px 0;{Grey}\">and {list.More:N0} more, in the tables for spreadsheets</p>\n");
+            var where = typeof(T) == typeof(ReportedOutage) && report.OutagesLeftOut > 0 ? "" : ", in the tables for spreadsheets";
+            _html.Append($"<p style=\"margin:4px 0;{Grey}\">and {list.More:N0} more{where}</p>\n");
         }
     }
 

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Reports;
 
-/// <summary>The readable parts of a report. Long lists are cut to their first rows; the sheets have all. Pure.</summary>
+/// <summary>The readable parts of a report. Long lists are cut to their first rows; the sheets have more. Pure.</summary>
 /// <param name="most">Rows of a list.</param>
 internal sealed class ReportParts(ReportAnswer report, int most)
 {
@@ -49,6 +49,11 @@ internal sealed class ReportParts(ReportAnswer report, int most)
         if (report.AlertsFromMs > 0)
         {
             yield return $"Alerts before {ReportWords.Time(report.AlertsFromMs, zone)} are no longer known.";
+        }
+
+        if (report.OutagesLeftOut > 0)
+        {
+            yield return ReportWords.OutagesLeftOut(report);
         }
 
         if (report.NodesWithoutHistory > 0)

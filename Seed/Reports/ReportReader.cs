@@ -76,7 +76,7 @@ internal sealed class ReportReader(ReportSources sources)
         foreach (var life in lives.Where(l => l.Spans.Count > 0).OrderBy(l => l.Name, NaturalOrder.Comparer))
         {
             var time = new WatchedTime(life, days);
-            foreach (var outage in time.Outages)
+            foreach (var outage in time.MergedOutages)
             {
                 outage.Service = isService;
                 outages.Add(outage);

@@ -24,8 +24,11 @@ internal sealed class ReportSheets(ReportAnswer report, TimeZoneInfo zone, bool 
         _ => NodeRows(),
     });
 
+    /// <summary>A table as the content of a file, with a byte order mark.</summary>
+    public string WriteFile(string name) => "\uFEFF" + Write(name);
+
     public ImmutableArray<AttachedSheet> All() =>
-        [.. Names.Select(name => new AttachedSheet($"{name}-{report.Period}.csv", Encoding.UTF8.GetBytes("\uFEFF" + Write(name))))];
+        [.. Names.Select(name => new AttachedSheet($"{name}-{report.Period}.csv", Encoding.UTF8.GetBytes(WriteFile(name))))];
 
     private IEnumerable<object[]> NodeRows()
     {
@@ -56,6 +59,11 @@ internal sealed class ReportSheets(ReportAnswer report, TimeZoneInfo zone, bool 
                 o.Name, o.Service ? "service" : "node", ReportWords.Time(o.FromMs, zone), ReportWords.Time(o.ToMs, zone),
                 Minutes(o.ToMs - o.FromMs), o.Lasts ? "yes" : "no", o.Reason,
             ];
+        }
+
+        if (report.OutagesLeftOut > 0)
+        {
+            yield return ["", "note", "", "", "", "", ReportWords.OutagesLeftOut(report)];
         }
     }
 

@@ -76,4 +76,8 @@ internal static class ReportWords
         TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(unixMs), zone);
 
     private static double Share(long up, long down) => up + down == 0 ? double.NaN : (double)up / (up + down);
+
+    public static string OutagesLeftOut(ReportAnswer report) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"The table of outages lists the {report.Outages.Count:N0} longest and omits {report.OutagesLeftOut:N0}. The totals include all.");
 }

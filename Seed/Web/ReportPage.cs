@@ -43,7 +43,7 @@ internal sealed class ReportPage(IActorRef door, TimeProvider time)
         var sheets = new ReportSheets(
             report, ReportMail.PeriodOf(report, time.LocalTimeZone).Zone, decimalComma: http.Request.Query["decimal"] == "comma");
         http.Response.Headers.ContentDisposition = $"attachment; filename=\"{name}-{report.Period}.csv\"";
-        var csv = Encoding.UTF8.GetBytes("\uFEFF" + sheets.Write(name));
+        var csv = Encoding.UTF8.GetBytes(sheets.WriteFile(name));
         await new Packed("text/csv; charset=utf-8", csv).SendAsync(http).ConfigureAwait(false);
     }
 
@@ -60,11 +60,14 @@ internal sealed class ReportPage(IActorRef door, TimeProvider time)
         var next = ReportPeriod.At(period.Length, period.Zone, period.ToMs);
         var hasNext = next.FromMs < time.GetUtcNow().ToUnixTimeMilliseconds();
         var zone = Uri.EscapeDataString(period.Zone.Id);
-        var sheets = ReportSheets.Names.Select(n => Link($"report.csv?period={period.Id}&amp;zone={zone}&amp;table={n}", $"{n} as CSV"));
+        var sheets = ReportSheets.Names.Select(n => Link(Sheet(n), $"{n} as CSV"));
+        var withComma = ReportSheets.Names.Select(n => Link(Sheet(n) + "&amp;decimal=comma", n));
         return "<style>@media print{nav{display:none}}nav a{margin-right:14px;color:#2463a8}</style><nav style=\"margin:0 0 14px\">"
             + Link("./", "all nodes") + Link($"report?period={period.Before.Id}&amp;zone={zone}", $"← {period.Before.Id}")
             + (hasNext ? Link($"report?period={next.Id}&amp;zone={zone}", $"{next.Id} →") : "")
-            + string.Concat(sheets) + "</nav>";
+            + string.Concat(sheets) + "<br>CSV with decimal commas: " + string.Concat(withComma) + "</nav>";
+
+        string Sheet(string table) => $"report.csv?period={period.Id}&amp;zone={zone}&amp;table={table}";
 
         static string Link(string address, string text) => $"<a href=\"{address}\">{text}</a>";
     }

@@ -15,7 +15,7 @@ internal static class ReportPlanner
         foreach (var (receiver, plan) in rules.Reports)
         {
             var current = ReportPeriod.At(plan.Length, plan.Zone, now.WallMs);
-            if (!book.ReportsUntil.TryGetValue(receiver, out var untilMs) || untilMs > current.ToMs)
+            if (!book.ReportsUntil.TryGetValue(receiver, out var untilMs) || untilMs >= current.ToMs)
             {
                 // The first report is about the first whole period; a time in the future comes from a clock that was wrong.
                 Note(current.FromMs);
@@ -32,7 +32,8 @@ internal static class ReportPlanner
                 life.Do(
                     new PagePlanned
                     {
-                        Key = $"report-{due.Id}/{receiver}",
+                        // A report that was sent early by a wrong clock is sent again, and must not be taken for a duplicate.
+                        Key = $"report-{due.Id}-{now.WallMs:x}/{receiver}",
                         Receiver = receiver,
                         Kind = (int)NotificationKind.Report,
                         TimeMs = now.WallMs,

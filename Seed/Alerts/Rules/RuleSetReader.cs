@@ -144,7 +144,7 @@ internal static class RuleSetReader
     private static QuietTime ReadTime(ConfigBlock fields, TimeZoneInfo zone) =>
         new(ReadHours(fields, zone), fields.Word("except", Severity.Critical, RuleReader.Severities));
 
-    private static ReportPlan ReadReport(ConfigBlock receiver) => receiver.Block(
+    public static ReportPlan ReadReport(ConfigBlock receiver) => receiver.Block(
         "report",
         report => new ReportPlan(
             report.Word("every", ReportLength.Month, Lengths),

@@ -30,5 +30,18 @@ public sealed class NodeUsageTests
     [Fact]
     public void What_was_never_read_is_not_known() => Assert.True(double.IsNaN(NodeUsage.Growth([], 0, Hour)));
 
+    // 50 GB before a reboot in hour 10, then `after` GB in the rest of that hour and 2 GB in the next.
+    [Theory]
+    [InlineData(700, 1, 1)]
+    [InlineData(3, 4, 4)] // the new reading is above the old one
+    [InlineData(700, 1, 750)] // the hour has two schemas and keeps its highest reading
+    public void Traffic_before_a_reboot_in_the_same_hour_counts(double start, double after, double last)
+    {
+        HistoryPoint[] hours = [Gigabytes(9, 0, start), Gigabytes(10, 50 + after, last), Gigabytes(11, 2, after + 2)];
+        Assert.Equal(52 + after, NodeUsage.Growth(hours, 10 * Hour, 12 * Hour) / 1e9, 3);
+
+        static HistoryPoint Gigabytes(int hour, double sent, double last) => At(hour, last * 1e9) with { Mean = sent * 1e9 / 3_600 };
+    }
+
     private static HistoryPoint At(int hour, double last) => new(hour * Hour, 3_600, 1, 1, 1) { Last = last };
 }

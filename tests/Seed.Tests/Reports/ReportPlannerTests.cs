@@ -8,6 +8,7 @@ public sealed class ReportPlannerTests
 {
     private const string Monthly = "report { every = month }, zone = Europe/Berlin";
 
+    private readonly List<string> _keys = [];
     private AlertBook _book = new();
 
     [Fact]
@@ -49,6 +50,16 @@ public sealed class ReportPlannerTests
     }
 
     [Fact]
+    public void A_report_that_a_clock_jump_sent_early_is_sent_again_with_another_key()
+    {
+        Plan(Monthly, "2026-11-10T12:00Z");
+        Assert.Equal(["2026-11"], Plan(Monthly, "2026-12-02T12:00Z"));
+        Assert.Empty(Plan(Monthly, "2026-11-10T12:01Z"));
+        Assert.Equal(["2026-11"], Plan(Monthly, "2026-11-30T23:00Z"));
+        Assert.Equal(2, _keys.Distinct().Count());
+    }
+
+    [Fact]
     public void A_report_waits_for_the_end_of_quiet_hours()
     {
         const string quiet = Monthly + """, quiet { from = "22:00", to = "07:00" }""";
@@ -66,6 +77,7 @@ public sealed class ReportPlannerTests
         var planned = life.Take().OfType<PagePlanned>().ToList();
         Assert.Equal(planned.Count, planned.DistinctBy(p => p.Key).Count());
         Assert.All(planned, p => Assert.Contains(p.Key, _book.Pages));
+        _keys.AddRange(planned.Select(p => p.Key));
         return planned.ConvertAll(p => p.Report.Period);
     }
 

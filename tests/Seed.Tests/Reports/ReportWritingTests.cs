@@ -10,6 +10,17 @@ public sealed class ReportWritingTests
     private const int MostOfGmail = 102_000;
 
     [Fact]
+    public void Page_and_table_say_how_many_outages_the_table_omits()
+    {
+        var report = Samples.Report();
+        report.OutagesLeftOut = 1_234;
+        var page = ReportMail.Page(report, Samples.Berlin);
+        Assert.Contains("omits 1,234", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("in the tables for spreadsheets", page, StringComparison.Ordinal);
+        Assert.Contains("omits 1,234", new ReportSheets(report, Samples.Berlin).Write(ReportSheets.Outages), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_mail_has_text_a_page_and_sheets_and_is_not_cut_off_by_mail_readers()
     {
         var report = Samples.Report(nodes: 1_000, name: "a-node-with-a-rather-long-name-{0}.datacentre.example");

@@ -57,6 +57,22 @@ public sealed class WatchedTimeTests
         }
     }
 
+    [Theory]
+    [InlineData(AvailabilityUnknown, 2, 1, 32)]
+    [InlineData(AvailabilityUnknown, 61, 2, 20)]
+    [InlineData(AvailabilityUp, 2, 2, 20)]
+    public void A_restart_of_the_seed_does_not_split_an_outage(AvailabilityState between, int minutes, int outages, int longest)
+    {
+        var back = (10 + minutes) * Minute;
+        LedgerSpan[] spans =
+        [
+            new(AvailabilityDown, 0, 10 * Minute, ""), new(between, 10 * Minute, back, ""),
+            new(AvailabilityDown, back, back + (20 * Minute), ""),
+        ];
+        var thing = new WatchedTime(new Life("id", "n", spans), [0, 120 * Minute]).Thing;
+        Assert.Equal((outages, longest * Minute, 30 * Minute), (thing.Outages, thing.LongestMs, thing.DownMs));
+    }
+
     [Fact]
     public void A_time_of_which_the_ledger_was_cut_is_not_watched()
     {
