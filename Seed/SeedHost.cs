@@ -17,10 +17,12 @@ internal sealed class SeedHost
     private static readonly TimeSpan Courtesy = TimeSpan.FromSeconds(2);
 
     private readonly ICanTell _watching;
+    private readonly ProgramLog _log;
 
     /// <param name="watching">Is told before the seed stops.</param>
-    private SeedHost(ActorSystem system, HostPort address, ICanTell watching, IActorRef door, SeedTrust trust)
+    private SeedHost(ActorSystem system, HostPort address, ICanTell watching, IActorRef door, SeedTrust trust, ProgramLog log)
     {
+        _log = log;
         Trust = trust;
         System = system;
         Address = address;
@@ -54,6 +56,9 @@ internal sealed class SeedHost
     {
         void Note(string text) => log.Info("seed", text);
 
+        var reserve = new DiskReserve(options.Folder.Seed);
+        reserve.Refill();
+        reserve.MakeRoom();
         await SeedTrust.PrepareAsync(options.Folder, options.Name, options.Time, Note).ConfigureAwait(false);
         var config = AkkaConfig.ForSeed(options.Settings, options.Folder);
         var isShared = SeedStorage.Of(options.Settings).IsShared;
@@ -80,7 +85,7 @@ internal sealed class SeedHost
                 cluster.Join(cluster.SelfAddress);
             }
 
-            var host = await ComposeAsync(system, cluster, options, trust, isShared).ConfigureAwait(false);
+            var host = await ComposeAsync(system, cluster, options, trust, isShared, log).ConfigureAwait(false);
             _ = RememberAsync(options, Note);
             return host;
         }
@@ -114,6 +119,11 @@ internal sealed class SeedHost
 
         await ProgramShutdown.Get(System).RunAsync(CoordinatedShutdown.ClrExitReason.Instance).ConfigureAwait(false);
         using var database = Database;
+        if (database is { IsLost: false } && database.Checkpoint() is { } error)
+        {
+            _log.Warning("seed", $"The newest data is still in {database.File}-wal, so copy that file together with the database: {error}");
+        }
+
         return database?.SaveIfLost();
     }
 
@@ -121,7 +131,7 @@ internal sealed class SeedHost
     public Task<ConnectedPeers> ConnectedAsync() => Door.Ask<ConnectedPeers>(new WhoIsConnected(), Courtesy);
 
     private static async Task<SeedHost> ComposeAsync(
-        ActorSystem system, Cluster cluster, SeedOptions options, SeedTrust trust, bool isShared)
+        ActorSystem system, Cluster cluster, SeedOptions options, SeedTrust trust, bool isShared, ProgramLog log)
     {
         var self = cluster.SelfAddress;
         var address = new HostPort(self.Host ?? options.Listen.Host, self.Port ?? options.Listen.Port);
@@ -137,16 +147,19 @@ internal sealed class SeedHost
         if (isShared)
         {
             var door = await SharedSeed.StartAsync(system, address, options, history, desk, trust).ConfigureAwait(false);
-            return new SeedHost(system, address, new LaterActors(system).Nodes, door, trust) { IsShared = true };
+            return new SeedHost(system, address, new LaterActors(system).Nodes, door, trust, log) { IsShared = true };
         }
 
-        var actors = SeedActors.Start(system, options, address, history, why => started.TrySetResult(why), desk, trust);
-        if (await AwaitStartAsync(started.Task, options.Time, text => system.Log.Info("{Text}", text)).ConfigureAwait(false) is { } why)
+        var actors = SeedActors.Start(system, options, address, history, error => started.TrySetResult(error), desk, trust);
+        var why = await AwaitStartAsync(started.Task, options.Time, text => system.Log.Info("{Text}", text)).ConfigureAwait(false);
+
+        // With a journal that can be read, the seed evaluates and sends alerts while it waits for disk space.
+        if (why is not null && !(why == DatabaseTrouble.DiskFull && IsReadable(history.Database)))
         {
             throw new UserError($"can't use the journal {Place(history.Database)}: {why}");
         }
 
-        return new SeedHost(system, address, actors.Membership, actors.Door, trust)
+        return new SeedHost(system, address, actors.Membership, actors.Door, trust, log)
         {
             Database = history.Database.File is { } file ? Watch(system, options, actors.Fleet, file) : null,
         };
@@ -201,6 +214,18 @@ internal sealed class SeedHost
             }
 
             await changed.ConfigureAwait(false);
+        }
+    }
+
+    private static bool IsReadable(HistoryDatabase database)
+    {
+        try
+        {
+            return database.HasJournal();
+        }
+        catch (DbException)
+        {
+            return false;
         }
     }
 

@@ -5,6 +5,7 @@ namespace ClusterMonitor.Seed.Care;
 
 /// <summary>
 /// A backup is one SQLite file: the database at one moment, and the <see cref="FolderFiles"/> in table <c>backup_file</c>.
+/// The backup of a seed that uses PostgreSQL has only that table.
 /// It is written under a temporary name and renamed when it is complete.
 /// </summary>
 internal static class BackupFile
@@ -12,11 +13,17 @@ internal static class BackupFile
     private const string Table = "backup_file";
 
     /// <summary>Writes a backup; the seed may be running.</summary>
+    /// <param name="database">The SQLite file, or null if the history is on a server.</param>
     /// <returns>Files of the folder that are not in it, each with the reason.</returns>
     /// <exception cref="UserError">There is nothing to back up, or it can't be written.</exception>
-    public static IReadOnlyList<string> Write(DataFolder folder, string database, string file, ProgramContext context)
+    public static IReadOnlyList<string> Write(DataFolder folder, string? database, string file, ProgramContext context)
     {
-        if (!File.Exists(database))
+        if (database is null && !File.Exists(folder.SeedCertificate.Authority))
+        {
+            throw new UserError($"no seed has run on {folder.Path}: give --data the folder of a seed");
+        }
+
+        if (database is not null && !File.Exists(database))
         {
             throw new UserError($"there is no database {database}: give --data the folder of a seed");
         }
@@ -35,15 +42,15 @@ internal static class BackupFile
         try
         {
             using var progress = new ProgressLine(context, "Backup");
-            using var connection = Open(database, SqliteOpenMode.ReadWrite);
-            progress.Watch(() => File.Exists(part) ? new FileInfo(part).Length / (double)Math.Max(1, new FileInfo(database).Length) : 0);
-            var files = FolderFiles.Read(folder, database);
+            using var connection = Open(database ?? ":memory:", SqliteOpenMode.ReadWrite);
+            progress.Watch(() => database is null ? 0 : Progress(part, database));
+            var files = FolderFiles.Read(folder, database ?? folder.SeedDatabase);
             Write(connection, files.Files, file);
             return files.LeftOut;
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
-            throw new UserError($"can't back up {database} to {file}: {e.Message}; make room, or name another file", e);
+            throw new UserError($"can't back up {database ?? folder.Path} to {file}: {e.Message}; make room, or name another file", e);
         }
     }
 
@@ -82,45 +89,56 @@ internal static class BackupFile
         }
     }
 
-    /// <summary>Replaces the database by a backup; the old one is kept under another name. Returns a report in lines.</summary>
+    /// <summary>Restores files and database. What they replace is kept under another name. Returns a report in lines.</summary>
+    /// <param name="database">The SQLite file, or null if the history is on a server. Then only the files are restored.</param>
     /// <exception cref="UserError">It is no backup, damaged, or of a newer version; nothing has changed.</exception>
-    public static IReadOnlyList<string> Restore(DataFolder folder, string database, string file, ProgramContext context)
+    public static IReadOnlyList<string> Restore(DataFolder folder, string? database, string file, ProgramContext context)
     {
-        Verify(file, context);
-        var part = database + ".part";
-        var said = new List<string>();
+        var hasHistory = Verify(file, context);
+        var target = database ?? folder.SeedDatabase;
+        var part = PartOf(target);
+        var timestamp = context.Time.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
         try
         {
             folder.Create(folder.Seed);
-            File.Delete(part);
-            using (var progress = new ProgressLine(context, "Restore"))
+            var files = new FolderRestore(folder, ReadFiles(file), timestamp);
+            var restoresHistory = hasHistory && database is not null;
+            if (restoresHistory)
             {
-                progress.Watch(() => File.Exists(part) ? new FileInfo(part).Length / (double)Math.Max(1, new FileInfo(file).Length) : 0);
-                File.Copy(file, part);
+                CopyDatabase(file, part, context);
             }
 
-            FileModes.InheritOwner(part);
-            said.AddRange(TakeFiles(folder, part));
-            if (File.Exists(database))
+            var said = files.Run(target).ToList();
+            if ((restoresHistory || files.IsOtherInstallation) && File.Exists(target))
             {
                 // The old database is never opened: it may be the damaged one. Its log belongs to it and moves with it.
-                var aside = database + ".before-restore-"
-                    + context.Time.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
-                foreach (var end in new[] { "-shm", "-wal", "" }.Where(end => File.Exists(database + end)))
+                var aside = $"{target}.{FolderFiles.AsidePrefix}{timestamp}";
+                foreach (var end in new[] { "-shm", "-wal", "" }.Where(end => File.Exists(target + end)))
                 {
-                    File.Move(database + end, aside + end);
+                    File.Move(target + end, aside + end);
                 }
 
                 said.Add($"The database that was there is {aside}");
             }
 
-            File.Move(part, database);
-            said.Add($"Restored {database}; start the seed");
-            return said;
+            if (restoresHistory)
+            {
+                File.Move(part, target);
+                return [.. said, $"Restored {target}; start the seed"];
+            }
+
+            return
+            [
+                .. said,
+                $"Restored the keys and settings in {folder.Path}",
+                hasHistory
+                    ? "The backup's history was not restored, because this seed uses PostgreSQL. Use pg_restore for that database"
+                    : "The history is in PostgreSQL and not in this backup. Start the seed with a config that names that database",
+            ];
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
-            throw new UserError($"can't restore {database} from {file}: {e.Message}; the old database is unchanged or beside it", e);
+            throw new UserError($"can't restore {target} from {file}: {e.Message}; the old database is unchanged or beside it", e);
         }
         finally
         {
@@ -152,7 +170,8 @@ internal static class BackupFile
         }
     }
 
-    private static void Verify(string file, ProgramContext context)
+    /// <returns>Whether the backup contains a database.</returns>
+    private static bool Verify(string file, ProgramContext context)
     {
         if (!File.Exists(file))
         {
@@ -163,7 +182,8 @@ internal static class BackupFile
         {
             using var progress = new ProgressLine(context, "Verify");
             using var connection = Open(file, SqliteOpenMode.ReadOnly);
-            if (Text(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name IN ('journal', 'snapshot', 'backup_file')") != "3")
+            var hasHistory = Text(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name IN ('journal', 'snapshot')") == "2";
+            if (Text(connection, $"SELECT COUNT(*) FROM sqlite_master WHERE name = '{Table}'") != "1")
             {
                 throw new UserError($"{file} is no backup of a seed: name one that Seed backup wrote");
             }
@@ -174,6 +194,7 @@ internal static class BackupFile
             }
 
             HistoryDatabase.Sqlite($"Data Source={file}").VersionOf(connection);
+            return hasHistory;
         }
         catch (Exception e) when (e is SqliteException or InvalidDataException)
         {
@@ -203,44 +224,37 @@ internal static class BackupFile
         transaction.Commit();
     }
 
-    /// <summary>Files that are there already stay as they are: a seed that was moved keeps its own.</summary>
-    private static List<string> TakeFiles(DataFolder folder, string part)
+    private static List<KeptFile> ReadFiles(string file)
     {
-        var said = new List<string>();
-        using var connection = Open(part, SqliteOpenMode.ReadWrite);
-        using (var command = connection.CreateCommand())
+        using var connection = Open(file, SqliteOpenMode.ReadOnly);
+        using var command = connection.CreateCommand();
+        command.CommandText = $"SELECT path, mode, data FROM {Table} ORDER BY path";
+        using var reader = command.ExecuteReader();
+        var files = new List<KeptFile>();
+        while (reader.Read())
         {
-            command.CommandText = $"SELECT path, mode, data FROM {Table} ORDER BY path";
-            using var reader = command.ExecuteReader();
-            while (reader.Read())
-            {
-                var path = Path.GetFullPath(Path.Combine(folder.Path, reader.GetString(0)));
-                if (!path.StartsWith(folder.Path + Path.DirectorySeparatorChar, StringComparison.Ordinal))
-                {
-                    throw new IOException($"the backup has a file that is not the data folder's: {reader.GetString(0)}");
-                }
-
-                if (!FolderFiles.IsNeeded(path))
-                {
-                    continue; // older backups hold locks
-                }
-
-                var data = (byte[])reader.GetValue(2);
-                if (!File.Exists(path))
-                {
-                    folder.Create(Path.GetDirectoryName(path)!);
-                    FileModes.WriteAtomically(path, data, (UnixFileMode)reader.GetInt32(1));
-                }
-                else if (!File.ReadAllBytes(path).AsSpan().SequenceEqual(data))
-                {
-                    said.Add($"Kept {path}, which differs from the backup's");
-                }
-            }
+            files.Add(new KeptFile(reader.GetString(0), reader.GetInt32(1), (byte[])reader.GetValue(2)));
         }
 
-        HistoryDatabase.Execute(connection, $"DROP TABLE {Table}");
-        return said;
+        return files;
     }
+
+    private static void CopyDatabase(string file, string part, ProgramContext context)
+    {
+        File.Delete(part);
+        using (var progress = new ProgressLine(context, "Restore"))
+        {
+            progress.Watch(() => Progress(part, file));
+            File.Copy(file, part);
+        }
+
+        FileModes.InheritOwner(part);
+        using var connection = Open(part, SqliteOpenMode.ReadWrite);
+        HistoryDatabase.Execute(connection, $"DROP TABLE {Table}");
+    }
+
+    private static double Progress(string copy, string source) =>
+        FileStamp.Of(copy).Length / (double)Math.Max(1, FileStamp.Of(source).Length);
 
     public static string? Text(SqliteConnection connection, string sql)
     {

@@ -8,24 +8,28 @@ namespace ClusterMonitor.Seed.Care;
 /// <summary><c>Seed backup</c>, <c>restore</c>, <c>check</c> and <c>forget</c>: they look after the data folder of a seed.</summary>
 internal static class CareCommand
 {
-    public static void AddTo(ProgramCommand root)
+    /// <param name="withJoinSettings">Adds the settings that a joined seed has stored in its data folder, such as its database.</param>
+    public static void AddTo(ProgramCommand root, Func<DataFolder, MonitorSettings, MonitorSettings> withJoinSettings)
     {
+        ProgramRun Joined(ProgramRun run) => run with { Settings = withJoinSettings(run.Folder(), run.Settings) };
+
         var backup = root.Verb(
             "backup", "Writes history, keys and settings to one file, also while the seed runs. Keep the file as safe as the keys");
         var to = new Argument<string>("FILE") { Description = "A file that does not exist yet" };
         backup.Command.Add(to);
-        backup.OnRun(run => Backup(run, run.Arguments.GetValue(to)!));
+        backup.OnRun(run => Backup(Joined(run), run.Arguments.GetValue(to)!));
 
-        var restore = root.Verb("restore", "Replaces the database by a backup's, and adds files that are missing; stop the seed first");
+        var restore = root.Verb("restore", "Restores the database, keys and settings from a backup; stop the seed first");
         var from = new Argument<string>("FILE") { Description = "A file that Seed backup wrote" };
         restore.Command.Add(from);
-        restore.OnRun(run => Restore(run, run.Arguments.GetValue(from)!));
+        restore.OnRun(run => Restore(Joined(run), run.Arguments.GetValue(from)!));
 
-        root.Verb("check", "Reads all of the database: checksums, gaps, ledger; the seed may be running").OnRun(Check);
+        root.Verb("check", "Reads all of the database: checksums, gaps, ledger; the seed may be running")
+            .OnRun(run => Check(Joined(run)));
 
         root.Verb(
             "move", "Copies the history of this data folder into the PostgreSQL database of monitor.seed.store; stop the seed first")
-            .OnRun(Move);
+            .OnRun(run => Move(Joined(run)));
 
         var forget = root.Verb("forget", "Deletes a node that is gone for good, with its history");
         var node = new Argument<string>("NODE") { Description = "Name or id of the node" };
@@ -35,11 +39,19 @@ internal static class CareCommand
 
     private static Task<int> Backup(ProgramRun run, string file)
     {
-        foreach (var leftOut in BackupFile.Write(run.Folder(), Database(run), Path.GetFullPath(file), run.Context))
+        var database = Database(run);
+        var leftOut = BackupFile.Write(run.Folder(), database, Path.GetFullPath(file), run.Context).ToList();
+        if (Path.GetFullPath(run.RulesFile()) is var rules && !FolderFiles.IsInside(run.Folder().Path, rules))
         {
-            run.Context.Error.WriteLine($"Not in the backup: {leftOut}");
+            leftOut.Add($"{rules}: it is outside the data folder");
         }
 
+        if (database is null)
+        {
+            leftOut.Add("the history, which is in PostgreSQL: back it up with pg_dump");
+        }
+
+        leftOut.ForEach(item => run.Context.Error.WriteLine($"Not in the backup: {item}"));
         run.Context.Out.WriteLine($"Backed up to {Path.GetFullPath(file)}, {new FileInfo(file).Length / 1048576.0:0.0} MiB");
         return Task.FromResult(ExitCodes.Done);
     }
@@ -68,7 +80,9 @@ internal static class CareCommand
 
         if (!File.Exists(folder.SeedDatabase))
         {
-            throw new UserError($"there is no database {folder.SeedDatabase}: give --data the folder of a seed");
+            throw new UserError(File.Exists(folder.JoinedSeed)
+                ? "there is nothing to move: this seed already keeps its history in PostgreSQL"
+                : $"there is no database {folder.SeedDatabase}: give --data the folder of a seed");
         }
 
         using var alone = SeedLock.TryTake(folder, out _) ?? throw new UserError($"a seed runs on {folder.Path}: stop it first");
@@ -101,7 +115,8 @@ internal static class CareCommand
 
     private static Task<int> Check(ProgramRun run)
     {
-        var database = Database(run);
+        var database = Database(run) ?? throw new UserError(
+            "this seed keeps its history on a PostgreSQL server, and Seed check reads only SQLite: use pg_amcheck or pg_dump");
         if (!File.Exists(database))
         {
             throw new UserError($"there is no database {database}: give --data the folder of a seed");
@@ -134,13 +149,13 @@ internal static class CareCommand
         return Task.FromResult(report.Problems.Count == 0 ? ExitCodes.Done : ExitCodes.Failed);
     }
 
-    /// <summary>The SQLite file; other databases have programs of their own for this.</summary>
-    private static string Database(ProgramRun run)
+    /// <summary>The SQLite file, or null if the history is on a PostgreSQL server.</summary>
+    private static string? Database(ProgramRun run)
     {
         var storage = SeedStorage.Of(run.Settings);
         if (storage.IsServer)
         {
-            throw new UserError("this seed keeps its history on a PostgreSQL server: use pg_dump and pg_restore");
+            return null;
         }
 
         return storage.ConnectionString is { } text

@@ -39,6 +39,7 @@ internal sealed class DatabaseWatch : ReceiveActor, IWithTimers
         if (!_database.IsLost)
         {
             Remember();
+            new DiskReserve(_folder.Seed).Refill();
             LookIn(every);
             return;
         }

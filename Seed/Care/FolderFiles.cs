@@ -12,12 +12,16 @@ internal sealed record KeptFile(string Path, int Mode, byte[] Data);
 /// <param name="LeftOut">Files of people that are too large or can't be read, each with the reason.</param>
 internal sealed record FolderFiles(IReadOnlyList<KeptFile> Files, IReadOnlyList<string> LeftOut)
 {
+    /// <summary>Starts the name of a folder with files that a restore replaced. Such folders are not backed up.</summary>
+    public const string AsidePrefix = "before-restore-";
+
     public static readonly IReadOnlyList<string> NotNeeded =
     [
         "lock", "*.lock", // held by running programs
         "address", // where the seed listened last
-        "journal.db*", // the backup's own tables, and databases that a restore put aside
+        "journal.db*", // the backup's own tables, the disk reserve, and databases that a restore put aside
         "outbox", "outbox.damaged", // samples that an agent still has to deliver
+        "outage", // a failure of the shared database that this seed has reported
         "seed.log*",
         "saved-*.backup", // made when the database was deleted
         "*.new", "*.part", ".probe-*", // half written
@@ -42,13 +46,15 @@ internal sealed record FolderFiles(IReadOnlyList<KeptFile> Files, IReadOnlyList<
     public static FolderFiles Read(DataFolder folder, string database)
     {
         var (files, leftOut, room) = (new List<KeptFile>(), new List<string>(), (long)MostBytes);
-        foreach (var path in Directory.EnumerateFiles(folder.Path, "*", s_all).Where(p => IsNeeded(p) && !IsPartOf(database, p)))
+        var aside = Path.Combine(folder.Path, AsidePrefix);
+        foreach (var path in Directory.EnumerateFiles(folder.Path, "*", s_all)
+            .Where(p => IsNeeded(p) && !IsPartOf(database, p) && !p.StartsWith(aside, StringComparison.Ordinal)))
         {
             if (IsOwn(folder, path))
             {
                 files.Add(Take(folder, path));
             }
-            else if (new FileInfo(path).Length is var length && length > Math.Min(LargestFile, room))
+            else if (FileStamp.Of(path).Length is var length && length > Math.Min(LargestFile, room))
             {
                 leftOut.Add($"{path}: {(length > LargestFile ? "larger than 1 MiB" : "the files there have more than 16 MiB")}");
             }
@@ -72,10 +78,15 @@ internal sealed record FolderFiles(IReadOnlyList<KeptFile> Files, IReadOnlyList<
     public static bool IsNeeded(string path) =>
         !NotNeeded.Any(n => FileSystemName.MatchesSimpleExpression(n, Path.GetFileName(path), ignoreCase: false));
 
+    public static bool IsInside(string folder, string path) =>
+        path.StartsWith(folder + Path.DirectorySeparatorChar, StringComparison.Ordinal);
+
+    /// <summary>Reads a file, following links. A pipe or device has no length and counts as empty: reading it might not end.</summary>
+    public static byte[] ReadBytes(string path) => FileStamp.Of(path) is { Ticks: not 0, Length: 0 } ? [] : File.ReadAllBytes(path);
+
     /// <summary>Whether the monitor itself writes there, which is kept whatever its size.</summary>
     private static bool IsOwn(DataFolder folder, string path) => path == folder.Rules || path == folder.Checks
-        || new[] { folder.Ca, folder.Seed, folder.Agents, folder.Dashboard }
-            .Any(f => path.StartsWith(f + Path.DirectorySeparatorChar, StringComparison.Ordinal));
+        || new[] { folder.Ca, folder.Seed, folder.Agents, folder.Dashboard }.Any(f => IsInside(f, path));
 
     private static bool IsPartOf(string database, string path) =>
         path == database || path.StartsWith(database + "-", StringComparison.Ordinal);
@@ -83,5 +94,5 @@ internal sealed record FolderFiles(IReadOnlyList<KeptFile> Files, IReadOnlyList<
     private static KeptFile Take(DataFolder folder, string path) => new(
         Path.GetRelativePath(folder.Path, path),
         OperatingSystem.IsWindows() ? 0 : (int)File.GetUnixFileMode(path),
-        new FileInfo(path).Length == 0 ? [] : File.ReadAllBytes(path)); // a pipe has no length, and reading it would not end
+        ReadBytes(path));
 }

@@ -71,6 +71,22 @@ internal sealed partial class LostDatabase : IDisposable
     /// <returns>The backup; null: the database is in its place.</returns>
     public string? SaveIfLost() => IsLost ? Save() : null;
 
+    /// <summary>Moves the write-ahead log into the database file, so that a copy of that file alone is complete.</summary>
+    /// <returns>Why that failed, or null.</returns>
+    public string? Checkpoint()
+    {
+        try
+        {
+            // The first column is 1 if another connection blocked it. https://www.sqlite.org/pragma.html#pragma_wal_checkpoint
+            _ = BackupFile.Text(_connection, "PRAGMA busy_timeout = 5000");
+            return BackupFile.Text(_connection, "PRAGMA wal_checkpoint(TRUNCATE)") == "0" ? null : "another program is using the database";
+        }
+        catch (SqliteException e)
+        {
+            return DatabaseTrouble.Explain(e);
+        }
+    }
+
     public void Dispose() => _connection.Dispose();
 
     [LibraryImport("e_sqlite3", EntryPoint = "sqlite3_file_control", StringMarshalling = StringMarshalling.Utf8)]

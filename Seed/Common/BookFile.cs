@@ -68,7 +68,7 @@ internal sealed class BookFile<T>(string path, JsonTypeInfo<T> type, T empty, st
             var (book, result) = change(before);
             if (!book.Equals(before))
             {
-                FileModes.WriteAtomically(path, JsonSerializer.SerializeToUtf8Bytes(book, type), FileModes.OwnerFile);
+                Write(JsonSerializer.SerializeToUtf8Bytes(book, type));
                 lock (_gate)
                 {
                     _book = null;
@@ -80,6 +80,18 @@ internal sealed class BookFile<T>(string path, JsonTypeInfo<T> type, T empty, st
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw DataFolder.Unusable(path, "write", e);
+        }
+    }
+
+    // Revoking access must work on a full disk too.
+    private void Write(byte[] content)
+    {
+        var reserve = new DiskReserve(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        var usesReserve = reserve.MakeRoom(content.Length);
+        FileModes.WriteAtomically(path, content, FileModes.OwnerFile);
+        if (usesReserve)
+        {
+            reserve.Refill();
         }
     }
 

@@ -8,6 +8,8 @@ namespace ClusterMonitor.Seed.Common;
 /// <summary>Explains an error of the database with its remedy, where the driver gives only a code.</summary>
 internal static class DatabaseTrouble
 {
+    public const string DiskFull = "no space is left for the database: free some, writing goes on by itself";
+
     public static string Explain(Exception e) => Cause(e) switch
     {
         SqliteException sqlite => Explain(sqlite),
@@ -37,11 +39,13 @@ internal static class DatabaseTrouble
     private static string Explain(SqliteException e) => e.SqliteErrorCode switch
     {
         SQLITE_BUSY or SQLITE_LOCKED => "the database is locked by another program: end that program",
-        SQLITE_FULL => "no space is left for the database: free some, writing goes on by itself",
+        SQLITE_FULL => DiskFull,
+        SQLITE_IOERR when e.SqliteExtendedErrorCode == SQLITE_IOERR_SHMSIZE => DiskFull,
         SQLITE_READONLY or SQLITE_PERM => "the database can't be written: give this user write permission to the file and its folder",
         SQLITE_CANTOPEN => "the database can't be opened: does its folder exist, and may this user write to it?",
         SQLITE_IOERR => $"the database's disk fails ({e.Message}): look at the system's log",
-        SQLITE_CORRUPT => $"the database is damaged ({e.Message}): restore a backup, or move it away to start a new one",
+        SQLITE_CORRUPT => $"the database is damaged ({e.Message}): if it was copied without its -wal file, copy both again; "
+            + "otherwise restore a backup, or move it away to start a new one",
         SQLITE_NOTADB => "it is not an SQLite database; nothing was written to it: name another folder with --data, or move it away",
         _ => e.Message,
     };

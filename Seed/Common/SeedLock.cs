@@ -51,8 +51,18 @@ internal sealed class SeedLock(DataFolder folder, FileStream file) : IDisposable
     public void Tell(HostPort address)
     {
         var line = Encoding.UTF8.GetBytes(address + "\n");
-        FileModes.WriteAtomically(AddressIn(folder), line, FileModes.OwnerFile);
-        FileModes.WriteAtomically(folder.DashboardAddress, line, FileModes.GroupFile);
+        Write(AddressIn(folder), FileModes.OwnerFile);
+        Write(folder.DashboardAddress, FileModes.GroupFile);
+
+        // The address rarely changes, so a restart on a full disk usually needs no space here.
+        void Write(string path, UnixFileMode mode)
+        {
+            if (!File.Exists(path) || !File.ReadAllBytes(path).AsSpan().SequenceEqual(line))
+            {
+                new DiskReserve(folder.Seed).MakeRoom();
+                FileModes.WriteAtomically(path, line, mode);
+            }
+        }
     }
 
     public void Dispose() => file.Dispose();

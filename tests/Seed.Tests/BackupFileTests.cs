@@ -7,6 +7,12 @@ public sealed class BackupFileTests : FolderTest
 {
     private static readonly ProgramContext Context = Quiet.Context();
 
+    private static readonly string[] InstalledFiles =
+    [
+        "ca/ca.key", "ca/ca.crt", "seed/ca.crt", "seed/seed.pfx", "seed/enrolment.json", "agents/ca.crt", "agents/seed/node-id",
+        "dashboard/dashboard.pfx", "rules.conf",
+    ];
+
     private DataFolder Seed => new(Path.Combine(Folder.Path, "seed's"));
 
     private DataFolder Other => new(Path.Combine(Folder.Path, "other"));
@@ -56,6 +62,94 @@ public sealed class BackupFileTests : FolderTest
         var error = Assert.Throws<UserError>(() => BackupFile.Restore(Other, Other.SeedDatabase, Backup, Context));
         Assert.Contains(path, error.Message, StringComparison.Ordinal);
         Assert.False(File.Exists(Path.GetFullPath(path, Other.Path)));
+    }
+
+    [Fact]
+    public void A_restore_replaces_the_keys_and_settings_of_a_fresh_installation()
+    {
+        MakeDatabase();
+        Install(Seed, "old");
+        BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context);
+        Install(Other, "fresh");
+        Write(Other, "seed/web.json", "fresh");
+        Write(Other, "agents/joined/ca.crt", "old");
+        Write(Other, "notes.txt", "mine");
+
+        BackupFile.Restore(Other, Other.SeedDatabase, Backup, Context);
+
+        Assert.All(InstalledFiles, file => Assert.Equal("old", Read(Other, file)));
+        Assert.False(File.Exists(Path.Combine(Other.Seed, "web.json")));
+        Assert.Equal(("old", "mine"), (Read(Other, "agents/joined/ca.crt"), Read(Other, "notes.txt")));
+        var aside = new DataFolder(Assert.Single(Directory.GetDirectories(Other.Path, "before-restore-*")));
+        Assert.All(InstalledFiles, file => Assert.Equal("fresh", Read(aside, file)));
+        Assert.DoesNotContain(FolderFiles.Read(Other, Other.SeedDatabase).Files, f => f.Path.StartsWith('b'));
+    }
+
+    [Fact]
+    public void A_restore_into_the_same_installation_keeps_newer_revocations_and_repairs_the_CA_key()
+    {
+        MakeDatabase();
+        Install(Seed, "old");
+        BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context);
+        Write(Seed, "seed/enrolment.json", "revoked");
+        Write(Seed, "ca/ca.key", "damaged");
+
+        BackupFile.Restore(Seed, Seed.SeedDatabase, Backup, Context);
+
+        Assert.Equal(("revoked", "old"), (Read(Seed, "seed/enrolment.json"), Read(Seed, "ca/ca.key")));
+    }
+
+    [Fact]
+    public void A_restore_into_another_folder_updates_references_to_its_secrets()
+    {
+        MakeDatabase();
+        Write(Seed, "ops.url", "https://example.org/hook");
+        Write(Seed, "rules.conf", Rules(Seed));
+        BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context);
+        Directory.Delete(Seed.Path, recursive: true);
+
+        BackupFile.Restore(Other, Other.SeedDatabase, Backup, Context);
+
+        Assert.Equal(Rules(Other), Read(Other, "rules.conf"));
+
+        static string Rules(DataFolder folder) => $"a = \"file:{folder.Path}/ops.url\"\nb = \"file:/run/secrets/token\"\n";
+    }
+
+    [Fact]
+    public void The_size_of_a_link_is_that_of_its_target()
+    {
+        MakeDatabase();
+        File.WriteAllBytes(Path.Combine(Folder.Path, "film"), new byte[3 << 20]);
+        File.CreateSymbolicLink(Path.Combine(Seed.Path, "film"), Path.Combine(Folder.Path, "film"));
+        Assert.Equal([$"{Seed.Path}/film: larger than 1 MiB"], BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context));
+    }
+
+    [Fact]
+    public async Task A_seed_that_uses_PostgreSQL_backs_up_its_files_and_names_pg_dump()
+    {
+        Install(Seed, "old");
+        Write(Seed, "seed/joined", "monitor.seed.store postgres://monitor@db.example/monitor\n");
+
+        var backup = await Quiet.SeedAsync(["backup", Backup, "--data", Seed.Path]);
+        var restore = await Quiet.SeedAsync(["restore", Backup, "--data", Other.Path]);
+
+        Assert.Equal((0, 0), (backup.Code, restore.Code));
+        Assert.Contains("pg_dump", backup.Error, StringComparison.Ordinal);
+        Assert.All(InstalledFiles, file => Assert.Equal("old", Read(Other, file)));
+        Assert.False(File.Exists(Other.SeedDatabase));
+        Assert.Contains("PostgreSQL", (await Quiet.SeedAsync(["check", "--data", Seed.Path])).Error, StringComparison.Ordinal);
+        Assert.Contains("nothing to move", (await Quiet.SeedAsync(["move", "--data", Seed.Path])).Error, StringComparison.Ordinal);
+    }
+
+    private static void Install(DataFolder folder, string content) => Array.ForEach(InstalledFiles, file => Write(folder, file, content));
+
+    private static string Read(DataFolder folder, string file) => File.ReadAllText(Path.Combine(folder.Path, file));
+
+    private static void Write(DataFolder folder, string file, string content)
+    {
+        var path = Path.Combine(folder.Path, file);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllText(path, content);
     }
 
     private void MakeDatabase()

@@ -106,6 +106,22 @@ public sealed class SeedHostTests : FolderTest
     }
 
     [Fact]
+    public async Task After_a_clean_stop_the_database_file_is_complete_without_its_log()
+    {
+        var seed = await StartAsync();
+        Assert.IsType<HelloAccepted>(await HelloFrom(seed));
+        await seed.StopAsync();
+
+        using var copy = new SeedHostTests();
+        copy.Folder.Create(copy.Folder.Seed);
+        File.Copy(Folder.SeedDatabase, copy.Folder.SeedDatabase);
+        var again = await copy.StartAsync();
+        var frame = await again.Door.Ask<FleetFrame>(new FleetPull(), Patience);
+        await again.StopAsync();
+        Assert.Equal("b", Assert.Single(frame.Nodes).Identity.Name);
+    }
+
+    [Fact]
     public async Task The_database_may_lie_elsewhere()
     {
         var file = Path.Combine(Folder.Path, "elsewhere.db");

@@ -36,7 +36,7 @@ internal static class DatabaseFile
     private static void Convert(SqliteConnection connection, string path, Action<string> note)
     {
         // The copy that it makes, and the log by which it can be undone.
-        var bytes = new FileInfo(path).Length;
+        var bytes = FileStamp.Of(path).Length;
         var (needed, free) = (2 * bytes, new DriveInfo(path).AvailableFreeSpace);
         if (free < needed)
         {
