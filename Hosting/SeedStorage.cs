@@ -28,10 +28,17 @@ public sealed record SeedStorage(string Provider, string? ConnectionString, bool
 
         if (connection is not null)
         {
-            throw settings.Wrong(StoreKey, $"empty, as {Connection} names a database too: remove one of the two");
+            throw Invalid(settings, $"empty, as {Connection} names a database too: remove one of the two");
         }
 
-        var shared = StoreAddress.Read(store, out var mustBe) ?? throw settings.Wrong(StoreKey, mustBe);
+        var shared = StoreAddress.Read(store, out var mustBe) ?? throw Invalid(settings, mustBe);
         return new SeedStorage(Postgres, shared, IsShared: true);
     }
+
+    /// <summary>Whether the value of a setting may contain the database password, and must not appear in messages.</summary>
+    internal static bool IsSecret(string key) => key is StoreKey or Connection;
+
+    // The value is left out: in a malformed address the password can be anywhere.
+    private static UserError Invalid(MonitorSettings settings, string expected) =>
+        new($"{settings.Origin(StoreKey)}: {StoreKey} is invalid; it must be {expected}") { ExitCode = ExitCodes.Usage };
 }

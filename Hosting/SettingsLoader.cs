@@ -118,7 +118,11 @@ public static class SettingsLoader
     /// Shells and service files know straight quotes only: curly ones, as pages and mails have them, arrive as part of the text.
     /// </summary>
     private static HoconScalar Scalar(string key, string text, HoconOrigin origin) => text is ['\u201c' or '\u201d' or '\u201e', ..]
-        ? throw new UserError($"{origin}: {key} is {text}; curly quotes do not quote, write straight ones") { ExitCode = ExitCodes.Usage }
+        ? throw new UserError(
+            $"{origin}: {key} is {(SeedStorage.IsSecret(key) ? "in curly quotes" : text)}; curly quotes do not quote, write straight ones")
+        {
+            ExitCode = ExitCodes.Usage,
+        }
         : new HoconScalar(text, quoted: true, origin);
 
     private static HoconObject Map(string key, IEnumerable<string> texts, HoconOrigin origin)

@@ -10,7 +10,9 @@ namespace ClusterMonitor.Hosting;
 /// </summary>
 public static partial class StoreAddress
 {
-    private const string Form = "postgres://HOST:PORT/DATABASE, with USER:PASSWORD and an at sign before the host";
+    private const string Form = "postgres://HOST:PORT/DATABASE, with USER:PASSWORD and an at sign before the host; "
+        + "percent-encode special characters in USER and PASSWORD";
+
     private const string Target = "Target Session Attributes";
 
     private static readonly Dictionary<string, Parameter> s_parameters = new(StringComparer.Ordinal)
@@ -89,6 +91,7 @@ public static partial class StoreAddress
         if (!Uri.TryCreate(single, UriKind.Absolute, out var url)
             || url.Scheme is not ("postgres" or "postgresql")
             || url.Fragment.Length > 0
+            || url.AbsolutePath.Contains('@', StringComparison.Ordinal) // a slash in the password: errors would show it as the port
             || (several.Success && !several.Value.Split(',').All(host => HostPort.TryParse(host, 5432, out _, out _))))
         {
             return null;

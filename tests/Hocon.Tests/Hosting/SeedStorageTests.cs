@@ -44,6 +44,22 @@ public sealed class SeedStorageTests
         Assert.DoesNotContain("secret", refused.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("postgres://db/m?user=u&password=Swordfish&sslmode=required")]
+    [InlineData("host=db user=u password = Swordfish")]
+    [InlineData("Host=db;Username=u;Pwd=Swordfish")]
+    [InlineData("postgres://monitor@server:Swordfish@db/m")]
+    [InlineData("postgres://u:Swordfish'7@db/m?ssl=true")]
+    [InlineData("postgres://u:Swordfish 7@db/m?ssl=true")]
+    [InlineData("postgres://u:12/Swordfish@db/m")]
+    [InlineData("\u201cpostgres://u:Swordfish 7@db/m\u201d")]
+    public void A_malformed_address_is_not_repeated(string store)
+    {
+        var refused = Assert.Throws<UserError>(() => SeedStorage.Of(Load(("MONITOR_SEED_STORE", store))));
+        Assert.Contains("MONITOR_SEED_STORE", refused.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("Swordfish", refused.ToString(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Two_databases_are_refused_with_both_keys()
     {
