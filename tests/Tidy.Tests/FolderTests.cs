@@ -43,7 +43,7 @@ public sealed class FolderTests
         ("Seed", "Fleet", ["Common", "Nodes", "Membership", "Alerts"]),
         ("Seed", "Sharding", ["Common", "Nodes", "Membership", "Fleet"]),
         ("Seed", "Setup", ["Common", "Alerts", "Trust"]),
-        ("Seed", "Care", ["Common", "Nodes"]),
+        ("Seed", "Care", ["Common", "Nodes", "Trust", "Sharding"]),
         ("Seed", "Reports", ["Common", "Nodes", "Alerts"]),
         ("Seed", "Outputs", ["Common", "Alerts"]),
         ("Seed", "Web", ["Common", "Upgrade", "Reports"]),
