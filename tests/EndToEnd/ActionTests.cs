@@ -146,6 +146,14 @@ public sealed class ActionTests : ChromiumTestBase
         Assert.DoesNotContain("other", log.Output);
         await FailsAsync(1, "doesn't allow the log of dbus", "log", "dbus");
 
+        var laptop = Path.Combine(Fleet.Folder, "laptop");
+        string[] join = ["join", Fleet.Address, "--token", await Fleet.TokenAsync("operator"), "--data", laptop, "--name", "laptop"];
+        (await RunningProgram.RunAsync(Programs.Tui, Fleet.Folder, join)).Answer();
+        var revoked = Fleet.Start(Programs.Tui, "do", Node, "log", "talks", "--follow", "--data", laptop);
+        await revoked.UntilSaysAsync("Größe");
+        await Fleet.SeedAsync("cert", "revoke", "laptop");
+        Assert.Contains("was revoked", (await revoked.EndAsync()).Error);
+
         var pid = await machine.RunAsync("systemctl show --value -p MainPID talks");
         Assert.Contains($"tail ({pid}) has ended", (await DoAsync("end", pid)).Error);
         await FailsAsync(1, "is part of the system and is never ended", "end", "1");
