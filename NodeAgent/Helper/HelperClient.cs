@@ -47,7 +47,8 @@ internal sealed class HelperClient(string root, TimeProvider time)
         }
         catch (SocketException e)
         {
-            throw new IOException($"the helper does not answer: {e.Message}", e);
+            var reason = IsThere ? e.Message : "it is not installed; it comes with the agent's package for Linux";
+            throw new IOException($"the helper does not answer: {reason}", e);
         }
 
         using var stream = new NetworkStream(socket);
