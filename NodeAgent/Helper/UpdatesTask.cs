@@ -24,15 +24,23 @@ internal static class UpdatesTask
     {
         if (MachineTool.Find(root, "apt-get") is { } apt)
         {
-            var simulated = Run(apt, 0, "-s", "-o", "Debug::NoLocking=true", "-o", "APT::Get::Upgrade-Allow-New=true", "upgrade");
+            // A package on hold stays vulnerable, so its update counts.
+            var simulated = Run(
+                apt, 0, "-s", "--ignore-hold", "-o", "Debug::NoLocking=true", "-o", "APT::Get::Upgrade-Allow-New=true", "upgrade");
             return ReadApt(await simulated.ConfigureAwait(false));
         }
 
         if (MachineTool.Find(root, "dnf") is { } dnf)
         {
             const int SomeWait = 100;
-            var all = ReadDnf(await Run(dnf, SomeWait, "-C", "-q", "check-update").ConfigureAwait(false));
-            var security = all == 0 ? 0 : ReadDnf(await Run(dnf, SomeWait, "-C", "-q", "check-update", "--security").ConfigureAwait(false));
+
+            // Version locks are a plugin in dnf 4, and part of the excludes in dnf5.
+            string[] ignoreLocks = File.Exists($"{root}/etc/dnf/versionlock.toml") ? ["--setopt=disable_excludes=*"]
+                : File.Exists($"{root}/etc/dnf/plugins/versionlock.list") ? ["--disableplugin=versionlock"]
+                : [];
+            string[] check = ["-C", "-q", .. ignoreLocks, "check-update"];
+            var all = ReadDnf(await Run(dnf, SomeWait, check).ConfigureAwait(false));
+            var security = all == 0 ? 0 : ReadDnf(await Run(dnf, SomeWait, [.. check, "--security"]).ConfigureAwait(false));
             return new UpdateFacts(security, all - security);
         }
 

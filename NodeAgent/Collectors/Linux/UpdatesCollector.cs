@@ -10,20 +10,26 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 internal sealed class UpdatesCollector(string root, HelperClient helper, TimeProvider time) : SeldomCollector("updates", 60)
 {
     // In ticks, which are seconds.
-    private const int RetryEvery = 3600;
+    private const int MinInterval = 600;
+    private const int RetryInterval = 3600;
+    private const int MaxInterval = 86_400;
 
-    // Files and folders that change when packages are installed: of Debian, Fedora and Alpine.
+    // Files that change when packages are installed. rpm writes its database in place, and queries touch only rpmdb.sqlite-shm.
     private static readonly string[] Installed =
     [
-        "/var/lib/dpkg/status", "/usr/lib/sysimage/rpm", "/var/lib/rpm", "/lib/apk/db/installed", "/usr/lib/apk/db/installed",
+        "/var/lib/dpkg/status", "/lib/apk/db/installed", "/usr/lib/apk/db/installed",
+        "/usr/lib/sysimage/rpm/rpmdb.sqlite", "/usr/lib/sysimage/rpm/rpmdb.sqlite-wal",
+        "/var/lib/rpm/rpmdb.sqlite", "/var/lib/rpm/rpmdb.sqlite-wal", "/var/lib/rpm/Packages",
     ];
 
     // The same for the lists. Debian's are renewed without a change when nothing is new; then only the folder partial changes.
     private static readonly string[] Lists =
     [
-        "/var/lib/apt/lists", "/var/lib/apt/lists/partial", "/var/lib/apt/periodic/update-success-stamp",
-        "/var/cache/dnf", "/var/cache/dnf/last_makecache", "/var/cache/libdnf5", "/var/cache/apk",
+        "/var/lib/apt/lists", "/var/lib/apt/lists/partial", "/var/lib/apt/periodic/update-success-stamp", "/var/cache/apk",
     ];
+
+    // Only REPO/repodata below these shows a refresh: dnf 4 creates a lock file in the top folder on every run, and dnf5 leaves it alone.
+    private static readonly string[] DnfCaches = ["/var/cache/dnf", "/var/cache/libdnf5"];
 
     private HelperReading<UpdateFacts>? _reading;
     private SlowReading<UpdateFacts?>? _withoutHelper;
@@ -31,27 +37,9 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
     private long _countedAt;
     private UpdateFacts? _facts;
 
-    /// <summary>
-    /// Whether a newer kernel than the running one is installed. Only those of the same kind count, with other numbers: a kernel for clouds
-    /// beside a usual one is no update.
-    /// </summary>
-    public static bool IsNewerInstalled(string running, IEnumerable<string> installed)
-    {
-        var now = Numbers(running);
-        return installed.Where(i => Kind(i) == Kind(running)).Select(Numbers).Any(n => Compare(n, now) > 0);
-
-        static string Kind(string release) =>
-            string.Join('#', release.Split("0123456789".ToCharArray(), StringSplitOptions.RemoveEmptyEntries));
-
-        static long[] Numbers(string release) =>
-        [
-            .. new string([.. release.Select(c => char.IsAsciiDigit(c) ? c : ' ')])
-                .Split(' ', StringSplitOptions.RemoveEmptyEntries)
-                .Select(n => long.TryParse(n, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0),
-        ];
-
-        static int Compare(long[] one, long[] other) => one.AsSpan().SequenceCompareTo(other);
-    }
+    /// <summary>Whether a newer kernel of the running flavor is installed.</summary>
+    public static bool IsNewerInstalled(string running, IEnumerable<string> installed) =>
+        installed.Any(release => new KernelRelease(release).IsNewerThan(new KernelRelease(running)));
 
     protected override void Look(Readings into, long tick, TimeSpan elapsed)
     {
@@ -60,13 +48,13 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
             return; // its kernel is another machine's, and its packages come with its image
         }
 
-        if (KernelFile.TextOf($"{root}/proc/sys/kernel/osrelease") is { } running && Directory.Exists($"{root}/lib/modules/{running}"))
+        if (IsRebootRequired() is { } isRequired)
         {
-            var isNeeded = File.Exists($"{root}/run/reboot-required") || IsNewerInstalled(running, Kernels());
-            into.Gauge("system.reboot.required", "1", 0, isNeeded ? 1 : 0);
+            into.Gauge("system.reboot.required", "1", 0, isRequired ? 1 : 0);
         }
 
-        if (Newest(Installed) is not { } installed || Newest(Lists) is not { } lists)
+        if (Newest(Installed.Select(p => root + p)) is not { } installed
+            || Newest(Lists.Select(p => root + p).Concat(DnfMetadata())) is not { } lists)
         {
             return;
         }
@@ -81,9 +69,22 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
         }
     }
 
+    // Null: the kernel does not come from this machine's packages. Arch and Alpine delete the running kernel's modules on an upgrade.
+    private bool? IsRebootRequired()
+    {
+        var running = KernelFile.TextOf($"{root}/proc/sys/kernel/osrelease");
+        if (File.Exists($"{root}/run/reboot-required") || (running is not null && IsNewerInstalled(running, Kernels())))
+        {
+            return true;
+        }
+
+        return running is not null && Directory.Exists($"{root}/lib/modules/{running}") ? false : null;
+    }
+
     private void Count(long tick, (DateTime, DateTime) changed)
     {
-        if (_reading is null || changed != _counted || (Faults.Count > 0 && tick - _countedAt >= RetryEvery))
+        var interval = changed != _counted ? MinInterval : Faults.Count > 0 ? RetryInterval : MaxInterval;
+        if (_reading is null || tick - _countedAt >= interval)
         {
             _reading = new HelperReading<UpdateFacts>(helper, "updates", UpdateFacts.Parse, askEvery: int.MaxValue);
             _withoutHelper = root.Length > 0 || helper.IsThere || !File.Exists("/etc/alpine-release") ? null : OfAlpine();
@@ -104,13 +105,29 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
         goodFor: int.MaxValue);
 
     // Packages of headers make a folder too, without this file.
-    private IEnumerable<string> Kernels() => Directory.GetDirectories($"{root}/lib/modules")
+    private IEnumerable<string> Kernels() => SysFolder.Folders($"{root}/lib/modules", "*")
         .Where(m => File.Exists($"{m}/modules.dep"))
         .Select(m => Path.GetFileName(m));
 
-    private DateTime? Newest(string[] paths)
+    private List<string> DnfMetadata()
     {
-        var there = paths.Select(p => root + p).Where(Path.Exists).Select(File.GetLastWriteTimeUtc).ToList();
-        return there.Count == 0 ? null : there.Max();
+        var files = new List<string>();
+        foreach (var repodata in DnfCaches.SelectMany(cache => SysFolder.Folders(root + cache, "*")).Select(repo => $"{repo}/repodata"))
+        {
+            try
+            {
+                files.AddRange(Directory.Exists(repodata) ? Directory.GetFiles(repodata) : []);
+            }
+            catch (Exception e) when (e is DirectoryNotFoundException or UnauthorizedAccessException)
+            {
+                // dnf is replacing the folder, or created it under a strict umask. Its own time still shows the last download.
+                files.Add(repodata);
+            }
+        }
+
+        return files;
     }
+
+    private static DateTime? Newest(IEnumerable<string> paths) =>
+        paths.Where(Path.Exists).Select(p => (DateTime?)File.GetLastWriteTimeUtc(p)).Max();
 }

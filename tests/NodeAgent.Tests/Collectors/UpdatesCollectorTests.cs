@@ -1,4 +1,5 @@
 using ClusterMonitor.NodeAgent.Helper;
+using ClusterMonitor.NodeAgent.Tests.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
@@ -12,6 +13,15 @@ public sealed class UpdatesCollectorTests
     [InlineData("6.6.20+rpt-rpi-v8", "6.6.20+rpt-rpi-2712", false)]
     [InlineData("6.11.4-301.fc41.x86_64", "6.12.4-200.fc41.x86_64", true)]
     [InlineData("6.12.1-arch1-1", "6.12.1-arch1-1", false)]
+    [InlineData("6.6.51+rpt-rpi-v6", "6.6.51+rpt-rpi-v8", false)]
+    [InlineData("6.6.51+rpt-rpi-v7", "6.6.51+rpt-rpi-v8", false)]
+    [InlineData("6.6.51+rpt-rpi-v7l", "6.6.62+rpt-rpi-v7l", true)]
+    [InlineData("6.1.21-v7+", "6.1.21-v8+", false)]
+    [InlineData("6.1.0-rpi7-rpi-v8", "6.1.0-rpi8-rpi-v8", true)]
+    [InlineData("6.1.0-28-arm64-16k", "6.1.0-28-arm64-64k", false)]
+    [InlineData("6.13.0-rc3", "6.13.0-rc4", true)]
+    [InlineData("5.14.0-427.el9.x86_64", "5.14.0-427.2.1.el9_4.x86_64", true)]
+    [InlineData("5.14.0-427.2.1.el9_4.x86_64", "5.14.0-427.el9.x86_64", false)]
     public void A_newer_kernel_of_the_same_kind_waits_for_a_restart(string running, string installed, bool expected) =>
         Assert.Equal(expected, UpdatesCollector.IsNewerInstalled(running, [running, installed]));
 
@@ -33,4 +43,80 @@ public sealed class UpdatesCollectorTests
         List<(string, long)> Look() =>
             [.. Fixture.Collect(new UpdatesCollector(tree.Root, new HelperClient(tree.Root, clock), clock)).Select(v => (v.Key, v.Value))];
     }
+
+    [Theory]
+    [InlineData("run/reboot-required")]
+    [InlineData("lib/modules/6.12.4-arch1-1/modules.dep")]
+    public void A_reboot_is_reported_without_the_modules_of_the_running_kernel(string file)
+    {
+        using var tree = new KernelTree().With("proc/sys/kernel/osrelease", "6.12.1-arch1-1\n").With(file, "");
+        Assert.Equal(1, Fixture.Collect(Collector(tree))["system.reboot.required"]);
+    }
+
+    [Theory]
+    [InlineData("agent")]
+    [InlineData("seed")]
+    public void The_packaged_services_can_see_kernel_modules_and_NVIDIA_devices(string program)
+    {
+        var unit = File.ReadAllLines(Path.Combine(Clone.Root, $"packaging/clustermonitor-{program}.service"));
+        Assert.DoesNotContain(unit, line => line.Split('=')[0] is "ProtectKernelModules" or "PrivateDevices");
+        Assert.Contains("CapabilityBoundingSet=", unit);
+        Assert.Contains("DevicePolicy=closed", unit);
+        Assert.Contains("DeviceAllow=char-nvidia* rw", unit);
+    }
+
+    [Theory]
+    [InlineData("dnf", 0, 720)] // dnf 4 creates and deletes a lock file in the top folder on every run
+    [InlineData("libdnf5", 960, 2)] // dnf5 does not touch it for a refresh
+    public void The_age_of_dnf_metadata_is_that_of_its_newest_file(string cache, int folderHours, int fileHours)
+    {
+        const string Repodata = "baseos-522ed8e2b2f761ff/repodata";
+        using var tree = new KernelTree().With("var/lib/rpm/rpmdb.sqlite", "");
+        Touch(tree, $"var/cache/{cache}/{Repodata}/repomd.xml", hoursAgo: 1000);
+        Touch(tree, $"var/cache/{cache}/{Repodata}/primary.xml.gz", fileHours);
+        Directory.SetLastWriteTimeUtc($"{tree.Root}/var/cache/{cache}", HoursAgo(folderHours));
+        Assert.Equal(fileHours * 3600, Fixture.Collect(Collector(tree))["system.updates.age"]);
+    }
+
+    [Fact]
+    public void Updates_are_counted_after_a_change_at_most_every_ten_minutes_and_at_least_daily()
+    {
+        using var tree = new KernelTree().With("waiting", "1");
+        Touch(tree, "var/cache/dnf/baseos-522ed8e2b2f761ff/repodata/repomd.xml", hoursAgo: 50);
+        Touch(tree, "usr/lib/sysimage/rpm/rpmdb.sqlite", hoursAgo: 50);
+        Touch(tree, "usr/lib/sysimage/rpm/rpmdb.sqlite-wal", hoursAgo: 50);
+        FakeTool.Install(tree, "usr/bin/dnf", $"""
+            cd {tree.Root}
+            touch var/cache/dnf/metadata_lock.pid usr/lib/sysimage/rpm/rpmdb.sqlite-shm; rm var/cache/dnf/metadata_lock.pid
+            seq -f 'package%g.x86_64  2-1  baseos' $(cat waiting); exit 100
+            """);
+        using var helper = new StandInHelper(tree.Root, "updates");
+        using var updates = new CollectorDriver(Collector(tree));
+        updates.Until(v => v.GetValueOrDefault("system.updates.waiting") == 1);
+        updates.Advance(7200);
+
+        tree.With("waiting", "2");
+        Touch(tree, "usr/lib/sysimage/rpm/rpmdb.sqlite-wal", hoursAgo: 1);
+        updates.Until(v => v["system.updates.waiting"] == 2);
+
+        tree.With("waiting", "3");
+        Touch(tree, "usr/lib/sysimage/rpm/rpmdb.sqlite-wal", hoursAgo: 0);
+        Assert.Equal(2, updates.Advance(60)["system.updates.waiting"]);
+        updates.Advance(600);
+        updates.Until(v => v["system.updates.waiting"] == 3);
+
+        tree.With("waiting", "4");
+        updates.Advance(86_400);
+        updates.Until(v => v["system.updates.waiting"] == 4);
+        Assert.True(SpinWait.SpinUntil(() => helper.Answers >= 4, TimeSpan.FromSeconds(20)));
+        Assert.Equal(4, helper.Answers);
+    }
+
+    private static UpdatesCollector Collector(KernelTree tree) =>
+        new(tree.Root, new HelperClient(tree.Root, TimeProvider.System), TimeProvider.System);
+
+    private static DateTime HoursAgo(int hours) => TimeProvider.System.GetUtcNow().UtcDateTime.AddHours(-hours - 0.1);
+
+    private static void Touch(KernelTree tree, string file, int hoursAgo) =>
+        File.SetLastWriteTimeUtc(Path.Combine(tree.With(file, "").Root, file), HoursAgo(hoursAgo));
 }

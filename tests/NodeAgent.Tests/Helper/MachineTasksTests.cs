@@ -55,7 +55,7 @@ public sealed class MachineTasksTests : IDisposable
     public async Task Debians_updates_are_counted_and_those_about_security_apart()
     {
         Tool("apt-get", """
-            [ "$*" = "-s -o Debug::NoLocking=true -o APT::Get::Upgrade-Allow-New=true upgrade" ] || exit 100
+            [ "$*" = "-s --ignore-hold -o Debug::NoLocking=true -o APT::Get::Upgrade-Allow-New=true upgrade" ] || exit 100
             cat <<'END'
             NOTE: This is only a simulation!
             Inst openssl [3.0.15-1] (3.0.16-1 Debian-Security:12/stable-security [amd64])
@@ -78,6 +78,18 @@ public sealed class MachineTasksTests : IDisposable
             esac
             """);
         Assert.Equal([new UpdateFacts(1, 1)], (await Run(UpdatesTask.RunAsync)).Select(UpdateFacts.Parse));
+    }
+
+    [Theory]
+    [InlineData("etc/dnf/plugins/versionlock.list", "--disableplugin=versionlock")]
+    [InlineData("etc/dnf/versionlock.toml", "--setopt=disable_excludes=")]
+    public async Task A_security_update_of_a_version_locked_package_is_counted(string locks, string option)
+    {
+        _tree.With(locks, "");
+        Tool("dnf", $"""
+            case "$*" in *{option}*) printf '\nopenssl.x86_64   1:3.2.2-6.el9_5   baseos\n'; exit 100 ;; esac
+            """);
+        Assert.Equal([new UpdateFacts(1, 0)], (await Run(UpdatesTask.RunAsync)).Select(UpdateFacts.Parse));
     }
 
     [Fact]
