@@ -89,6 +89,9 @@ internal sealed class AgentService : ServiceBase
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
 
+    // At shutdown Windows ends services after WaitToKillServiceTimeout, which is 5 s by default.
+    private static readonly TimeSpan s_shutdownTimeout = TimeSpan.FromSeconds(4);
+
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ProgramContext _context;
@@ -177,7 +180,12 @@ internal sealed class AgentService : ServiceBase
         _running.Wait(s_patience);
     }
 
-    protected override void OnShutdown() => OnStop();
+    // The service is still in the state "running" here, in which RequestAdditionalTime throws.
+    protected override void OnShutdown()
+    {
+        _stop.Cancel();
+        _running.Wait(s_shutdownTimeout);
+    }
 
     protected override void Dispose(bool disposing)
     {

@@ -12,7 +12,8 @@ internal sealed class ProcessProber(IMachine machine) : IProber
             throw CheckException.NotDone($"the target is {Reason.Quote(target)}; it must be the name of a program");
         }
 
-        var count = machine.CountProcesses(target);
+        var count = machine.CountProcesses(target)
+            ?? throw CheckException.NotDone($"no access to the command line of a process that may be {target}; name only the .exe file");
         look.Result.Reason = count == 1 ? "1 process" : string.Create(CultureInfo.InvariantCulture, $"{count} processes");
         return count > 0 ? Task.CompletedTask : throw CheckException.Bad($"no process is {target}");
     }

@@ -11,8 +11,8 @@ internal interface IMachine
     /// <param name="watched">Programs and units that rules name.</param>
     IEnumerable<ICollector> Collectors(WatchedCommands watched);
 
-    /// <summary>Number of processes that run a program, which is named as rules name it.</summary>
-    int CountProcesses(string program);
+    /// <summary>Number of processes that run a program, which is named as rules name it; null if access is denied.</summary>
+    int? CountProcesses(string program);
 
     /// <summary>All processes.</summary>
     ILiveTable Processes();

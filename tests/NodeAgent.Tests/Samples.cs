@@ -37,7 +37,7 @@ internal sealed class StandInMachine(Func<MachineInfo> look) : IMachine
 
     public IEnumerable<ICollector> Collectors(WatchedCommands watched) => [];
 
-    public int CountProcesses(string program) => 0;
+    public int? CountProcesses(string program) => 0;
 
     public ILiveTable Processes() => throw new NotSupportedException();
 

@@ -54,7 +54,7 @@ internal sealed class LinuxMachine(string root, TimeProvider time, JobBook? jobs
         ];
     }
 
-    public int CountProcesses(string program)
+    public int? CountProcesses(string program)
     {
         var watched = new WatchedCommands();
         watched.Use([program], []);

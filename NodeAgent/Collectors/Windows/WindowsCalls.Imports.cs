@@ -19,6 +19,10 @@ internal sealed unsafe partial class WindowsCalls
     // Tables of devices and services begin with their count, and the rows where eight bytes align.
     private const int CountBytes = 8;
     private const int InterfaceBytes = 1352; // MIB_IF_ROW2
+    private const int ProcessorBytes = 48; // SYSTEM_PROCESSOR_PERFORMANCE_INFORMATION
+    private const int ServiceBytes = 56; // ENUM_SERVICE_STATUS_PROCESSW
+    private const int ServicePageBytes = 256 * 1024; // the largest buffer that EnumServicesStatusEx accepts
+    private const int MaxCommandLineBytes = 16 + (64 * 1024); // a UNICODE_STRING and its text
     private const int MemoryStatusBytes = 64; // MEMORYSTATUSEX
 
     private const nint InvalidHandle = -1;
@@ -105,7 +109,7 @@ internal sealed unsafe partial class WindowsCalls
 
     [LibraryImport("advapi32", SetLastError = true)]
     private static partial int EnumServicesStatusExW(
-        nint manager, int level, int type, int state, byte* into, int length, out int needed, out int count, nint resume, nint group);
+        nint manager, int level, int type, int state, byte* into, int length, out int needed, out int count, ref int resume, nint group);
 
     [LibraryImport("advapi32")]
     private static partial int CloseServiceHandle(nint handle);

@@ -11,6 +11,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 internal sealed unsafe partial class WindowsCalls : IWindows
 {
     private const int FirstBytes = 16 * 1024;
+    private const int MaxBytes = 64 * 1024 * 1024;
 
     public TimeSpan Uptime => TimeSpan.FromMilliseconds(GetTickCount64());
 
@@ -24,7 +25,7 @@ internal sealed unsafe partial class WindowsCalls : IWindows
             WindowsQuestion.Memory => AskMemory(buffer),
             WindowsQuestion.Interfaces => AskInterfaces(ref buffer),
             WindowsQuestion.Services => AskServices(ref buffer),
-            WindowsQuestion.Processors when GetActiveProcessorGroupCount() is > 1 and var groups => AskGroups(groups, ref buffer),
+            WindowsQuestion.Processors => AskProcessors(ref buffer),
             _ => AskSystem(question, ref buffer),
         };
     }
@@ -89,10 +90,10 @@ internal sealed unsafe partial class WindowsCalls : IWindows
     public string CommandLine(int process)
     {
         using var handle = Open(process);
-        var buffer = new byte[FirstBytes];
+        var buffer = new byte[handle.IsInvalid ? 0 : MaxCommandLineBytes];
         fixed (byte* b = buffer)
         {
-            // A UNICODE_STRING, and its text behind it. Longer ones, of up to 64 KiB, are long for want of a name.
+            // A UNICODE_STRING, and its text behind it.
             return !handle.IsInvalid && NtQueryInformationProcess(handle, ProcessCommandLine, b, buffer.Length, out _) == 0
                 ? new WindowsAnswer(buffer, (long)b).Text(((long*)b)[1], *(ushort*)b / sizeof(char))
                 : "";
@@ -154,22 +155,30 @@ internal sealed unsafe partial class WindowsCalls : IWindows
 
                 // Processes may have been started since.
                 buffer = status is LengthMismatch or BufferTooSmall
-                    ? NewBuffer(Math.Max(2 * buffer.Length, length + (length / 4)))
+                    ? NewBuffer(Math.Max(2L * buffer.Length, length + (length / 4L)))
                     : throw Failed(RtlNtStatusToDosError(status));
             }
         }
     }
 
-    /// <summary>Of more than 64 cores the plain question has those of one group.</summary>
-    private static WindowsAnswer AskGroups(int groups, ref byte[] buffer)
+    /// <summary>
+    /// Windows refuses a buffer that is not a whole number of records, even a larger one. Each call covers one group of up to 64 cores.
+    /// </summary>
+    private static WindowsAnswer AskProcessors(ref byte[] buffer)
     {
+        const int Question = (int)WindowsQuestion.Processors;
+        var groups = GetActiveProcessorGroupCount();
+        var capacity = groups * 64 * ProcessorBytes;
+        buffer = buffer.Length < capacity ? NewBuffer(capacity) : buffer;
         var all = 0;
         fixed (byte* b = buffer)
         {
             for (ushort group = 0; group < groups; group++)
             {
-                var status = NtQuerySystemInformationEx(
-                    (int)WindowsQuestion.Processors, &group, sizeof(ushort), b + all, buffer.Length - all, out var length);
+                var size = GetActiveProcessorCount(group) * ProcessorBytes;
+                var status = groups == 1
+                    ? NtQuerySystemInformation(Question, b, size, out var length)
+                    : NtQuerySystemInformationEx(Question, &group, sizeof(ushort), b + all, size, out length);
                 all += status == 0 ? length : throw Failed(RtlNtStatusToDosError(status));
             }
 
@@ -219,27 +228,52 @@ internal sealed unsafe partial class WindowsCalls : IWindows
 
         try
         {
-            while (true)
+            while (!TryReadServices(manager, buffer))
             {
-                fixed (byte* b = buffer)
-                {
-                    var room = buffer.Length - CountBytes;
-                    if (EnumServicesStatusExW(
-                        manager, 0, Programs, AllStates, b + CountBytes, room, out var needed, out var count, 0, 0) != 0)
-                    {
-                        *(long*)b = count;
-                        return new WindowsAnswer(buffer, (long)b);
-                    }
+                buffer = NewBuffer(Math.Max(2L * buffer.Length, 2 * ServicePageBytes));
+            }
 
-                    var error = Marshal.GetLastPInvokeError();
-                    buffer = error == MoreData ? NewBuffer(buffer.Length + needed + FirstBytes) : throw Failed(error);
-                }
+            fixed (byte* b = buffer)
+            {
+                return new WindowsAnswer(buffer, (long)b);
             }
         }
         finally
         {
             _ = CloseServiceHandle(manager);
         }
+    }
+
+    /// <summary>
+    /// Reads the pages of the list into the second half of the buffer, where the names stay, and joins their rows in the first half.
+    /// </summary>
+    /// <returns>False if the buffer is too small.</returns>
+    private static bool TryReadServices(nint manager, byte[] buffer)
+    {
+        var total = 0;
+        var resume = 0;
+        fixed (byte* b = buffer)
+        {
+            for (var page = buffer.Length / 2; page + ServicePageBytes <= buffer.Length; page += ServicePageBytes)
+            {
+                var isLast = EnumServicesStatusExW(
+                    manager, 0, Programs, AllStates, b + page, ServicePageBytes, out _, out var count, ref resume, 0) != 0;
+                if (!isLast && Marshal.GetLastPInvokeError() is var error && (error != MoreData || count == 0))
+                {
+                    throw Failed(error);
+                }
+
+                buffer.AsSpan(page, count * ServiceBytes).CopyTo(buffer.AsSpan(CountBytes + (total * ServiceBytes)));
+                total += count;
+                if (isLast)
+                {
+                    *(long*)b = total;
+                    return true;
+                }
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Where a volume is mounted: the shortest place, as it may have several; null without one.</summary>
@@ -272,7 +306,9 @@ internal sealed unsafe partial class WindowsCalls : IWindows
     private static IOException Failed(int error) => new(Marshal.GetPInvokeErrorMessage(error), new Win32Exception(error));
 
     /// <summary>A pinned buffer, as answers contain pointers into themselves.</summary>
-    private static byte[] NewBuffer(int length) => GC.AllocateUninitializedArray<byte>(length, pinned: true);
+    private static byte[] NewBuffer(long length) => length <= MaxBytes
+        ? GC.AllocateUninitializedArray<byte>((int)length, pinned: true)
+        : throw new IOException($"Windows asks for a buffer larger than the limit of {MaxBytes >> 20} MiB");
 
     private static SafeProcessHandle Open(int process) => new(OpenProcess(QueryLimitedInformation, 0, process), ownsHandle: true);
 }

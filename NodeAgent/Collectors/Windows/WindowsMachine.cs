@@ -45,11 +45,11 @@ internal sealed class WindowsMachine(IWindows windows, ILocalPrograms programs, 
         new UnitCollector("services", new ServiceWatch(windows), watched),
     ];
 
-    public int CountProcesses(string program)
+    public int? CountProcesses(string program)
     {
         var processes = new WindowsProcesses(windows);
         processes.Look();
-        return processes.All.Values.Count(p => p.CommandLine(windows).Is(program));
+        return processes.Count(program);
     }
 
     public ILiveTable Processes() => new RunningWindowsProcesses(windows);

@@ -4,14 +4,18 @@ namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 internal sealed class WindowsProcessCollector(IWindows windows, WatchedCommands watched) : ICollector, IProcessSource
 {
     private const int Top = 5;
+    private const string AccessDenied = "no access to the command line; name only the .exe file, or use a unit rule";
 
     private readonly WindowsProcesses _processes = new(windows);
     private ImmutableArray<string> _commands = [];
+    private long[] _counts = [];
     private TimeSpan _elapsed;
 
     public string Name => "processes";
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [SystemColumns.Processes];
+
+    public IReadOnlyList<string> Faults { get; private set; } = [];
 
     public void Read(in CollectorTick tick)
     {
@@ -21,16 +25,28 @@ internal sealed class WindowsProcessCollector(IWindows windows, WatchedCommands 
         {
             _commands = watched.All;
             Descriptors = [SystemColumns.Processes, .. _commands.Select(SystemColumns.Watched)];
+            _counts = new long[_commands.Length];
+            Faults = [];
+        }
+
+        var hasChanged = false;
+        for (var i = 0; i < _commands.Length; i++)
+        {
+            var count = _processes.Count(_commands[i]) ?? MetricValue.Missing;
+            hasChanged |= (count == MetricValue.Missing) != (_counts[i] == MetricValue.Missing);
+            _counts[i] = count;
+        }
+
+        if (hasChanged)
+        {
+            Faults = [.. _commands.Where((_, i) => _counts[i] == MetricValue.Missing).Select(c => $"process {c} ({AccessDenied})")];
         }
     }
 
     public void Write(Span<long> values)
     {
         values[0] = _processes.All.Count;
-        for (var i = 0; i < _commands.Length; i++)
-        {
-            values[1 + i] = _processes.All.Values.Count(p => p.CommandLine(windows).Is(_commands[i]));
-        }
+        _counts.CopyTo(values[1..]);
     }
 
     public ImmutableArray<ProcessSample> Busiest() =>

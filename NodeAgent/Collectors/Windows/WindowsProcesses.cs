@@ -6,6 +6,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 internal sealed class WindowsProcess(int id, long created, string name)
 {
     private ProcessCommandLine? _commandLine;
+    private bool _isUnreadable;
     private string? _user;
 
     public int Id => id;
@@ -30,8 +31,50 @@ internal sealed class WindowsProcess(int id, long created, string name)
     public ProcessUse Latest { get; set; }
 
     /// <summary>It never changes. Where this user may not read it, the name must do.</summary>
-    public ProcessCommandLine CommandLine(IWindows windows) =>
-        _commandLine ??= ProcessCommandLine.OfWindows(windows.CommandLine(id), name);
+    public ProcessCommandLine CommandLine(IWindows windows)
+    {
+        if (_commandLine is null)
+        {
+            var text = windows.CommandLine(id);
+            _isUnreadable = text.Length == 0;
+            _commandLine = ProcessCommandLine.OfWindows(text, name);
+        }
+
+        return _commandLine;
+    }
+
+    /// <summary>Whether the command line is unreadable and could match the pattern, judging by the name of the executable.</summary>
+    public bool MayMatch(IWindows windows, string pattern)
+    {
+        var line = CommandLine(windows);
+        if (!_isUnreadable)
+        {
+            return false;
+        }
+
+        // The program is the first word, but a path may contain spaces.
+        var words = pattern.Replace("\"", "", StringComparison.Ordinal).Replace('\\', '/').Split(' ');
+        return words.Where((word, i) => i == 0 || (words[0].Contains('/') && word.Contains('/')))
+            .Select(word => word[(word.LastIndexOf('/') + 1)..])
+            .Any(file => line.Is(file.IndexOf('*') is >= 0 and var star ? file[..(star + 1)] : file) || MayRun(file));
+    }
+
+    // A name without an extension is taken for an executable: otherwise any running interpreter would hide that nginx is down.
+    private bool MayRun(string script)
+    {
+        var program = Path.GetFileNameWithoutExtension(name).ToLowerInvariant();
+        var interpreter = Path.GetExtension(script).ToLowerInvariant() switch
+        {
+            "" or ".exe" => null,
+            ".py" or ".pyw" => "py",
+            ".jar" => "java",
+            ".js" or ".mjs" or ".cjs" => "node",
+            ".dll" => "dotnet",
+            _ => "",
+        };
+        return interpreter is not null && program.StartsWith(interpreter, StringComparison.Ordinal)
+            && Interpreter.FindOnWindows(program) is not null;
+    }
 
     /// <summary>Without the domain; empty where this user may not ask.</summary>
     public string User(IWindows windows) => _user ??= SafeName.Of(windows.User(id).Split('\\')[^1], 32);
@@ -77,6 +120,16 @@ internal sealed class WindowsProcesses(IWindows windows)
     public IReadOnlyDictionary<int, WindowsProcess> All => _all;
 
     public void Look() => Take(windows.Ask(WindowsQuestion.Processes, ref _buffer));
+
+    /// <summary>
+    /// The number of processes that match; null if none does, but one may. Without SeDebugPrivilege the command lines of most other
+    /// accounts are unreadable.
+    /// </summary>
+    public int? Count(string pattern)
+    {
+        var count = _all.Values.Count(p => p.CommandLine(windows).Is(pattern));
+        return count == 0 && _all.Values.Any(p => p.MayMatch(windows, pattern)) ? null : count;
+    }
 
     private void Take(in WindowsAnswer answer)
     {

@@ -169,6 +169,35 @@ public sealed class WindowsTests
         Assert.Equal(2, Machine().CountProcesses("winedevice.exe"));
     }
 
+    /// <summary>The recording has services.exe, and no command lines.</summary>
+    [Theory]
+    [InlineData("services", 1)]
+    [InlineData("services -k", null)]
+    [InlineData(@"C:\Program Files\Shop\Services.exe", null)]
+    [InlineData("serv*--port 80", null)]
+    [InlineData(@"C:\Program Files\nginx\nginx.exe", 0)]
+    [InlineData("nginx -s services", 0)]
+    [InlineData("shop.jar", 0)]
+    public void A_count_that_depends_on_an_unreadable_command_line_is_unknown(string pattern, int? count)
+    {
+        var watched = new WatchedCommands();
+        watched.Use([pattern], []);
+        using var collector = new CollectorDriver(new WindowsProcessCollector(_windows, watched));
+        Assert.Equal(count ?? MetricValue.Missing, collector.Advance(1).Values.Last());
+        Assert.Equal(count is null ? 1 : 0, collector.Faults.Count);
+        Assert.Equal(count, Machine().CountProcesses(pattern));
+    }
+
+    [Theory]
+    [InlineData("java.exe", "shop.jar", true)]
+    [InlineData("java.exe", "kafka.Kafka", true)]
+    [InlineData("Python.exe", @"C:\shop\server.py --port 80", true)]
+    [InlineData("java.exe", "server.py", false)]
+    [InlineData("java.exe", "nginx", false)]
+    [InlineData("java.exe", "nginx.exe", false)]
+    public void An_interpreter_with_an_unreadable_command_line_may_run_a_script(string program, string pattern, bool expected) =>
+        Assert.Equal(expected, new WindowsProcess(1, 0, program).MayMatch(_windows, pattern));
+
     [Fact]
     public void Somebody_who_looks_sees_users_and_scripts()
     {
