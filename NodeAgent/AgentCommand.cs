@@ -139,7 +139,7 @@ internal static class AgentCommand
 
     private static OwnMetricsCollector OwnMetrics(MonitorSettings settings, IMachine machine, TimeProvider time, bool hasSocket) =>
         new(
-            new MetricFolders([.. settings.Texts("monitor.agent.metrics").Select(machine.Programs.Locate)], machine.Programs, time),
+            new MetricFolders(settings.Texts(MetricFolders.FoldersKey), settings.Texts(MetricFolders.TextfilesKey), machine.Programs, time),
             hasSocket ? settings.OptionalText("monitor.agent.metrics-socket") : null,
             machine.Programs,
             time);

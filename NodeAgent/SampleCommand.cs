@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using ClusterMonitor.NodeAgent.Collectors;
+using ClusterMonitor.NodeAgent.Collectors.Own;
 
 namespace ClusterMonitor.NodeAgent;
 
@@ -8,9 +9,11 @@ internal static class SampleCommand
 {
     /// <summary>Samples once a second, and writes each as a table or as one line of JSON.</summary>
     /// <param name="sources">This machine's collectors, owned from now on.</param>
-    public static async Task Run(ProgramContext context, IEnumerable<ICollector> sources, int count, bool json, CancellationToken stop)
+    public static async Task Run(ProgramContext context, IReadOnlyList<ICollector> sources, int count, bool json, CancellationToken stop)
     {
         using var collectors = new CollectorSet(sources, context.Time, context.Complain);
+        var loading = Task.WhenAll(sources.OfType<OwnMetricsCollector>().Select(own => own.LoadAsync()));
+        await loading.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // Shares and rates need two looks; the first is not shown.
         var before = collectors.Collect();

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ClusterMonitor.NodeAgent.Collectors;
 
 namespace ClusterMonitor.NodeAgent.Checks;
@@ -21,46 +20,20 @@ internal sealed class CommandProber(IReadOnlyDictionary<string, string> commands
         }
 
         look.Begin("command");
-        var start = programs.Shell(command);
-        start.RedirectStandardInput = true;
-        start.RedirectStandardOutput = true;
-        using var process = Process.Start(start)!;
-        try
-        {
-            process.StandardInput.Close();
-            var said = await FirstLineAsync(process.StandardOutput.BaseStream, look.Stop).ConfigureAwait(false);
-            await process.WaitForExitAsync(look.Stop).ConfigureAwait(false);
-            look.Result.Reason = said;
-            if (process.ExitCode != 0)
-            {
-                throw CheckException.Bad(string.Create(CultureInfo.InvariantCulture, $"exit code {process.ExitCode}")
-                    + (said.Length > 0 ? $": {said}" : ""));
-            }
-        }
-        finally
-        {
-            if (!process.HasExited)
-            {
-                process.Kill(entireProcessTree: true);
-            }
-        }
-    }
+        using var program = programs.StartShell(command);
+        program.KillOn(look.Stop);
 
-    /// <summary>Reads all output, as a full pipe would block the program, and keeps the start.</summary>
-    private static async Task<string> FirstLineAsync(Stream output, CancellationToken stop)
-    {
-        var kept = new byte[MostKept];
-        var rest = new byte[MostKept];
-        var length = 0;
-        int read;
-        do
+        // cmd redirects the errors of the last command only, so both pipes must be drained.
+        var streams = await Task.WhenAll(
+            program.Output.ReadStartAsync(MostKept, look.Stop), program.Errors.ReadStartAsync(MostKept, look.Stop)).ConfigureAwait(false);
+        var exitCode = await program.Exited.WaitAsync(look.Stop).ConfigureAwait(false);
+        look.Stop.ThrowIfCancellationRequested();
+        var firstLine = string.Join('\n', streams).Trim().Split('\n')[0].TrimEnd();
+        look.Result.Reason = firstLine;
+        if (exitCode != 0)
         {
-            var into = length < MostKept ? kept.AsMemory(length) : rest;
-            read = await output.ReadAsync(into, stop).ConfigureAwait(false);
-            length += length < MostKept ? read : 0;
+            throw CheckException.Bad(string.Create(CultureInfo.InvariantCulture, $"exit code {exitCode}")
+                + (firstLine.Length > 0 ? $": {firstLine}" : ""));
         }
-        while (read > 0);
-
-        return Encoding.UTF8.GetString(kept, 0, length).Trim().Split('\n')[0].TrimEnd();
     }
 }

@@ -122,12 +122,12 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
         string[] now = [.. slot.KnownFaults.Select(f => f.Length > LongestFault ? f[..LongestFault] : f)];
         foreach (var fault in now.Except(slot.Faults))
         {
-            log($"can't read {fault}");
+            log($"collector {slot.Collector.Name} reports an error: {fault}");
         }
 
         foreach (var gone in slot.Faults.Except(now))
         {
-            log($"no longer: can't read {gone}");
+            log($"collector {slot.Collector.Name} no longer reports: {gone}");
         }
 
         slot.Faults = now;

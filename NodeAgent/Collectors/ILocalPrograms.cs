@@ -13,11 +13,15 @@ internal interface ILocalPrograms
     /// <exception cref="IOException">It can't be opened.</exception>
     SafeFileHandle Open(string path);
 
-    /// <summary>Runs a file; null: it is no program.</summary>
-    ProcessStartInfo? Run(string path);
+    /// <summary>Whether a file is meant to be run. This includes files that will fail to start, so that their error is reported.</summary>
+    bool IsProgram(string path);
 
-    /// <summary>Runs a command line. Its errors come with its output.</summary>
-    ProcessStartInfo Shell(string command);
+    /// <summary>Starts a file with the <see cref="PlainEnvironment"/> and no input.</summary>
+    /// <exception cref="System.ComponentModel.Win32Exception">It can't be started.</exception>
+    RunningProgram Start(string path);
+
+    /// <summary>Starts a command line in the same way. Its errors come with its output.</summary>
+    RunningProgram StartShell(string command);
 
     /// <summary>Asks a program that shares its terminal with this one to end.</summary>
     void End(Process program);
@@ -26,7 +30,11 @@ internal interface ILocalPrograms
     /// <param name="mostBytes">Of a longer message the beginning is taken, which is longer by a byte.</param>
     /// <returns>Null: there is no such place.</returns>
     /// <exception cref="IOException">Another agent has it.</exception>
-    IDisposable? Listen(string place, int mostBytes, Action<ReadOnlyMemory<byte>> take);
+    IDisposable? Listen(string place, int mostBytes, Action<ReadOnlyMemory<byte>> take) =>
+        Listen(place, mostBytes, (message, _) => take(message));
+
+    /// <summary>The same, with the user id of the sender where the system provides it.</summary>
+    IDisposable? Listen(string place, int mostBytes, Action<ReadOnlyMemory<byte>, uint?> take);
 
     /// <returns>False: nobody listens there.</returns>
     bool Send(string place, byte[] message);

@@ -1,48 +1,58 @@
-using ClusterMonitor.NodeAgent.Collectors.Linux;
+using Microsoft.Win32.SafeHandles;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Own;
 
-/// <summary>
-/// A file of metrics that somebody else writes, as node_exporter's textfile collector reads them. It is read when it has changed.
-/// </summary>
-internal sealed class MetricFile(string path, ILocalPrograms programs, TimeProvider time)
+/// <summary>A <c>*.prom</c> file, in the format of node_exporter's textfile collector.</summary>
+internal sealed class MetricFile(string path, ILocalPrograms programs)
 {
-    private const string AgeMetric = "own_metrics_age_seconds";
+    private (DateTime Written, long Length)? _stamp;
 
-    private readonly string _name = SafeName.Of(Encoding.UTF8.GetBytes(Path.GetFileName(path)));
-    private byte[] _buffer = new byte[4096];
-    private (DateTime Written, long Length) _known;
-    private OwnSource? _latest;
-
-    /// <summary>The file's metrics, and their age in whole minutes.</summary>
-    public OwnSource Read()
+    /// <summary>Parses the file if it has changed, or if <paramref name="force"/> is set. Otherwise returns null.</summary>
+    public OwnSource? Read(bool force)
     {
+        var name = Path.GetFileName(path);
         try
         {
-            var file = new FileInfo(path);
-            var now = (file.LastWriteTimeUtc, file.Length);
-            if (_latest is null || now != _known)
+            // The handle describes the target of a symbolic link; FileInfo would describe the link.
+            using var file = programs.Open(path);
+            var stamp = (Written: File.GetLastWriteTimeUtc(file), Length: RandomAccess.GetLength(file));
+            if (stamp == _stamp && !force)
             {
-                _latest = file.Length > OpenMetricsText.MostBytes
-                    ? new OwnSource(_name, [], OwnMetricsCollector.TooLarge)
-                    : OpenMetricsText.Read(_name, Encoding.UTF8.GetString(ReadAll()));
-                _known = now;
+                return null;
             }
 
-            var age = MetricDescriptor.Of(AgeMetric, "s", MetricKind.Gauge, 0, ("file", _name));
-            var minutes = Math.Max(0, Math.Floor((time.GetUtcNow().UtcDateTime - file.LastWriteTimeUtc).TotalMinutes));
-            return _latest with { Values = _latest.Values.Add(new OwnValue(age, minutes * 60)) };
+            var readAt = new ReadingTime(stamp.Written.Ticks / TimeSpan.TicksPerMillisecond, IsPushed: true);
+            var source = stamp.Length > OpenMetricsText.MostBytes
+                ? new OwnSource(name, [], OpenMetricsText.TooLarge)
+                : OpenMetricsText.Read(name, ReadAll(file, stamp.Length), readAt);
+            _stamp = stamp;
+            return source with { WrittenAt = stamp.Written };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or NotSupportedException)
         {
-            _latest = null;
-            return new OwnSource(_name, [], e is NotSupportedException ? "it is no file" : "it can't be read: may the agent's user do so?");
+            _stamp = null;
+            var error = e is NotSupportedException ? "it is no file"
+                : !File.Exists(path) ? null // removed since the folder was listed
+                : FileStamp.Of(path) == default ? "it is a symbolic link whose target is missing or not accessible"
+                : "it can't be read: may the agent's user do so?";
+            return new OwnSource(name, [], error);
         }
     }
 
-    private ReadOnlySpan<byte> ReadAll()
+    /// <summary>Stops past the size limit. The expected length is only a hint: devices have none, and a file may grow.</summary>
+    private static ReadOnlySpan<byte> ReadAll(SafeFileHandle file, long expected)
     {
-        using var file = programs.Open(path);
-        return KernelFile.ReadAll(file, path, ref _buffer);
+        var buffer = new byte[expected + 1];
+        var length = 0;
+        while (length <= OpenMetricsText.MostBytes && RandomAccess.Read(file, buffer.AsSpan(length), length) is > 0 and var read)
+        {
+            length += read;
+            if (length == buffer.Length)
+            {
+                Array.Resize(ref buffer, Math.Clamp(2 * length, 4096, OpenMetricsText.MostBytes + 1));
+            }
+        }
+
+        return buffer.AsSpan(0, length);
     }
 }

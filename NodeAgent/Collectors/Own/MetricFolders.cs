@@ -1,70 +1,76 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Own;
 
-/// <summary>
-/// Folders with metrics of their own: programs that print them, and files *.prom that hold them. Programs run as the agent, so one that
-/// others may change is left out.
-/// </summary>
-internal sealed class MetricFolders(IReadOnlyList<string> folders, ILocalPrograms runner, TimeProvider time)
+/// <summary>All configured folders of custom metrics. They share one budget, and are scanned independently of each other.</summary>
+internal sealed class MetricFolders
 {
-    private const string FileEnding = ".prom";
-    private const int MostSources = 200;
+    public const string FoldersKey = "monitor.agent.metrics";
+    public const string TextfilesKey = "monitor.agent.metrics-textfiles";
 
-    // One that is done by then is in the sample that waits for it.
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(800);
+    // Other users and cron jobs write to these, and may keep their scripts there.
+    private static readonly string[] NodeExporterFolders = ["/var/lib/prometheus/node-exporter", "/var/lib/node_exporter"];
 
-    private readonly Dictionary<string, MetricProgram> _programs = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, MetricFile> _files = new(StringComparer.Ordinal);
+    private readonly SourceStore _store = new();
+    private readonly List<MetricFolder> _folders = [];
+    private readonly List<OwnSource> _configErrors = [];
     private CancellationTokenSource _stop = new();
+    private int _version = -1;
 
-    /// <summary>Whether any of them is there.</summary>
-    public bool AreThere => folders.Any(Directory.Exists);
-
-    /// <summary>
-    /// Runs programs whose time it is, and gives the newest metrics of all. It may take as long as the folder's file system.
-    /// </summary>
-    public IReadOnlyList<OwnSource> Read()
+    /// <param name="folders">Folders with programs and <c>*.prom</c> files. Programs in node_exporter's folders are never run.</param>
+    /// <param name="textfileFolders">Folders from which only <c>*.prom</c> files are read.</param>
+    public MetricFolders(IReadOnlyList<string> folders, IReadOnlyList<string> textfileFolders, ILocalPrograms programs, TimeProvider time)
     {
-        var paths = folders.Where(Directory.Exists)
-            .SelectMany(Directory.EnumerateFiles)
-            .Where(p => Path.GetFileName(p) is not (['.', ..] or [.., '~']))
-            .Order(StringComparer.Ordinal)
-            .Take(MostSources)
-            .ToList();
-        var files = paths.Where(p => p.EndsWith(FileEnding, StringComparison.Ordinal)).ToList();
-        var programs = paths.Except(files).Where(p => runner.Run(p) is not null).ToLookup(IsOthersToChange);
-        Keep(_files, files, p => new MetricFile(p, runner, time));
-        Keep(_programs, programs[false], p => new MetricProgram(p, runner, time));
-        Task.WhenAll(_programs.Values.Select(p => p.Run(_stop.Token))).Wait(Patience);
-        return
-        [
-            .. programs[true].Select(p => new OwnSource(
-                Path.GetFileName(p), [], "it isn't run, as other users may change it or its folder: take that right away with chmod o-w")),
-            .. _programs.OrderBy(p => p.Key, StringComparer.Ordinal).Select(p => p.Value.Latest).OfType<OwnSource>(),
-            .. _files.OrderBy(f => f.Key, StringComparer.Ordinal).Select(f => f.Value.Read()),
-        ];
+        var textfiles = Resolve(TextfilesKey, textfileFolders);
+        var nodeExporter = NodeExporterFolders.Select(Locate).ToList();
+        foreach (var path in Resolve(FoldersKey, folders).Union(textfiles))
+        {
+            var runsPrograms = !textfiles.Contains(path)
+                && !nodeExporter.Exists(top => path == top || path.StartsWith(top + Path.DirectorySeparatorChar, StringComparison.Ordinal));
+            _folders.Add(new MetricFolder(path, runsPrograms, _store, programs, time));
+        }
+
+        string Locate(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(programs.Locate(path)));
+
+        List<string> Resolve(string key, IReadOnlyList<string> entries)
+        {
+            // The error does not repeat the URL, which may contain a password.
+            _configErrors.AddRange(entries.Index().Where(e => IsAddress(e.Item)).Select(e => new OwnSource(key, [], string.Create(
+                CultureInfo.InvariantCulture,
+                $"entry {e.Index + 1} is a URL, not a folder; to read an exporter, add a metrics program that runs curl -fsS URL"))));
+            return [.. entries.Where(e => e.Length > 0 && !IsAddress(e)).Select(Locate)];
+        }
     }
 
-    /// <summary>Ends the programs that run. The next reading may start them again.</summary>
+    /// <summary>The latest results. Programs come before files, so they win when both have the same series.</summary>
+    public IReadOnlyList<OwnSource> Sources =>
+        [.. _configErrors, .. _folders.SelectMany(f => f.Sources).OrderBy(s => s.WrittenAt is not null)];
+
+    /// <summary>Starts the scans that are due, and returns whether <see cref="Sources"/> has changed. Never blocks.</summary>
+    public bool Poll(long tick)
+    {
+        var changed = false;
+        foreach (var folder in _folders)
+        {
+            changed |= folder.Poll(tick, _stop.Token);
+        }
+
+        var version = _store.Version;
+        changed |= version != _version;
+        _version = version;
+        return changed;
+    }
+
+    /// <summary>Reads every file and runs every program once. Each step is bounded by its timeout.</summary>
+    public Task LoadAsync() => Task.WhenAll(_folders.Select(folder => folder.LoadAsync(_stop.Token)));
+
+    /// <summary>Kills the running programs. A later poll starts them again.</summary>
     public void Stop()
     {
         using var stopped = Interlocked.Exchange(ref _stop, new CancellationTokenSource());
         stopped.Cancel();
     }
 
-    private static bool IsOthersToChange(string path) =>
-        FileModes.Grants(path, UnixFileMode.OtherWrite) || FileModes.Grants(Path.GetDirectoryName(path)!, UnixFileMode.OtherWrite);
-
-    private static void Keep<T>(Dictionary<string, T> known, IEnumerable<string> paths, Func<string, T> make)
-    {
-        var now = paths.ToHashSet(StringComparer.Ordinal);
-        foreach (var gone in known.Keys.Where(k => !now.Contains(k)).ToList())
-        {
-            known.Remove(gone);
-        }
-
-        foreach (var path in now.Where(p => !known.ContainsKey(p)))
-        {
-            known.Add(path, make(path));
-        }
-    }
+    /// <summary>Matches <c>http://host/metrics</c> and <c>host:9100</c>, but not <c>C:\metrics</c>.</summary>
+    private static bool IsAddress(string entry) =>
+        entry.Contains("://", StringComparison.Ordinal)
+            || (entry.Split('/')[0].Split(':') is [_, .., var port] && ushort.TryParse(port, out _));
 }

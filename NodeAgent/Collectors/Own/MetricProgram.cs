@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using Hocon;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Own;
@@ -8,39 +7,33 @@ namespace ClusterMonitor.NodeAgent.Collectors.Own;
 /// A program that prints metrics. It runs every minute, or as often as its name says (<c>queue.10s.sh</c>), and is ended when it takes too
 /// long.
 /// </summary>
-internal sealed class MetricProgram
+/// <param name="publish">Receives the result of each run, on any thread.</param>
+internal sealed class MetricProgram(string path, Action<OwnSource> publish, ILocalPrograms programs, TimeProvider time) : IDisposable
 {
+    private const int MaxErrorBytes = 1024;
+    private const int SmallOutputBytes = 32 * 1024;
+
+    // ENOENT, ENOEXEC and EACCES of execve(2).
+    private const int NotFound = 2;
+    private const int NoFormat = 8;
+    private const int AccessDenied = 13;
+
     private static readonly TimeSpan Usual = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Shortest = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(200);
 
-    // Where memory is short the kernel ends the program, and not the agent: see proc(5), oom_score_adj.
-    private const string EndsFirst = "500";
-    private const int MostComplaint = 1024;
+    // Bounds the memory of buffered output. A program with more than SmallOutputBytes waits for a slot, blocked by its full pipe.
+    private static readonly SemaphoreSlim LargeOutputSlots = new(4);
 
-    // ENOENT and ENOEXEC of execve(2).
-    private const int NotFound = 2;
-    private const int NoFormat = 8;
+    private readonly string _name = Path.GetFileName(path);
+    private readonly TimeSpan _interval = Interval(Path.GetFileName(path));
+    private readonly CancellationTokenSource _removed = new();
 
-    private readonly string _path;
-    private readonly ILocalPrograms _programs;
-    private readonly TimeProvider _time;
-    private readonly TimeSpan _every;
-    private long _started;
-    private Task? _running;
-    private OwnSource? _latest;
+    /// <summary>The tick of the next run. Counting ticks instead of time keeps timer jitter from postponing a run.</summary>
+    public long DueTick { get; private set; }
 
-    public MetricProgram(string path, ILocalPrograms programs, TimeProvider time)
-    {
-        _programs = programs;
-        _path = path;
-        _time = time;
-        _every = Interval(Path.GetFileName(path));
-    }
-
-    /// <summary>The last output; null until the first run has ended.</summary>
-    public OwnSource? Latest => Volatile.Read(ref _latest);
+    /// <summary>The current or last run.</summary>
+    public Task Running { get; private set; } = Task.CompletedTask;
 
     /// <summary>How often a program of this name runs.</summary>
     public static TimeSpan Interval(string name)
@@ -57,116 +50,124 @@ internal sealed class MetricProgram
         return Usual;
     }
 
-    /// <summary>Starts it when it is time; the task ends with the program.</summary>
-    public Task Run(CancellationToken stop)
+    public void RunIfDue(long tick, CancellationToken stop)
     {
-        if (_running is null or { IsCompleted: true } && (_running is null || _time.GetElapsedTime(_started) >= _every))
-        {
-            _started = _time.GetTimestamp();
-            _running = RunAsync(stop);
-        }
-
-        return _running;
-    }
-
-    private async Task RunAsync(CancellationToken stop)
-    {
-        var limit = _every < Longest ? _every : Longest;
-        using var end = new CancellationTokenSource(limit, _time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, end.Token);
-        var name = Path.GetFileName(_path);
-        OwnSource found;
-        try
-        {
-            found = await ReadAsync(name, either.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        if (tick < DueTick || !Running.IsCompleted || stop.IsCancellationRequested)
         {
             return;
+        }
+
+        try
+        {
+            Running = RunAsync(programs.Start(path), stop);
+            DueTick = tick + (long)_interval.TotalSeconds;
+        }
+        catch (Win32Exception e)
+        {
+            // Retried soon, so that a fix does not wait for a long interval.
+            DueTick = tick + (long)Shortest.TotalSeconds;
+            publish(new OwnSource(_name, [], $"it can't be started: {Explain(e)}"));
+        }
+    }
+
+    /// <summary>Kills the current run, and discards its result.</summary>
+    public void Dispose()
+    {
+        _removed.Cancel();
+        _removed.Dispose();
+    }
+
+    private static string Clean(string text) => SafeName.Of(text, 120);
+
+    private string Explain(Win32Exception e) => OperatingSystem.IsWindows() ? Clean(e.Message) : e.NativeErrorCode switch
+    {
+        NoFormat => "its first line must be like #!/bin/sh",
+        NotFound when HasWindowsLineEndings() => "it has Windows line endings (CRLF); convert it with dos2unix",
+        NotFound => "its first line names a program that isn't there",
+        AccessDenied => "the agent's user is not allowed to execute it; run chmod a+rx on it",
+        _ => Clean(e.Message),
+    };
+
+    private bool HasWindowsLineEndings()
+    {
+        // The kernel reads 256 bytes of the first line (BINPRM_BUF_SIZE).
+        Span<byte> start = stackalloc byte[256];
+        using var file = programs.Open(path);
+        start = start[..RandomAccess.Read(file, start, 0)];
+        return start.StartsWith("#!"u8) && start.IndexOf((byte)'\n') is > 0 and var end && start[end - 1] == '\r';
+    }
+
+    private async Task RunAsync(RunningProgram program, CancellationToken stop)
+    {
+        var limit = _interval < Longest ? _interval : Longest;
+        using var running = program;
+        using var cancelled = CancellationTokenSource.CreateLinkedTokenSource(stop, _removed.Token);
+        using var timeout = new CancellationTokenSource(limit, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancelled.Token, timeout.Token);
+        program.KillOn(either.Token);
+        OwnSource result;
+        try
+        {
+            result = await ReadAsync(program, either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
             var seconds = limit.TotalSeconds.ToString("0", CultureInfo.InvariantCulture);
-            found = new OwnSource(name, [], $"ended, as it ran for longer than {seconds} s");
+            result = new OwnSource(_name, [], $"ended, as it ran for longer than {seconds} s");
         }
-        catch (Exception e) when (e is Win32Exception or IOException or InvalidOperationException)
+        catch (Exception e)
         {
-            found = new OwnSource(name, [], $"it can't be started: {(e as Win32Exception)?.NativeErrorCode switch
-            {
-                NoFormat => "its first line must be like #!/bin/sh",
-                NotFound => "its first line names a program that isn't there",
-                _ => Clean(e.Message),
-            }}");
+            // Nothing else observes this task, and the previous values must not stay.
+            result = new OwnSource(_name, [], Clean(e.Message));
         }
 
-        Volatile.Write(ref _latest, found);
+        if (!cancelled.IsCancellationRequested)
+        {
+            publish(result);
+        }
     }
 
-    private async Task<OwnSource> ReadAsync(string name, CancellationToken stop)
+    private async Task<OwnSource> ReadAsync(RunningProgram program, CancellationToken stop)
     {
-        var start = _programs.Run(_path) ?? throw new IOException("it is no program now");
-        start.WorkingDirectory = "/";
-        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
-        using var process = Process.Start(start)!;
+        var readAt = new ReadingTime((long)time.GetElapsedTime(0).TotalMilliseconds);
+        var errors = program.Errors.ReadStartAsync(MaxErrorBytes, stop);
+        var (output, length, hasSlot) = (new byte[4096], 0, false);
         try
         {
-            LetItEndFirst(process.Id);
-            process.StandardInput.Close();
-            using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            var printing = ReadAsync(process.StandardOutput.BaseStream, OpenMetricsText.MostBytes, end.Token);
-            var complaining = ReadAsync(process.StandardError.BaseStream, MostComplaint, end.Token);
-            await process.WaitForExitAsync(stop).ConfigureAwait(false);
+            while (await program.Output.ReadAsync(output.AsMemory(length), stop).ConfigureAwait(false) is > 0 and var read)
+            {
+                length += read;
+                if (length > OpenMetricsText.MostBytes)
+                {
+                    return new OwnSource(_name, [], OpenMetricsText.TooLarge);
+                }
 
-            // Its background processes may keep its output open.
-            end.CancelAfter(Rest);
-            var (output, isWhole) = await printing.ConfigureAwait(false);
-            var said = (await complaining.ConfigureAwait(false)).Text.Trim().Split('\n')[^1];
+                if (length == SmallOutputBytes)
+                {
+                    await LargeOutputSlots.WaitAsync(stop).ConfigureAwait(false);
+                    hasSlot = true;
+                }
+
+                if (length == output.Length)
+                {
+                    Array.Resize(ref output, Math.Min(2 * length, OpenMetricsText.MostBytes + 1));
+                }
+            }
+
+            var exitCode = await program.Exited.WaitAsync(stop).ConfigureAwait(false);
+            var error = (await errors.ConfigureAwait(false)).Trim().Split('\n')[^1];
             stop.ThrowIfCancellationRequested();
-            var code = process.ExitCode.ToString(CultureInfo.InvariantCulture);
-            return process.ExitCode != 0 ? new OwnSource(name, [], $"exit code {code}{(said.Length > 0 ? $": {Clean(said)}" : "")}")
-                : !isWhole ? new OwnSource(name, [], OwnMetricsCollector.TooLarge)
-                : OpenMetricsText.Read(name, output);
+            var code = exitCode.ToString(CultureInfo.InvariantCulture);
+            return exitCode == 0
+                ? OpenMetricsText.Read(_name, output.AsSpan(0, length), readAt)
+                : new OwnSource(_name, [], $"exit code {code}{(error.Length > 0 ? $": {Clean(error)}" : "")}");
         }
         finally
         {
-            if (!process.HasExited)
+            if (hasSlot)
             {
-                process.Kill(entireProcessTree: true);
+                LargeOutputSlots.Release();
             }
         }
     }
-
-    private static void LetItEndFirst(int pid)
-    {
-        try
-        {
-            File.WriteAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/oom_score_adj"), EndsFirst);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // It has ended already, or is another user's (setuid).
-        }
-    }
-
-    /// <summary>Reads all of it, as a full pipe would block the program, and keeps the start. A stop ends it early.</summary>
-    private static async Task<(string Text, bool IsWhole)> ReadAsync(Stream output, int most, CancellationToken stop)
-    {
-        var (kept, rest, length) = (new MemoryStream(), new byte[16 * 1024], 0L);
-        try
-        {
-            while (await output.ReadAsync(rest, stop).ConfigureAwait(false) is > 0 and var read)
-            {
-                length += read;
-                kept.Write(rest, 0, (int)Math.Min(read, most - kept.Length));
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // Its reader decides whether that is enough.
-        }
-
-        return (Encoding.UTF8.GetString(kept.GetBuffer(), 0, (int)kept.Length), length <= most);
-    }
-
-    private static string Clean(string text) => SafeName.Of(Encoding.UTF8.GetBytes(text), 120);
 }

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
-using ClusterMonitor.NodeAgent.Collectors.Linux;
+using System.Text.Unicode;
+using Hocon;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Own;
 
@@ -12,9 +13,14 @@ internal static partial class OpenMetricsText
     /// <summary>The most bytes of one source.</summary>
     public const int MostBytes = 1 << 20;
 
+    /// <summary>The error of a source with more than <see cref="MostBytes"/>.</summary>
+    public const string TooLarge = "it has more than 1 MiB";
+
     // A seed refuses a schema with more or longer ones.
     private const int MostLabels = 16;
     private const int LongestText = 200;
+
+    private const string Blanks = " \t";
 
     // Endings of names, as Prometheus recommends them, and their units as OpenTelemetry has them.
     private static readonly (string Ending, string Word, string Unit)[] Units =
@@ -24,27 +30,42 @@ internal static partial class OpenMetricsText
         ("_watts", "watts", "W"), ("_meters", "meters", "m"), ("_grams", "grams", "g"),
     ];
 
+    /// <summary>Parses up to <see cref="SeriesBudget.Max"/> series, and counts the rest.</summary>
     /// <param name="source">Its name, for people.</param>
-    public static OwnSource Read(string source, string text)
+    /// <param name="text">UTF-8, or the encoding of its byte-order mark.</param>
+    public static OwnSource Read(string source, ReadOnlySpan<byte> text, ReadingTime readAt = default)
     {
+        if (text.Length > MostBytes)
+        {
+            return new OwnSource(source, [], TooLarge);
+        }
+
+        text = ToUtf8(text);
         var values = ImmutableArray.CreateBuilder<OwnValue>();
-        var taken = new HashSet<MetricDescriptor>();
+        var taken = new HashSet<MetricDescriptor>(SeriesIdentity.Comparer);
         var families = new Dictionary<string, Family>(StringComparer.Ordinal);
-        var (number, faults, first) = (0, 0, "");
-        foreach (var raw in text.AsSpan().TrimStart('\uFEFF').EnumerateLines())
+        var (number, faults, first, dropped, size) = (0, 0, "", 0, default(SeriesSize));
+        while (!text.IsEmpty)
         {
             number++;
-            var line = raw.Trim();
+            var raw = NextLine(ref text);
+            var line = Encoding.UTF8.GetString(raw).Trim();
             if (line is "# EOF")
             {
                 break;
             }
 
-            var problem = line.IsEmpty ? null
-                : line[0] == '#' ? ReadComment(line, families)
-                : ReadSample(line.ToString(), families, out var value) is { } wrong ? wrong
-                : taken.Add(value.Metric) ? Add(value)
-                : "the same name and labels are above";
+            if (line is "" or ['#', ..])
+            {
+                ReadComment(line, families);
+                continue;
+            }
+
+            // A label in another encoding is damaged, but its value is still good.
+            var problem = ReadSample(line, families, out var value) ?? Add(value);
+            problem = !Utf8.IsValid(raw) ? "it is not valid UTF-8; change the encoding"
+                : problem is not null && raw.Contains((byte)0) ? "it contains null bytes; UTF-16 needs a byte-order mark"
+                : problem;
             if (problem is not null)
             {
                 first = faults++ == 0 ? string.Create(CultureInfo.InvariantCulture, $"line {number}: {problem}") : first;
@@ -57,61 +78,87 @@ internal static partial class OpenMetricsText
             1 => first,
             _ => string.Create(CultureInfo.InvariantCulture, $"{faults} bad lines, the first is {first}"),
         };
-        return new OwnSource(source, values.ToImmutable(), fault);
+        return new OwnSource(source, values.ToImmutable(), fault) { Dropped = dropped };
 
         string? Add(OwnValue value)
         {
-            values.Add(value);
+            var grown = size + SeriesSize.Of(value.Metric);
+            if (!grown.FitsIn(SeriesBudget.Max))
+            {
+                dropped++;
+                return null;
+            }
+
+            if (!taken.Add(value.Metric))
+            {
+                return "the same name and labels are above";
+            }
+
+            size = grown;
+            values.Add(value with { ReadAt = readAt });
             return null;
         }
+    }
+
+    private static ReadOnlySpan<byte> ToUtf8(ReadOnlySpan<byte> text)
+    {
+        var encoding = TextFile.EncodingOf(text);
+        text = encoding is UTF8Encoding ? text : Encoding.UTF8.GetBytes(encoding.GetString(text));
+        return text.StartsWith(Encoding.UTF8.Preamble) ? text[Encoding.UTF8.Preamble.Length..] : text;
+    }
+
+    private static ReadOnlySpan<byte> NextLine(ref ReadOnlySpan<byte> text)
+    {
+        var end = text.IndexOfAny("\r\n"u8);
+        var line = end < 0 ? text : text[..end];
+        text = end < 0 ? [] : text[(text[end..].StartsWith("\r\n"u8) ? end + 2 : end + 1)..];
+        return line;
     }
 
     // "# TYPE name counter", "# UNIT name seconds"; HELP and all else are for people.
-    private static string? ReadComment(ReadOnlySpan<char> line, Dictionary<string, Family> families)
+    private static void ReadComment(string line, Dictionary<string, Family> families)
     {
-        var words = line.ToString().Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        if (words is not ["#", "TYPE" or "UNIT", var name, var word, ..])
+        var match = Metadata().Match(line);
+        var rest = line.AsSpan(match.Length);
+        if (!match.Success || ReadName(ref rest, isMetric: true) is not { } name || FirstWord(rest) is not { Length: > 0 } word)
         {
-            return null;
+            return;
         }
 
         var family = families.GetValueOrDefault(name) ?? new Family();
-        families[name] = words[1] == "TYPE"
+        families[name] = match.Groups["keyword"].Value == "TYPE"
             ? family with { Type = word }
             : family with { Unit = Array.Find(Units, u => u.Word == word).Unit ?? $"{{{Clean(word)}}}" };
-        return null;
     }
 
-    // "name{label="value"} number time"; exemplars and the time, which would be another than that of the sample, are passed over.
+    // "name{label="value"} number time" or "{"name",label="value"} number time". Blanks and tabs may stand between all tokens. Exemplars
+    // and the timestamp are ignored.
     private static string? ReadSample(string line, Dictionary<string, Family> families, out OwnValue value)
     {
         value = default;
-        var name = Name().Match(line).Value;
-        if (name.Length is 0 or > LongestText)
+        var rest = line.AsSpan();
+        var name = line[0] == '"' ? null : ReadName(ref rest, isMetric: true);
+        var labels = new List<(string, string)>();
+        if (Skip(ref rest, '{'))
         {
-            return name.Length == 0
+            if (ReadLabels(ref rest, ref name, labels) is { } wrong)
+            {
+                return wrong;
+            }
+        }
+        else if (!rest.IsEmpty && !char.IsWhiteSpace(rest[0]))
+        {
+            name = null;
+        }
+
+        if (name is null or { Length: > LongestText })
+        {
+            return name is null
                 ? $"\"{Start(line)}\" doesn't start with a name of letters, digits and _"
                 : $"a name has at most {LongestText} characters";
         }
 
-        var at = name.Length;
-        var labels = new List<(string, string)>();
-        if (at < line.Length && line[at] == '{' && ReadLabels(line, ref at, labels) is { } wrong)
-        {
-            return wrong;
-        }
-
-        if (at == line.Length)
-        {
-            return $"{name} has no value";
-        }
-
-        if (!char.IsWhiteSpace(line[at]) && line[at - 1] != '}')
-        {
-            return $"\"{Start(line)}\" doesn't start with a name of letters, digits and _";
-        }
-
-        var word = line[at..].Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).FirstOrDefault("");
+        var word = FirstWord(rest);
         if (ParseNumber(word) is not { } number)
         {
             var remedy = word.Contains(',', StringComparison.Ordinal) ? "; write a point for the comma" : "";
@@ -122,30 +169,30 @@ internal static partial class OpenMetricsText
         return null;
     }
 
-    private static string? ReadLabels(string line, ref int at, List<(string Key, string Value)> labels)
+    private static string? ReadLabels(ref ReadOnlySpan<char> rest, ref string? name, List<(string Key, string Value)> labels)
     {
-        at++;
         while (true)
         {
-            while (at < line.Length && line[at] is ' ' or ',')
+            rest = rest.TrimStart(Blanks + ",");
+            if (Skip(ref rest, '}'))
             {
-                at++;
-            }
-
-            if (at < line.Length && line[at] == '}')
-            {
-                at++;
                 return null;
             }
 
-            var label = Label().Match(line, at);
-            if (!label.Success)
+            var start = rest;
+            var key = ReadName(ref rest, isMetric: false);
+            if (key is not null && name is null && start[0] == '"' && IsAtEndOfLabel(rest))
             {
-                return $"its labels are not like {{name=\"value\"}} from \"{Start(line[Math.Min(at, line.Length)..])}\" on";
+                rest = start;
+                name = ReadName(ref rest, isMetric: true);
+                continue;
             }
 
-            at += label.Length;
-            var (key, text) = (label.Groups["key"].Value, Unescape(label.Groups["value"].Value));
+            if (key is null || !Skip(ref rest, '=') || ReadQuoted(ref rest) is not { } text || !IsAtEndOfLabel(rest))
+            {
+                return $"its labels are not like {{name=\"value\"}} from \"{Start(start.ToString())}\" on";
+            }
+
             if (key.Length > LongestText || text.Length > LongestText)
             {
                 return $"a label has at most {LongestText} characters: {Start(key)}";
@@ -167,6 +214,68 @@ internal static partial class OpenMetricsText
                 return $"a metric has at most {MostLabels} labels";
             }
         }
+    }
+
+    /// <summary>
+    /// Reads a plain or quoted name. In a quoted name, characters that a plain name can't have become underscores. This keeps names with
+    /// dots reserved for the built-in metrics.
+    /// </summary>
+    private static string? ReadName(ref ReadOnlySpan<char> rest, bool isMetric)
+    {
+        if (rest is ['"', ..])
+        {
+            var quoted = ReadQuoted(ref rest);
+            return string.IsNullOrEmpty(quoted) ? null : new string([.. quoted.Select((c, i) => IsPlain(c, i) ? c : '_')]);
+        }
+
+        var length = 0;
+        while (length < rest.Length && IsPlain(rest[length], length))
+        {
+            length++;
+        }
+
+        var name = rest[..length];
+        rest = rest[length..];
+        return name.IsEmpty ? null : name.ToString();
+
+        bool IsPlain(char c, int index) =>
+            char.IsAsciiLetter(c) || c == '_' || (c == ':' && isMetric) || (index > 0 && char.IsAsciiDigit(c));
+    }
+
+    private static string? ReadQuoted(ref ReadOnlySpan<char> rest)
+    {
+        if (!Skip(ref rest, '"'))
+        {
+            return null;
+        }
+
+        for (var end = 0; end < rest.Length; end += rest[end] == '\\' ? 2 : 1)
+        {
+            if (rest[end] == '"')
+            {
+                var text = Unescape(rest[..end].ToString());
+                rest = rest[(end + 1)..];
+                return text;
+            }
+        }
+
+        return null;
+    }
+
+    private static bool Skip(ref ReadOnlySpan<char> rest, char token)
+    {
+        var next = rest.TrimStart(Blanks);
+        var found = next.StartsWith(token);
+        rest = found ? next[1..] : rest;
+        return found;
+    }
+
+    private static bool IsAtEndOfLabel(ReadOnlySpan<char> rest) => rest.TrimStart(Blanks) is [',' or '}', ..];
+
+    private static string FirstWord(ReadOnlySpan<char> text)
+    {
+        text = text.TrimStart();
+        return (text.IndexOfAny(Blanks) is >= 0 and var end ? text[..end] : text).ToString();
     }
 
     /// <summary>A number as Prometheus writes it, 1.5e9, +Inf or NaN. Infinity has no value here.</summary>
@@ -200,15 +309,12 @@ internal static partial class OpenMetricsText
         ? text
         : Escape().Replace(text, e => e.Value[1] switch { 'n' => "\n", '\\' or '"' => e.Value[1..], _ => e.Value });
 
-    private static string Clean(string text) => SafeName.Of(Encoding.UTF8.GetBytes(text));
+    private static string Clean(string text) => SafeName.Of(text);
 
     private static string Start(string text) => Clean(text.Length > 40 ? text[..40] + "…" : text);
 
-    [GeneratedRegex(@"\G[a-zA-Z_:][a-zA-Z0-9_:]*", RegexOptions.CultureInvariant)]
-    private static partial Regex Name();
-
-    [GeneratedRegex("""\G(?<key>[a-zA-Z_][a-zA-Z0-9_]*)\s*=\s*"(?<value>([^"\\]|\\.)*)"\s*(?=[,}])""", RegexOptions.CultureInvariant)]
-    private static partial Regex Label();
+    [GeneratedRegex(@"\A#[ \t]*(?<keyword>TYPE|UNIT)[ \t]+", RegexOptions.CultureInvariant)]
+    private static partial Regex Metadata();
 
     [GeneratedRegex(@"\\.", RegexOptions.CultureInvariant)]
     private static partial Regex Escape();

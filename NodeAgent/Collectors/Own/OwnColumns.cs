@@ -2,151 +2,170 @@ namespace ClusterMonitor.NodeAgent.Collectors.Own;
 
 /// <summary>
 /// The columns of metrics that people add themselves. Each new set of columns is stored, so the set changes seldom, whatever programs
-/// print: a column stays for an hour without a value, and new ones wait for their turn.
+/// print: a column stays for an hour without a value, and changes are rate-limited for each source and for all of them together.
 /// </summary>
 internal sealed class OwnColumns
 {
-    /// <summary>The most columns, and the most characters of their names and labels. Whole machines have some hundred.</summary>
-    public const int Most = 5000;
-    public const int MostCharacters = 1 << 20;
-
-    // In ticks, which are seconds. The first changes are free: somebody is setting it up.
+    // In ticks, which are seconds. Changes within BatchInterval are merged, such as those of programs that start together.
     private const int KeepFor = 3600;
-    private const int ChangeEvery = 600;
-    private const int MostChanges = 6;
+    private const int BatchInterval = 5;
+    private const int CleanupInterval = 600;
 
-    // Above it a number has no use for decimals, and a long no room for them.
-    private const double Large = 1e12;
-    private const int Decimals = 6;
+    private static readonly RateLimit PerSource = new(Burst: 6, Interval: 600);
+    private static readonly RateLimit Overall = new(Burst: 12, Interval: 300);
 
-    private readonly Dictionary<MetricDescriptor, Column> _columns = [];
+    private readonly Dictionary<MetricDescriptor, Column> _columns = new(SeriesIdentity.Comparer);
+    private readonly Dictionary<string, long> _sourceRefilledAt = new(StringComparer.Ordinal);
     private List<Column> _order = [];
-    private long _paidUntil;
+    private long _refilledAt;
+    private long _changedAt = -BatchInterval;
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
-    /// <summary>The fault of all of them together; null: none.</summary>
-    public string? Problem { get; private set; }
-
-    /// <summary>Takes the newest values; a column that is not among them has none.</summary>
-    public void Take(long tick, IEnumerable<OwnValue> values)
+    /// <summary>Takes the newest values; a column that is not among them has none. Returns the errors.</summary>
+    /// <param name="sources">Together they must fit into <see cref="SeriesBudget.Max"/>. Of duplicate series the first is used.</param>
+    public List<string> Take(long tick, IReadOnlyList<OwnSource> sources)
     {
-        foreach (var column in _order)
+        _order.ForEach(column => column.Value = double.NaN);
+        var errors = new List<string>();
+        var owners = new Dictionary<MetricDescriptor, OwnSource>(SeriesIdentity.Comparer);
+        var pending = new List<Column>();
+        var waiting = new List<OwnSource>();
+        var incomplete = new List<OwnSource>();
+        foreach (var source in sources)
         {
-            column.Value = double.NaN;
-        }
-
-        var missing = new List<OwnValue>();
-        foreach (var (metric, value) in values)
-        {
-            if (!_columns.TryGetValue(metric, out var column))
+            var (before, isIncomplete) = (pending.Count, false);
+            string? error = null;
+            foreach (var value in source.Values)
             {
-                missing.Add(new OwnValue(metric, value));
-                continue;
+                if (!owners.TryAdd(value.Metric, source))
+                {
+                    error ??= $"{value.Metric.Name} with the same labels is also in {owners[value.Metric].Name}";
+                    continue;
+                }
+
+                var isInRange = ValueScale.IsInRange(value.Value);
+                error ??= isInRange ? null : $"{value.Metric.Name} is out of range: the magnitude of a value must be below 1e30";
+                if (Update(isInRange ? value : value with { Value = double.NaN }, tick) is { } needed)
+                {
+                    pending.Add(needed);
+                    isIncomplete |= !IsStored(needed);
+                }
             }
 
-            column.Take(value, tick);
+            errors.AddRange(error is null ? [] : [source.Describe(error)]);
+            waiting.AddRange(pending.Count == before ? [] : [source]);
+            incomplete.AddRange(isIncomplete ? [source] : []);
         }
 
-        Problem = null;
-        if ((missing.Count > 0 || _order.Exists(c => c.IsOutdated || tick - c.SeenAt > KeepFor)) && MayChange(tick))
+        if (waiting.Count > 0 && !MayChange(tick, waiting))
         {
-            Change(tick, missing);
+            errors.AddRange(incomplete.Select(s => s.Describe("new series wait up to 10 minutes, as names or labels change too often")));
         }
-        else if (missing.Count > 0)
+        else if (waiting.Count > 0 ? tick - _changedAt >= BatchInterval : IsCleanupDue(tick))
         {
-            Problem = "own metrics (new names or labels wait for 10 minutes, because they change too often)";
+            Charge(tick, waiting);
+            Change(tick, pending);
         }
+
+        return errors;
     }
 
     public void Write(Span<long> into)
     {
         for (var c = 0; c < _order.Count; c++)
         {
-            into[c] = _order[c].Stored;
+            into[c] = ValueScale.ToStored(_order[c].Value, _order[c].Scale);
         }
     }
 
-    // Six changes are free; each is paid off in ten minutes.
-    private bool MayChange(long tick)
+    public ReadingTime ReadAt(int column) => _order[column].ReadAt;
+
+    /// <summary>Stores the value in its column. Returns a new column if it has none, or needs another type, unit or scale.</summary>
+    private Column? Update(OwnValue value, long tick)
     {
-        if (_paidUntil > tick + ((MostChanges - 1) * ChangeEvery))
+        if (_columns.TryGetValue(value.Metric, out var column))
         {
-            return false;
-        }
-
-        _paidUntil = Math.Max(_paidUntil, tick) + ChangeEvery;
-        return true;
-    }
-
-    private void Change(long tick, List<OwnValue> missing)
-    {
-        foreach (var (metric, _) in _columns.Where(c => tick - c.Value.SeenAt > KeepFor).ToList())
-        {
-            _columns.Remove(metric);
-        }
-
-        var characters = _columns.Keys.Sum(Length);
-        foreach (var (metric, value) in missing)
-        {
-            characters += Length(metric);
-            if (_columns.Count == Most || characters > MostCharacters)
+            column.Value = value.Value;
+            column.ReadAt = value.ReadAt;
+            column.SeenAt = tick;
+            if (column.Metric.Kind == value.Metric.Kind && column.Metric.Unit == value.Metric.Unit
+                && ValueScale.Fits(value.Value, column.Scale))
             {
-                var left = missing.Count - missing.FindIndex(m => m.Metric == metric);
-                Problem = string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"own metrics ({left} are left out: {Most} with {MostCharacters} characters are the most)");
-                break;
+                return null;
             }
+        }
 
-            var column = new Column(metric);
-            column.Take(value, tick);
-            _columns.Add(metric, column);
+        return new Column(value.Metric, ValueScale.For(value.Value)) { Value = value.Value, ReadAt = value.ReadAt, SeenAt = tick };
+    }
+
+    /// <summary>A value that only waits for more decimals is stored rounded in the meantime, which is no error.</summary>
+    private bool IsStored(Column pending) => _columns.TryGetValue(pending.Metric, out var current)
+        && current.Metric.Kind == pending.Metric.Kind
+        && (double.IsNaN(pending.Value) || ValueScale.ToStored(pending.Value, current.Scale) != MetricValue.Missing);
+
+    private bool MayChange(long tick, List<OwnSource> waiting) =>
+        Overall.Allows(_refilledAt, tick) && waiting.Exists(s => PerSource.Allows(_sourceRefilledAt.GetValueOrDefault(s.Name), tick));
+
+    private bool IsCleanupDue(long tick) => tick - _changedAt >= CleanupInterval && _order.Exists(c => tick - c.SeenAt > KeepFor);
+
+    /// <summary>Every waiting source is charged, so sources that change constantly share one change instead of taking turns.</summary>
+    private void Charge(long tick, List<OwnSource> waiting)
+    {
+        _refilledAt = Overall.Charge(_refilledAt, tick);
+        foreach (var (name, _) in _sourceRefilledAt.Where(s => s.Value <= tick).ToList())
+        {
+            _sourceRefilledAt.Remove(name);
+        }
+
+        foreach (var source in waiting)
+        {
+            _sourceRefilledAt[source.Name] = PerSource.Charge(_sourceRefilledAt.GetValueOrDefault(source.Name), tick);
+        }
+    }
+
+    private void Change(long tick, List<Column> pending)
+    {
+        _changedAt = tick;
+        foreach (var column in pending)
+        {
+            _columns.Remove(column.Metric);
+            _columns.Add(column.Metric, column);
+        }
+
+        // Columns without a value make room for those that have one, the oldest first.
+        var size = SeriesSize.Sum(_columns.Keys.Select(SeriesSize.Of));
+        foreach (var column in _columns.Values.Where(c => c.SeenAt < tick).OrderBy(c => c.SeenAt).ToList())
+        {
+            if (tick - column.SeenAt > KeepFor || !size.FitsIn(SeriesBudget.Max))
+            {
+                _columns.Remove(column.Metric);
+                size -= SeriesSize.Of(column.Metric);
+            }
         }
 
         _order = [.. _columns.Values.OrderBy(c => c.Metric.ToString(), StringComparer.Ordinal)];
-        _order.ForEach(c => c.Fix());
         Descriptors = [.. _order.Select(c => c.Metric with { Scale = c.Scale })];
     }
 
-    private static int Length(MetricDescriptor metric) => metric.Name.Length + metric.Attributes.Sum(a => a.Key.Length + a.Value.Length);
-
-    private sealed class Column(MetricDescriptor metric)
+    /// <summary>A token bucket. Its state is the tick at which it is full again.</summary>
+    private readonly record struct RateLimit(int Burst, int Interval)
     {
-        private bool _isLarge;
-        private bool _hasDecimals;
+        public bool Allows(long refilledAt, long tick) => refilledAt <= tick + ((Burst - 1) * Interval);
 
+        public long Charge(long refilledAt, long tick) => Math.Min(Math.Max(refilledAt, tick) + Interval, tick + (Burst * Interval));
+    }
+
+    private sealed class Column(MetricDescriptor metric, int scale)
+    {
         public MetricDescriptor Metric => metric;
+
+        public int Scale => scale;
 
         public double Value { get; set; }
 
-        public long SeenAt { get; private set; }
+        public ReadingTime ReadAt { get; set; }
 
-        /// <summary>The scale in the current set of columns.</summary>
-        public int Scale { get; private set; }
-
-        /// <summary>Whether its values need another scale: whole numbers got decimals, or small ones large.</summary>
-        public bool IsOutdated => Scale != Fitting;
-
-        public long Stored
-        {
-            get
-            {
-                var scaled = Math.Round(Scale == 0 ? Value : Value * 1e6);
-                return double.IsNaN(scaled) || Math.Abs(scaled) >= long.MaxValue ? MetricValue.Missing : (long)scaled;
-            }
-        }
-
-        private int Fitting => _hasDecimals && !_isLarge ? -Decimals : 0;
-
-        public void Take(double value, long tick)
-        {
-            Value = value;
-            SeenAt = tick;
-            _isLarge |= Math.Abs(value) >= Large;
-            _hasDecimals |= !double.IsNaN(value) && value != Math.Truncate(value);
-        }
-
-        public void Fix() => Scale = Fitting;
+        public long SeenAt { get; set; }
     }
 }

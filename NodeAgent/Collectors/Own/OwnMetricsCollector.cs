@@ -1,25 +1,22 @@
-using ClusterMonitor.NodeAgent.Collectors.Linux;
-
 namespace ClusterMonitor.NodeAgent.Collectors.Own;
 
 /// <summary>Metrics that people add themselves: from folders, and from a socket. Without any of these it does nothing.</summary>
 /// <param name="folders">Owned from now on.</param>
 /// <param name="socket">Path of the socket; it is made where its folder is. Null: there is none.</param>
-internal sealed class OwnMetricsCollector(MetricFolders folders, string? socket, ILocalPrograms programs, TimeProvider time) : ICollector
+internal sealed class OwnMetricsCollector(MetricFolders folders, string? socket, ILocalPrograms programs, TimeProvider time)
+    : ICollector, ISlowCounters
 {
-    public const string TooLarge = "it has more than 1 MiB";
+    private const string AgeMetric = "own_metrics_age_seconds";
+    private const int MaxErrors = 20;
 
-    private const int SearchEvery = 60;
-    private const int ReadEvery = 5;
-    private const int MostFaults = 20;
+    // In ticks. Without news, a refresh updates the age of files and creates the columns that had to wait.
+    private const int ListenRetryInterval = 60;
+    private const int RefreshInterval = 5;
 
     private readonly OwnColumns _columns = new();
-    private readonly SlowReading<IReadOnlyList<OwnSource>> _reading = new("own-metrics", folders.Read, ReadEvery, goodFor: 120);
     private MetricSocket? _socket;
-    private OwnSource? _sent;
-    private OwnSource? _refusal;
-    private IReadOnlyList<OwnSource>? _read;
-    private bool _hasFolders;
+    private IReadOnlyList<OwnSource> _sent = [];
+    private bool _isInUse;
 
     public string Name => "own-metrics";
 
@@ -27,28 +24,22 @@ internal sealed class OwnMetricsCollector(MetricFolders folders, string? socket,
 
     public IReadOnlyList<string> Faults { get; private set; } = [];
 
+    /// <summary>Waits for the first result of every file and program. Optional; call it before the first <see cref="Read"/>.</summary>
+    public Task LoadAsync() => folders.LoadAsync();
+
     public void Read(in CollectorTick tick)
     {
-        if (tick.Number % SearchEvery == 0)
+        var sent = _socket is null && socket is not null && tick.Number % ListenRetryInterval == 0 ? Listen(socket) : _socket?.TakeNews();
+        _sent = sent ?? _sent;
+        if (folders.Poll(tick.Number) || sent is not null || (_isInUse && tick.Number % RefreshInterval == 0))
         {
-            _hasFolders = folders.AreThere;
-            if (_socket is null && socket is not null)
-            {
-                Listen(socket);
-            }
-        }
-
-        var read = _hasFolders ? _reading.Newest(tick.Number) : null;
-        var sent = _refusal ?? _socket?.TakeNews() ?? _sent;
-        if (!ReferenceEquals(read, _read) || !ReferenceEquals(sent, _sent))
-        {
-            _read = read;
-            _sent = sent;
-            Take(tick.Number, [.. read ?? [], .. sent is null ? [] : new[] { sent }]);
+            Refresh(tick.Number);
         }
     }
 
     public void Write(Span<long> values) => _columns.Write(values);
+
+    public ReadingTime ReadAt(int column) => _columns.ReadAt(column);
 
     public void Dispose()
     {
@@ -57,33 +48,48 @@ internal sealed class OwnMetricsCollector(MetricFolders folders, string? socket,
         _socket = null;
     }
 
-    private void Listen(string path)
+    private IReadOnlyList<OwnSource> Listen(string path)
     {
         try
         {
             _socket = MetricSocket.Open(path, programs, time);
-            _refusal = null;
+            return [];
         }
-        catch (Exception e) when (e is SocketException or IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is SocketException or IOException or UnauthorizedAccessException or ArgumentException)
         {
-            _refusal = new OwnSource("socket", [], $"{path}: {e.Message}");
+            return [new OwnSource(MetricSocket.SourceName, [], $"{path}: {e.Message}")];
         }
     }
 
-    private void Take(long tick, IReadOnlyList<OwnSource> sources)
+    private void Refresh(long tick)
     {
-        var from = new Dictionary<MetricDescriptor, OwnSource>();
-        var faults = sources.Select(s => s.Problem).OfType<string>().ToList();
-        foreach (var source in sources)
+        var sources = SeriesBudget.Fit([.. folders.Sources.Select(WithAge)], _sent);
+        List<string> errors =
+        [
+            .. sources.Where(s => s.Fault is not null).Select(s => s.Describe(s.Fault!)),
+            .. sources.Where(s => s.Dropped > 0).Select(s => s.Describe(SeriesBudget.DescribeOverflow(s))),
+            .. _columns.Take(tick, sources),
+        ];
+        if (errors.Count > MaxErrors)
         {
-            var twice = source.Values.Where(v => !from.TryAdd(v.Metric, source)).Select(v => v.Metric).FirstOrDefault();
-            if (twice is not null)
-            {
-                faults.Add($"{source.Name} ({twice.Name} with the same labels is also in {from[twice].Name})");
-            }
+            var more = errors.Count - MaxErrors;
+            errors = [.. errors.Take(MaxErrors), string.Create(CultureInfo.InvariantCulture, $"{Name} ({more} more errors)")];
         }
 
-        _columns.Take(tick, sources.SelectMany(s => s.Values).DistinctBy(v => v.Metric));
-        Faults = [.. faults.Concat(_columns.Problem is { } problem ? [problem] : []).Take(MostFaults)];
+        Faults = errors.SequenceEqual(Faults) ? Faults : errors;
+        _isInUse = sources.Count > 0 || !Descriptors.IsEmpty;
+    }
+
+    /// <summary>Adds the age of a file, in whole minutes. It comes first, so that trimming keeps it.</summary>
+    private OwnSource WithAge(OwnSource source)
+    {
+        if (source.WrittenAt is not { } written)
+        {
+            return source;
+        }
+
+        var minutes = Math.Max(0, Math.Floor((time.GetUtcNow() - written).TotalMinutes));
+        var age = MetricDescriptor.Of(AgeMetric, "s", MetricKind.Gauge, 0, ("file", source.Name));
+        return source with { Values = source.Values.Insert(0, new OwnValue(age, minutes * 60)) };
     }
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.Versioning;
 using Microsoft.Win32.SafeHandles;
@@ -19,7 +20,28 @@ internal sealed class WindowsPrograms : ILocalPrograms
 
     public SafeFileHandle Open(string path) => File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
 
-    public ProcessStartInfo? Run(string path) => Path.GetExtension(path).ToLowerInvariant() switch
+    public bool IsProgram(string path) => StartInfoFor(path) is not null;
+
+    public RunningProgram Start(string path)
+    {
+        var start = StartInfoFor(path) ?? throw new ArgumentException($"{path} is not a program", nameof(path));
+        start.WorkingDirectory = "/";
+        return Start(start);
+    }
+
+    public RunningProgram StartShell(string command) => Start(Cmd($"{command} 2>&1"));
+
+    /// <summary>Windows tells all programs of a terminal by itself.</summary>
+    public void End(Process program)
+    {
+    }
+
+    public IDisposable? Listen(string place, int mostBytes, Action<ReadOnlyMemory<byte>, uint?> take) =>
+        new MessagePipe(place, mostBytes, message => take(message, null));
+
+    public bool Send(string place, byte[] message) => MessagePipe.Send(place, message);
+
+    private static ProcessStartInfo? StartInfoFor(string path) => Path.GetExtension(path).ToLowerInvariant() switch
     {
         ".exe" => new(path) { CreateNoWindow = true },
         ".cmd" or ".bat" => Cmd($"\"{path}\""),
@@ -30,16 +52,38 @@ internal sealed class WindowsPrograms : ILocalPrograms
         _ => null,
     };
 
-    public ProcessStartInfo Shell(string command) => Cmd($"{command} 2>&1");
-
-    /// <summary>Windows tells all programs of a terminal by itself.</summary>
-    public void End(Process program)
+    private static RunningProgram Start(ProcessStartInfo start)
     {
+        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+        start.Environment.Clear();
+        foreach (var (name, value) in PlainEnvironment.Variables)
+        {
+            start.Environment[name] = value;
+        }
+
+        var process = Process.Start(start)!;
+        process.StandardInput.Close();
+        return new RunningProgram(
+            process.StandardOutput.BaseStream, process.StandardError.BaseStream, ExitCodeAsync(process), () => Kill(process), process);
     }
 
-    public IDisposable? Listen(string place, int mostBytes, Action<ReadOnlyMemory<byte>> take) => new MessagePipe(place, mostBytes, take);
+    private static async Task<int> ExitCodeAsync(Process process)
+    {
+        await process.WaitForExitAsync().ConfigureAwait(false);
+        return process.ExitCode;
+    }
 
-    public bool Send(string place, byte[] message) => MessagePipe.Send(place, message);
+    private static void Kill(Process process)
+    {
+        try
+        {
+            process.Kill(entireProcessTree: true);
+        }
+        catch (Exception e) when (e is InvalidOperationException or Win32Exception or AggregateException)
+        {
+            // It has just exited, or a descendant belongs to another user.
+        }
+    }
 
     /// <summary>With these options it takes all between the first quote and the last as it is.</summary>
     private static ProcessStartInfo Cmd(string command) => new(Path.Combine(s_system, "cmd.exe"))

@@ -52,6 +52,7 @@ public sealed class ReferenceTests
         ["monitor.agent.deeds"] = "",
         ["monitor.agent.metrics"] =
             """["/etc/clustermonitor/metrics", "/var/lib/prometheus/node-exporter", "/var/lib/node_exporter/textfile_collector"]""",
+        ["monitor.agent.metrics-textfiles"] = "[]",
         ["monitor.agent.metrics-socket"] = "/run/clustermonitor/metrics",
         ["monitor.dashboard.seed"] = "127.0.0.1:4053",
         ["monitor.dashboard.colors"] = "auto",

@@ -22,8 +22,18 @@ public sealed class LocalProberTests
     [InlineData("exit 1", CheckOutcome.Bad, "exit code 1")]
     [InlineData("cat; printf '\\033[31mred'", CheckOutcome.Good, "\\u001b[31mred")]
     [InlineData("yes | head -c 3000000", CheckOutcome.Good, "y")]
+    [InlineData("(yes 2>&3 | head -n 1 >/dev/null) 3>&1; echo no broken pipe", CheckOutcome.Good, "no broken pipe")]
+    [InlineData("(while echo; do sleep 0.1; done) & echo started", CheckOutcome.Good, "started")]
     public async Task A_command_of_the_owner_says_it_by_its_exit_code_and_first_line(string command, CheckOutcome outcome, string reason) =>
         await Looks.LookAsync(Looks.Task(CheckKind.Command, "own"), Rights(command)).IsAsync(outcome, reason);
+
+    [Fact]
+    public async Task A_command_does_not_inherit_the_agents_secrets()
+    {
+        Environment.SetEnvironmentVariable("CHECK_TEST_SECRET", "swordfish");
+        await Looks.LookAsync(Looks.Task(CheckKind.Command, "own"), Rights("echo ${CHECK_TEST_SECRET-unset} ${PATH:+path}"))
+            .IsAsync(CheckOutcome.Good, "unset path");
+    }
 
     [Fact]
     public async Task A_command_that_hangs_is_ended_with_all_that_it_started()
@@ -31,7 +41,7 @@ public sealed class LocalProberTests
         var folder = Directory.CreateTempSubdirectory();
         var pid = Path.Combine(folder.FullName, "pid");
         var task = Looks.Task(CheckKind.Command, "own", t => t.TimeoutMs = 1000);
-        await Looks.LookAsync(task, Rights($"sleep 1000 & echo $! > {pid}; wait")).IsBadAsync("command timed out after 1s");
+        await Looks.LookAsync(task, Rights($"(sleep 1000 & echo $! > {pid}); sleep 1000")).IsBadAsync("command timed out after 1s");
         var sleeper = $"/proc/{File.ReadAllText(pid).Trim()}/cmdline";
         Assert.True(SpinWait.SpinUntil(() => !File.Exists(sleeper) || File.ReadAllText(sleeper).Length == 0, TimeSpan.FromSeconds(20)));
         folder.Delete(recursive: true);

@@ -66,7 +66,8 @@ public sealed class MeasurementsTests : IDisposable
         static string Quoted(IEnumerable<string> words) => string.Join(", ", words.Select(w => $"`{w}`"));
     }
 
-    private OwnMetricsCollector Own() => new(new MetricFolders([], Programs, TimeProvider.System), null, Programs, TimeProvider.System);
+    private OwnMetricsCollector Own() =>
+        new(new MetricFolders([], [], Programs, TimeProvider.System), null, Programs, TimeProvider.System);
 
     private IEnumerable<(MetricDescriptor Metric, string Source)> Measured()
     {

@@ -1,12 +1,12 @@
 using System.Net.Sockets;
 using ClusterMonitor.NodeAgent.Collectors.Own;
+using static ClusterMonitor.NodeAgent.Tests.Collectors.CustomMetricsRig;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
 public sealed class OwnMetricsTests : IDisposable
 {
-    private readonly KernelTree _tree = new();
-    private readonly List<string> _log = [];
+    private readonly CustomMetricsRig _rig = new();
 
     [Theory]
     [InlineData("jobs 17", "jobs", "", MetricKind.Gauge, 17)]
@@ -18,9 +18,14 @@ public sealed class OwnMetricsTests : IDisposable
     [InlineData("# TYPE a counter\n# UNIT a seconds\na 9\n# EOF\nbehind it", "a", "s", MetricKind.Counter, 9)]
     [InlineData("# TYPE took histogram\ntook_bucket{le=\"+Inf\"} 3", "took_bucket{le=+Inf}", "", MetricKind.Counter, 3)]
     [InlineData("\uFEFFtemperature_celsius +Inf", "temperature_celsius", "Cel", MetricKind.Gauge, double.NaN)]
+    [InlineData("jobs {disk=\"sda\"} 2", "jobs{disk=sda}", "", MetricKind.Gauge, 2)]
+    [InlineData("jobs\t{\ta\t=\t\"b\"\t,\tc=\"d\\\"\"\t}\t2\t17", "jobs{a=b,c=d\"}", "", MetricKind.Gauge, 2)]
+    [InlineData("#\tTYPE\ttabbed\tcounter\ntabbed 3", "tabbed", "", MetricKind.Counter, 3)]
+    [InlineData("# TYPE \"a.b c\" counter\n{\"a.b c\", \"d.e\"=\"f.g\"} 4", "a_b_c{d_e=f.g}", "", MetricKind.Counter, 4)]
+    [InlineData("{\"system.uptime\"} 1", "system_uptime", "", MetricKind.Gauge, 1)]
     public void Lines_are_read_as_Prometheus_and_people_write_them(string text, string metric, string unit, MetricKind kind, double value)
     {
-        var source = OpenMetricsText.Read("test", text);
+        var source = Parse(text);
         Assert.Null(source.Fault);
         var read = Assert.Single(source.Values);
         Assert.Equal((metric, unit, kind, value), (read.Metric.ToString(), read.Metric.Unit, read.Metric.Kind, read.Value));
@@ -34,8 +39,12 @@ public sealed class OwnMetricsTests : IDisposable
     [InlineData("jobs{queue=\"mail\" 3", "line 1: its labels are not like")]
     [InlineData("jobs 3\njobs 4", "line 2: the same name and labels are above")]
     [InlineData("a\nb\nc 1\n<html>", "3 bad lines, the first is line 1: a has no value")]
+    [InlineData("jobs 3\n# TYPE jobs counter\njobs 4", "line 3: the same name and labels are above")]
+    [InlineData("{a=\"b\"} 3", "line 1: \"{a=\"b\"} 3\" doesn't start with")]
+    [InlineData("jobs{\"other\"} 3", "line 1: its labels are not like")]
+    [InlineData("j\0o\0b\0s\0 \03\0", "line 1: it contains null bytes; UTF-16 needs a byte-order mark")]
     public void A_bad_line_is_named_and_counted(string text, string fault) =>
-        Assert.StartsWith(fault, OpenMetricsText.Read("test", text).Fault, StringComparison.Ordinal);
+        Assert.StartsWith(fault, Parse(text).Fault, StringComparison.Ordinal);
 
     [Fact]
     public void Whatever_a_program_prints_is_metrics_that_a_seed_accepts_or_a_fault()
@@ -49,7 +58,7 @@ public sealed class OwnMetricsTests : IDisposable
         {
             var dice = new Random(seed);
             var text = string.Concat(Enumerable.Range(0, dice.Next(60)).Select(_ => parts[dice.Next(parts.Length)]));
-            var source = OpenMetricsText.Read("test", text);
+            var source = Parse(text);
             var schema = new MetricSchema(source.Values.Select(v => v.Metric));
             Assert.Equal(schema.Hash, MetricSchema.FromProto(schema.ToProto()).Hash);
             var isEmpty = text.Split('\n').All(l => l.Trim() is "" or ['#', ..]);
@@ -58,65 +67,17 @@ public sealed class OwnMetricsTests : IDisposable
     }
 
     [Fact]
-    public void Labels_that_change_all_the_time_do_not_make_a_set_of_columns_each_minute()
-    {
-        var columns = new OwnColumns();
-        var (sets, before) = (0, columns.Descriptors);
-        for (var minute = 0; minute < 24 * 60; minute++)
-        {
-            columns.Take(minute * 60, OpenMetricsText.Read("test", $"jobs{{pid=\"{minute}\"}} 1\nsteady 2").Values);
-            sets += before == columns.Descriptors ? 0 : 1;
-            before = columns.Descriptors;
-        }
-
-        Assert.InRange(sets, 100, (24 * 6) + 6);
-        Assert.InRange(columns.Descriptors.Length, 2, 62);
-        Assert.Contains("change too often", columns.Problem, StringComparison.Ordinal);
-        Assert.Contains(columns.Descriptors, d => d.Name == "steady");
-    }
-
-    [Fact]
-    public void A_value_keeps_its_decimals_and_a_column_that_is_gone_stays_for_an_hour()
-    {
-        var columns = new OwnColumns();
-        Assert.Equal(["a=1"], Take(0, "a 1"));
-        Assert.Equal(["a=1.5", "b=-0.000001"], Take(60, "a 1.5\nb -1e-6"));
-        Assert.Equal(["a=2", "b=NaN"], Take(120, "a 2"));
-        Assert.Equal(["a=12345678901234", "b=NaN"], Take(180, "a 12345678901234.5"));
-        Assert.Equal(["a=1"], Take(3800, "a 1"));
-        Assert.Equal(["a=NaN"], Take(3860, "a 1e30"));
-
-        IEnumerable<string> Take(long tick, string text)
-        {
-            columns.Take(tick, OpenMetricsText.Read("test", text).Values);
-            var values = new long[columns.Descriptors.Length];
-            columns.Write(values);
-            return columns.Descriptors.Select((d, i) => FormattableString.Invariant($"{d}={d.ToDouble(values[i]):0.######}"));
-        }
-    }
-
-    [Fact]
-    public void More_columns_than_there_is_room_for_are_left_out_and_counted()
-    {
-        var columns = new OwnColumns();
-        var text = string.Concat(Enumerable.Range(0, OwnColumns.Most + 7).Select(i => $"a{i} 1\n"));
-        columns.Take(0, OpenMetricsText.Read("test", text).Values);
-        Assert.Equal(OwnColumns.Most, columns.Descriptors.Length);
-        Assert.Contains("(7 are left out", columns.Problem, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public void Programs_and_files_give_columns_and_their_faults_are_named()
     {
-        Program("queue.sh", "#!/bin/sh\necho 'jobs 17'\necho bad");
-        Program("fails.sh", "#!/bin/sh\necho 'half 1'\necho 'no such table' >&2\nexit 3");
-        Program("script.sh", "echo 'jobs 17'");
-        Program("large.sh", "#!/bin/sh\nhead -c 10000000 /dev/zero");
-        Program("others.sh", "#!/bin/sh\necho 'never 1'", UnixFileMode.OtherWrite);
-        Program("notes.sh~", "#!/bin/sh\necho 'never 1'");
-        _tree.With("metrics/backup.prom", "size_bytes 1.5\njobs 3\n").With("metrics/README", "no program");
-        using var set = Set();
-        Until(set, () => set.Failed.Count >= 6);
+        _rig.Program("queue.sh", "#!/bin/sh\necho 'jobs 17'\necho bad");
+        _rig.Program("fails.sh", "#!/bin/sh\necho 'half 1'\necho 'no such table' >&2\nexit 3");
+        _rig.Program("script.sh", "echo 'jobs 17'");
+        _rig.Program("large.sh", "#!/bin/sh\nhead -c 10000000 /dev/zero");
+        var others = _rig.Program("others.sh", "#!/bin/sh\necho 'never 1'", UnixFileMode.OtherWrite);
+        _rig.Program("notes.sh~", "#!/bin/sh\necho 'never 1'");
+        _rig.Tree.With("metrics/backup.prom", "size_bytes 1.5\njobs 3\n").With("metrics/README", "no program");
+        using var set = _rig.Set();
+        Until(set, () => set.Failed.Count >= 6 && set.Schema.Count == 3);
         Assert.Equal(["jobs", "own_metrics_age_seconds", "size_bytes"], set.Schema.Descriptors.Select(d => d.Name));
         Assert.Equal([17, 0, 1_500_000], set.Collect().Values);
         Assert.Equal(
@@ -124,12 +85,13 @@ public sealed class OwnMetricsTests : IDisposable
                 "backup.prom (jobs with the same labels is also in queue.sh)",
                 "fails.sh (exit code 3: no such table)",
                 "large.sh (it has more than 1 MiB)",
-                "others.sh (it isn't run, as other users may change it or its folder: take that right away with chmod o-w)",
+                $"others.sh (not run: {others} is writable by other users; run chmod go-w {others})",
                 "queue.sh (line 2: bad has no value)",
                 "script.sh (it can't be started: its first line must be like #!/bin/sh)",
             ],
             set.Failed.Order(StringComparer.Ordinal));
-        Assert.Equal(6, _log.Count);
+        Assert.Equal(6, _rig.Log.Count);
+        Assert.Contains("collector own-metrics reports an error: queue.sh (line 2: bad has no value)", _rig.Log);
     }
 
     [Fact]
@@ -137,9 +99,10 @@ public sealed class OwnMetricsTests : IDisposable
     {
         // Not in the machine's folder, which is deleted when another run may have started.
         var pids = Path.GetTempFileName();
-        Program("hangs.5s.sh", $"#!/bin/sh\n[ -s {pids} ] && exec sleep 1000\nsleep 1000 &\necho $! $$ > {pids}\nwait");
-        Program("works.sh", "#!/bin/sh\necho 'works 1'");
-        using var set = Set();
+        var children = "orphan=$(sleep 1000 >/dev/null & echo $!)\nsetsid sleep 1000 &";
+        _rig.Program("hangs.5s.sh", $"#!/bin/sh\n[ -s {pids} ] && exec sleep 1000\n{children}\necho $orphan $! $$ > {pids}\nwait");
+        _rig.Program("works.sh", "#!/bin/sh\necho 'works 1'");
+        using var set = _rig.Set();
         Until(set, () => new FileInfo(pids).Length > 0 && set.Schema.Count == 1);
         Until(set, () => set.Failed.Count > 0);
         Assert.Equal(["hangs.5s.sh (ended, as it ran for longer than 5 s)"], set.Failed);
@@ -154,8 +117,8 @@ public sealed class OwnMetricsTests : IDisposable
     [Fact]
     public void A_program_that_starts_another_in_the_background_has_its_values_at_once()
     {
-        Program("starts.5s.sh", "#!/bin/sh\nsleep 8 &\necho 'works 1'");
-        using var set = Set();
+        _rig.Program("starts.5s.sh", "#!/bin/sh\nsleep 8 &\necho 'works 1'");
+        using var set = _rig.Set();
         Until(set, () => set.Schema.Count == 1);
         Assert.Empty(set.Failed);
     }
@@ -172,9 +135,9 @@ public sealed class OwnMetricsTests : IDisposable
     [Fact]
     public void Any_program_may_send_metrics_and_a_second_agent_does_not_take_the_socket()
     {
-        var path = Path.Combine(_tree.Root, "metrics.socket");
+        var path = Path.Combine(_rig.Tree.Root, "metrics.socket");
         File.WriteAllText(path, ""); // left by an agent that was killed
-        using var set = Set(path);
+        using var set = _rig.Set(path);
         set.Collect();
         using (var sender = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified))
         {
@@ -186,38 +149,11 @@ public sealed class OwnMetricsTests : IDisposable
         }
 
         Assert.Equal([17, 3], set.Collect().Values);
-        Assert.Equal(["socket (line 2: nonsense has no value)"], set.Failed);
-        using var second = Set(path);
+        Assert.Equal([$"socket, uid {UserId} (line 2: nonsense has no value)"], set.Failed);
+        using var second = _rig.Set(path);
         second.Collect();
         Assert.Equal([$"socket ({path}: another agent of this machine has it)"], second.Failed);
     }
 
-    public void Dispose() => _tree.Dispose();
-
-    /// <summary>Collects until a condition is true, 50 times a second: values become too old by their ticks.</summary>
-    private static void Until(CollectorSet set, Func<bool> condition)
-    {
-        for (var tick = 0; tick < 1500 && !condition(); tick++)
-        {
-            set.Collect();
-            SpinWait.SpinUntil(condition, 20);
-        }
-
-        Assert.True(condition(), $"{set.Schema.Count} columns, failed: {string.Join(", ", set.Failed)}");
-    }
-
-    private CollectorSet Set(string? socket = null)
-    {
-        var (time, programs) = (TimeProvider.System, new LinuxPrograms(""));
-        return new CollectorSet(
-            [new OwnMetricsCollector(new MetricFolders([Path.Combine(_tree.Root, "metrics")], programs, time), socket, programs, time)],
-            time,
-            _log.Add);
-    }
-
-    private void Program(string name, string text, UnixFileMode more = default)
-    {
-        _tree.With($"metrics/{name}", text + "\n");
-        File.SetUnixFileMode(Path.Combine(_tree.Root, "metrics", name), FileModes.OwnerFolder | more);
-    }
+    public void Dispose() => _rig.Dispose();
 }
