@@ -17,6 +17,8 @@ internal sealed record AlertDependencies(
 {
     public ICanTell Peers { get; init; } = ActorRefs.Nobody;
 
+    public JournalHealth Journal { get; init; } = new();
+
     /// <summary>Writes the reports that are due.</summary>
     public ICanTell Reports { get; init; } = ActorRefs.Nobody;
 

@@ -120,9 +120,9 @@ internal sealed class AlertEngine
     }
 
     /// <param name="diskUsed">How full its disk is, 0 to 1; NaN = not known.</param>
-    public void Measure(double diskUsed, Moment now)
+    public void Measure(double diskUsed, Moment now, bool isDatabaseUp = true)
     {
-        Evaluator.Seed(SeedMetrics.Seed(now.WallMs, diskUsed, _lagMs), now);
+        Evaluator.Seed(SeedMetrics.Seed(now.WallMs, diskUsed, _lagMs, isDatabaseUp), now);
         _lagMs = 0;
         _isChanged |= Evaluator.AnyHeld; // a maintenance may be over: alerts that outlast it are sent
     }

@@ -254,7 +254,7 @@ internal sealed partial class AlertSupervisor : BookSupervisor<AlertBook>
             _ =>
             {
                 ReadRules();
-                _engine.Measure(_needs.DiskUsed(), Now);
+                _engine.Measure(_needs.DiskUsed(), Now, isDatabaseUp: !_needs.Journal.IsFailing);
                 FollowCalendar(Now);
                 FollowActions();
                 _engine.Sweep(Now);
