@@ -1,4 +1,6 @@
 using System.CommandLine;
+using ClusterMonitor.Seed.Alerts;
+using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed;
 
@@ -59,11 +61,7 @@ internal static class MaintenanceCommand
             var inZone = Of(zone) is { Length: > 0 } chosen ? chosen : run.Context.Time.LocalTimeZone.Id;
             var draft = new MaintenanceDraft(nodes, Of(every), Of(at), time, inZone, Of(why)) { Public = Of(page) };
             var keep = draft.ToCommand(Of(name), "", out var problem) ?? throw new UsageError(problem!);
-            return run.CommandAsync(who =>
-            {
-                keep.Who = who;
-                return keep;
-            });
+            return ScheduleAsync(run, keep);
         });
     }
 
@@ -74,6 +72,20 @@ internal static class MaintenanceCommand
     {
         HoconUnits.TryDuration(length, out var time);
         return run.CommandAsync(who => new SetMaintenance { Node = node, ForMs = (long)time.TotalMilliseconds, Why = why, Who = who });
+    }
+
+    private static async Task<int> ScheduleAsync(ProgramRun run, KeepMaintenance keep)
+    {
+        await using var link = run.OpenLink();
+        var names = await UnmatchedNames.ReadAsync(link, RuleSet.Empty).ConfigureAwait(false);
+        keep.Who = Viewer.Name(run.Context.Environment.GetValueOrDefault);
+        var done = await link.AskAsync<OperatorDone>(keep).ConfigureAwait(false);
+        foreach (var warning in names.In(RuleReader.ReadNodes(new ConfigBlock(HoconReader.Read(keep.Maintenance, keep.Name), keep.Name))))
+        {
+            run.Context.Complain(warning);
+        }
+
+        return await run.PrintAsync(done.Text).ConfigureAwait(false);
     }
 
     private static async Task<int> ListAsync(ProgramRun run)

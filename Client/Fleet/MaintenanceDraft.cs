@@ -46,7 +46,10 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string At, st
 
         // Seeds of earlier releases know only `to`, which reaches up to a day.
         var end = length > TimeSpan.FromDays(1) ? ("for", For) : ("to", Text(from.Add(length)));
-        (string Key, string Value)[] fields = [("from", Text(from)), end, ("zone", Zone), ("why", Why), ("public", Public)];
+        (string Key, string Value)[] fields =
+        [
+            ("from", Text(from)), end, ("zone", Zone), ("why", OperatorText.Truncate(Why)), ("public", OperatorText.Truncate(Public)),
+        ];
         var here = new HoconOrigin("", 0, 0);
         var block = new HoconObject(
             [

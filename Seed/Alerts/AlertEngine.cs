@@ -12,6 +12,8 @@ namespace ClusterMonitor.Seed.Alerts;
 /// </summary>
 internal sealed class AlertEngine
 {
+    private const string NotCovered = "the rule no longer covers it";
+
     private readonly SortedDictionary<string, ReceiverTrouble> _troubles = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _unwatchedSince = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _bootTimes = new(StringComparer.Ordinal);
@@ -64,11 +66,7 @@ internal sealed class AlertEngine
     {
         var rules = Evaluator.Rules;
         End(a => a.Rule != Rule.ReceiverBroken && rules.Find(a.Rule) is null, "the rule was removed", now);
-        End(
-            a => a.Rule != Rule.ReceiverBroken && a.NodeId != AlertKey.SeedNode && rules.Find(a.Rule) is { } rule
-                && !rule.Nodes.Fit(a.Node, a.Labels),
-            "the rule no longer covers it",
-            now);
+        End(a => a.Rule != Rule.ReceiverBroken && !Evaluator.Covers(a), NotCovered, now);
         End(
             a => a.Rule == Rule.ReceiverBroken && !rules.Receivers.ContainsKey(a.Attributes.GetValueOrDefault(AlertLife.Receiver, "")),
             "the receiver was removed",
@@ -135,7 +133,7 @@ internal sealed class AlertEngine
         return request switch
         {
             AckAlert ack => Life.Acknowledge(ack, now),
-            SetSilence set => Life.Silence(set, now),
+            SetSilence set => Silence(set, now),
             EndSilence end => Life.Unsilence(end, now),
             _ => throw new ArgumentException($"no command: {request.Descriptor.Name}", nameof(request)),
         };
@@ -166,7 +164,15 @@ internal sealed class AlertEngine
         Evaluator.Sweep(now);
         foreach (var alert in Book.Open.Values.Where(a => a.Rule != Rule.ReceiverBroken).ToList())
         {
-            if (Evaluator.IsEvaluated(AlertBook.KeyOf(alert)) is not false)
+            var isEvaluated = Evaluator.IsEvaluated(AlertBook.KeyOf(alert));
+            if (isEvaluated is not true && !Evaluator.Covers(alert))
+            {
+                // The node has another name or other labels now.
+                _unwatchedSince.Remove(alert.Id);
+                Life.End(alert, NotCovered, now);
+                _isChanged = true;
+            }
+            else if (isEvaluated is not false)
             {
                 _unwatchedSince.Remove(alert.Id);
             }
@@ -227,6 +233,18 @@ internal sealed class AlertEngine
 
     /// <summary>Events since this was last called, to be journalled in this order.</summary>
     public IReadOnlyList<IMessage> TakeEvents() => Life.Take();
+
+    /// <summary>A silence that matches nothing is still set: it may be meant for a node that is about to join.</summary>
+    private IMessage Silence(SetSilence set, Moment now)
+    {
+        var answer = Life.Silence(set, now);
+        if (answer is OperatorDone done)
+        {
+            done.Text += string.Concat(new UnmatchedNames(Evaluator.Rules, [.. Evaluator.Subjects]).In(set).Select(w => $". Warning: {w}"));
+        }
+
+        return answer;
+    }
 
     private void End(Func<AlertInfo, bool> which, string why, Moment now)
     {

@@ -25,6 +25,7 @@ internal sealed partial class AlertSupervisor : BookSupervisor<AlertBook>
     private readonly AlertTable _table;
     private readonly WaitingViewers<AlertsFrame> _viewers;
     private readonly RulesInForce _rules;
+    private readonly UnmatchedNameMonitor _names;
     private readonly TrendPasts _pasts;
     private readonly AfterWriting _afterWriting;
     private readonly IActorRef _signOfLife;
@@ -43,6 +44,7 @@ internal sealed partial class AlertSupervisor : BookSupervisor<AlertBook>
         _table = new AlertTable(settings.SeedIncarnation);
         _viewers = new WaitingViewers<AlertsFrame>(settings.SeedIncarnation, known => _table.FrameSince(known, Now.WallMs), this);
         _rules = new RulesInForce(needs.File, _log);
+        _names = new UnmatchedNameMonitor(_log, text => needs.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-names", text), Self));
         _pasts = new TrendPasts(needs.History);
         _afterWriting = new AfterWriting((long)settings.WritePatience.TotalMilliseconds);
         _signOfLife = StartSignOfLife(needs);
@@ -144,6 +146,7 @@ internal sealed partial class AlertSupervisor : BookSupervisor<AlertBook>
     private void BeginRole()
     {
         _engine.GoOn(Book, Now);
+        _names.Reset(Now);
         Become(Follows ? Follow : Speak);
         ShowLife();
         ReadRules();
@@ -258,6 +261,7 @@ internal sealed partial class AlertSupervisor : BookSupervisor<AlertBook>
                 FollowCalendar(Now);
                 FollowActions();
                 _engine.Sweep(Now);
+                _names.Check(_engine.Evaluator, Now);
             },
             time => time == Time.Read);
         ReceiveAny(_ => { }); // membership sends the fleet and alerts the same

@@ -62,6 +62,7 @@ internal sealed class DashboardDoor : ReceiveActor, IWithTimers
         PassOn<DoAction>(actions);
         Receive<MachineAction>(actions.Forward);
         Receive<RepairBegun>(actions.Forward);
+        Receive<WarningRaised>(warning => needs.Fleet.Tell(warning, Self));
         Receive<RefusedPeer>(refused => membership.Tell(new PeerRefused(refused.Name, refused.Who, refused.Reason)));
         PassOn<ActionNext>(actions);
         PassOn<ActionStop>(actions);

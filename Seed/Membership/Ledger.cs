@@ -46,7 +46,7 @@ internal sealed class Ledger
     public MaintenanceSet? MaintenanceAt(long nowMs) =>
         Maintenance is [.., var last] && nowMs >= last.FromMs && nowMs < last.ToMs ? last : null;
 
-    /// <summary>When the node left, if it has been left or in maintenance ever since; otherwise null. 0: before the oldest transition.</summary>
+    /// <summary>When the node left, if it has not been back since; otherwise null. 0: before the oldest transition.</summary>
     public long? LeftAtMs()
     {
         long? leftAtMs = null;

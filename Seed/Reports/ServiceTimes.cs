@@ -7,7 +7,21 @@ internal static class ServiceTimes
     public static ServicesPast Read(ServicesQuery query, IReadOnlyList<Life> nodes, IReadOnlyList<Life> checks, long nowMs)
     {
         var rows = nodes.Select(n => (Row: FleetRow.Of(new FleetNode { NodeId = n.Id, Identity = n.Identity }), n.Spans)).ToList();
-        return new ServicesPast { Services = { query.Services.Select(s => Of(SpansOf(s), s.Needs, nowMs)) } };
+        var past = new ServicesPast { Services = { query.Services.Select(s => Of(SpansOf(s), s.Needs, nowMs)) } };
+        var currentNodes = rows.Where(n => n.Spans is not [.., var last] || last.ToMs >= nowMs).Select(n => n.Row).ToList();
+        var currentChecks = checks
+            .Where(c => c.Spans is not [.., { State: AvailabilityState.AvailabilityLeft }])
+            .Select(c => c.Name)
+            .ToList();
+        foreach (var (index, parts) in query.Services.Index())
+        {
+            if (Unmatched(parts, currentNodes, currentChecks) is { } warning)
+            {
+                past.Unmatched[index] = warning;
+            }
+        }
+
+        return past;
 
         IEnumerable<LedgerSpan> SpansOf(ServiceParts parts)
         {
@@ -97,6 +111,23 @@ internal static class ServiceTimes
         var away = past.Spells.Where(s => s.State is ServiceState.Limited or ServiceState.Down).Sum(s => s.Within(begin, toMs));
         var counted = toMs - begin - excused;
         return counted <= 0 ? double.NaN : (double)(counted - away) / counted;
+    }
+
+    private static string? Unmatched(ServiceParts parts, List<FleetRow> nodes, List<string> checks)
+    {
+        if (parts.Check.Length + parts.Node.Length == 0)
+        {
+            return nodes.Exists(NodeFilter.Parse(parts.Nodes).Matches) ? null : $"no node matches \"{parts.Nodes}\"";
+        }
+
+        var (noun, name, names) = parts.Check.Length > 0
+            ? ("check", parts.Check, checks)
+            : ("node", parts.Node, nodes.ConvertAll(n => n.Name));
+
+        // Checks are named after their host by default, so a name often lacks only its domain.
+        var longer = names.Find(n => n.StartsWith(name + ".", StringComparison.OrdinalIgnoreCase));
+        return names.Contains(name) ? null
+            : $"no {noun} is named \"{name}\"{(longer is null ? Nearest.Hint(name, names) : $"; did you mean {longer}?")}";
     }
 
     /// <param name="nodes">Number of its nodes in each <see cref="AvailabilityState"/>.</param>

@@ -17,4 +17,8 @@ internal abstract record Condition
 
     /// <summary>The level whose time <c>{trend}</c> predicts.</summary>
     public virtual double Goal => 1;
+
+    /// <summary>The same condition with another threshold, if it has one.</summary>
+    /// <param name="clear">The value at which an alert ends; null: it follows the threshold.</param>
+    public virtual Condition WithThreshold(double threshold, double? clear) => this;
 }

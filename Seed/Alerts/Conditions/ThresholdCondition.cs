@@ -22,11 +22,29 @@ internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool
         var (metric, attributes, sum) = ReadColumns(fields);
         var above = fields.Has("above");
         var threshold = fields.Quantity(above ? "above" : "below")!.Value;
+        return new ThresholdCondition(metric, attributes, sum, above, threshold, ReadClear(fields, above, threshold));
+    }
+
+    public static double ReadClear(ConfigBlock fields, bool above, double threshold)
+    {
         var clear = fields.Quantity("clear") ?? threshold;
         return above == (clear <= threshold) || clear == threshold
-            ? new ThresholdCondition(metric, attributes, sum, above, threshold, clear)
+            ? clear
             : throw fields.Problem(
                 "clear", $"must be {(above ? "below" : "above")} the limit, or the alert would end and start at the same value");
+    }
+
+    public override Condition WithThreshold(double threshold, double? clear) =>
+        this with { Threshold = threshold, Clear = clear ?? ClearFor(threshold) };
+
+    /// <summary>
+    /// The value of <see cref="Clear"/> for another threshold. The margin stays the same, but shrinks in proportion with a smaller
+    /// threshold: otherwise it could pass zero, and the alert would never end.
+    /// </summary>
+    public double ClearFor(double threshold)
+    {
+        var scale = Math.Abs(threshold) < Math.Abs(Threshold) ? Math.Abs(threshold / Threshold) : 1;
+        return threshold + ((Clear - Threshold) * scale);
     }
 
     public override bool? Test(in ColumnReading reading) => Test(reading.Value, reading.WasTrue);

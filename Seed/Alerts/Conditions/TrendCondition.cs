@@ -31,6 +31,8 @@ internal sealed record TrendCondition(string Metric, KeyedPatterns Attributes, d
         return new TrendCondition(metric, attributes, fields.Quantity("reaches")!.Value, within, over);
     }
 
+    public override Condition WithThreshold(double threshold, double? clear) => this with { Reaches = threshold };
+
     public override bool? Test(in ColumnReading reading)
     {
         if (!reading.TrendMoved && !reading.WasTrue)

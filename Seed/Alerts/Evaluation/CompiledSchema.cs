@@ -15,7 +15,7 @@ internal sealed record RuleTarget(
     ImmutableArray<KeyValuePair<string, string>> Attributes,
     string Unit)
 {
-    public ColumnCondition Condition { get; } = (ColumnCondition)Rule.Condition;
+    public ColumnCondition Condition => (ColumnCondition)Rule.Condition;
 }
 
 /// <summary>
@@ -59,6 +59,16 @@ internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTa
         }
 
         return new CompiledSchema(schema, targets.ToImmutable());
+    }
+
+    /// <summary>The targets of the rules that apply to one node, with its overrides. Overrides never change a rule's columns.</summary>
+    public CompiledSchema For(NodeFace node)
+    {
+        var rules = Targets.Select(t => t.Rule).DistinctBy(r => r.Name).ToDictionary(r => r.Name, r => r.For(node.Name, node.Labels));
+        return Targets.All(t => ReferenceEquals(rules[t.Rule.Name], t.Rule)) ? this : this with
+        {
+            Targets = [.. Targets.Where(t => rules[t.Rule.Name] is not null).Select(t => t with { Rule = rules[t.Rule.Name]! })],
+        };
     }
 
     /// <summary>

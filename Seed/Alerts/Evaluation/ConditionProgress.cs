@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
@@ -53,9 +54,18 @@ internal enum ConditionStep : byte
 internal sealed class ConditionProgress(Rule rule, AlertKey key)
 {
     private bool? _latest;
+    private bool _hasNewThreshold;
 
     /// <summary>The rule as of the last reading of the file.</summary>
-    public Rule Rule { get; set; } = rule;
+    public Rule Rule
+    {
+        get;
+        set
+        {
+            _hasNewThreshold |= value.Condition is ThresholdCondition && value.Condition.Limit != field.Condition.Limit;
+            field = value;
+        }
+    } = rule;
 
     public AlertKey Key { get; } = key;
     public ConditionPhase Phase { get; private set; }
@@ -75,8 +85,11 @@ internal sealed class ConditionProgress(Rule rule, AlertKey key)
     /// <summary>The newest value; NaN = none.</summary>
     public double Value { get; set; } = double.NaN;
 
-    /// <summary>Whether the condition counts as true now: for hysteresis.</summary>
-    public bool IsTrue => Phase is ConditionPhase.Pending or ConditionPhase.Firing or ConditionPhase.Clearing;
+    /// <summary>
+    /// Whether the condition counts as true now: for hysteresis. A changed threshold has to be passed first, so that raising it above the
+    /// current value ends the alert.
+    /// </summary>
+    public bool IsTrue => Phase != ConditionPhase.Clear && !_hasNewThreshold;
 
     /// <summary>Whether its alert is open.</summary>
     public bool IsFiring => Phase is ConditionPhase.Firing or ConditionPhase.Clearing;
@@ -107,6 +120,7 @@ internal sealed class ConditionProgress(Rule rule, AlertKey key)
 
         var wasUnknown = IsUnknown;
         IsUnknown = false;
+        _hasNewThreshold &= !truth;
         switch (Phase)
         {
             case ConditionPhase.Clear when truth:
@@ -125,7 +139,7 @@ internal sealed class ConditionProgress(Rule rule, AlertKey key)
                 return wasUnknown ? ConditionStep.Confirmed : ConditionStep.None;
             default:
                 return Due(nowMs) is var step and not ConditionStep.None ? step
-                    : wasUnknown && IsTrue ? ConditionStep.Confirmed
+                    : wasUnknown && Phase != ConditionPhase.Clear ? ConditionStep.Confirmed
                     : ConditionStep.None;
         }
     }

@@ -46,6 +46,17 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
             : false;
     }
 
+    /// <summary>Whether an alert's rule applies to its node, by the node's current labels if they are known.</summary>
+    public bool Covers(AlertInfo alert) => _nodes.GetValueOrDefault(alert.NodeId) is { IsNamed: true, Face: var face }
+        ? Rules.Find(alert.Rule)?.For(face.Name, face.Labels) is not null
+        : Rules.Find(alert.Rule)?.For(alert.Node, alert.Labels) is not null;
+
+    /// <summary>All known nodes and services.</summary>
+    public IEnumerable<NodeFace> Subjects => _nodes.Values.Where(n => n.IsNamed && n.Face.Id != AlertKey.SeedNode).Select(n => n.Face);
+
+    /// <summary>Changes whenever <see cref="Subjects"/> or <see cref="Rules"/> do.</summary>
+    public long Revision { get; private set; }
+
     public IEnumerable<string> Services => _nodes.Values.Where(n => n.Face.IsService).Select(n => n.Face.Id);
 
     /// <summary>The name of a node that has reported; null: there is none.</summary>
@@ -69,6 +80,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
     public void Use(RuleSet rules, Moment now)
     {
         Rules = rules;
+        Revision++;
         _compiled.Clear();
         foreach (var node in _nodes.Values)
         {
@@ -140,6 +152,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
     {
         if (_nodes.Remove(nodeId, out var node))
         {
+            Revision++;
             foreach (var progress in node.Checks.Select(s => s.Progress).Concat(node.States))
             {
                 _waiting.Remove(progress.Key);
@@ -223,6 +236,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         {
             node.Face = face;
             node.IsNamed = true;
+            Revision++;
             Recompile(node, now);
         }
     }
@@ -254,8 +268,10 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
 
         var before = node.States.ToDictionary(w => w.Key);
         node.States = [];
-        foreach (var rule in Rules.Rules.Where(r => r.Condition is StateCondition state && state.IsAboutServices == node.Face.IsService
-            && r.Nodes.Fit(node.Face.Name, node.Face.Labels)))
+        foreach (var rule in Rules.Rules
+            .Where(r => r.Condition is StateCondition state && state.IsAboutServices == node.Face.IsService)
+            .Select(r => r.For(node.Face.Name, node.Face.Labels))
+            .OfType<Rule>())
         {
             var progress = before.Remove(new AlertKey(rule.Name, node.Face.Id, ""), out var known) ? known : Make(node, rule, "", now);
             progress.Rule = rule;
@@ -281,8 +297,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         }
 
         source.Use(
-            compiled,
-            rule => rule.Nodes.Fit(node.Face.Name, node.Face.Labels),
+            compiled.For(node.Face),
             (rule, instance) => Make(node, rule, instance, now),
             check => _pasts.Want(node.Face.Id, compiled.Schema, check),
             now.MonoMs);
@@ -290,6 +305,11 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         {
             // A condition that can no longer be observed must not fire by time alone.
             Note(node, check, check.Progress, check.Progress.LoseSight(now.MonoMs));
+            if (Rules.Find(check.Progress.Key.Rule)?.For(node.Face.Name, node.Face.Labels) is null)
+            {
+                // Its alert ends with the rule. If the rule comes back, the condition has to start over to fire again.
+                source.Remove(check.Progress.Key);
+            }
         }
     }
 

@@ -39,8 +39,7 @@ internal sealed class Source(bool isFacts)
 
     /// <summary>Sets other columns or rules: checks that continue keep their progress.</summary>
     /// <param name="fresh">Called for each check whose trend lacks a past.</param>
-    public void Use(
-        CompiledSchema compiled, Func<Rule, bool> about, Func<Rule, string, ConditionProgress> make, Action<NodeCheck> fresh, long nowMs)
+    public void Use(CompiledSchema compiled, Func<Rule, string, ConditionProgress> make, Action<NodeCheck> fresh, long nowMs)
     {
         if (Compiled?.Schema.Hash != compiled.Schema.Hash)
         {
@@ -51,7 +50,7 @@ internal sealed class Source(bool isFacts)
         Compiled = compiled;
         var present = new HashSet<AlertKey>();
         var checks = new List<NodeCheck>();
-        foreach (var target in compiled.Targets.Where(t => about(t.Rule)))
+        foreach (var target in compiled.Targets)
         {
             var progress = make(target.Rule, target.Instance);
             if (!_byKey.TryGetValue(progress.Key, out var check))

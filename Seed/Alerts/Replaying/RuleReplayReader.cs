@@ -31,6 +31,7 @@ internal sealed class RuleReplayReader(INodeHistory history)
     public async Task<ReplayAnswer> ReadSamples(Rule rule, ReplayQuery query, IReadOnlyList<FleetNode> nodes, CancellationToken cancel)
     {
         var about = About(rule, nodes);
+        var rules = about.ToDictionary(n => n.NodeId, n => RuleFor(rule, n)!, StringComparer.Ordinal);
 
         // Whole hours are the quickest to read.
         var fromMs = ArchiveTimes.Floor(query.FromMs, ArchiveTimes.HourMs);
@@ -38,7 +39,7 @@ internal sealed class RuleReplayReader(INodeHistory history)
             [.. about.Select(n => n.NodeId)],
             fromMs,
             query.ToMs,
-            past => ReadNode(rule, past, fromMs, query.ToMs, cancel),
+            past => ReadNode(rules[past.NodeId], past, fromMs, query.ToMs, cancel),
             cancel).ConfigureAwait(false);
         return Answer(about, found, fromMs, query.ToMs);
     }
@@ -54,7 +55,7 @@ internal sealed class RuleReplayReader(INodeHistory history)
         var found = new Dictionary<string, List<ReplayedFiring>>(StringComparer.Ordinal);
         foreach (var node in about)
         {
-            var replay = new Replay(rule);
+            var replay = new Replay(RuleFor(rule, node)!);
             replay.Add(query.FromMs, states.GetValueOrDefault(node.NodeId, AvailabilityState.AvailabilityUnknown));
             foreach (var change in changes[node.NodeId])
             {
@@ -68,8 +69,10 @@ internal sealed class RuleReplayReader(INodeHistory history)
         return Answer(about, found, query.FromMs, query.ToMs);
     }
 
+    private static Rule? RuleFor(Rule rule, FleetNode node) => rule.For(node.Identity.Name, node.Identity.Labels);
+
     private static List<FleetNode> About(Rule rule, IReadOnlyList<FleetNode> nodes) =>
-        [.. nodes.Where(n => rule.Nodes.Fit(n.Identity.Name, n.Identity.Labels)).OrderBy(n => n.Identity.Name, StringComparer.Ordinal)];
+        [.. nodes.Where(n => RuleFor(rule, n) is not null).OrderBy(n => n.Identity.Name, StringComparer.Ordinal)];
 
     private static ReplayAnswer Answer(
         List<FleetNode> about, IReadOnlyDictionary<string, List<ReplayedFiring>> found, long fromMs, long toMs)

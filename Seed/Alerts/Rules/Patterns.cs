@@ -6,7 +6,6 @@ namespace ClusterMonitor.Seed.Alerts.Rules;
 /// </summary>
 internal sealed class Patterns
 {
-    private readonly ImmutableArray<string> _wanted;
     private readonly ImmutableArray<string> _excluded;
     private readonly Func<string, string, bool> _matches;
 
@@ -18,7 +17,7 @@ internal sealed class Patterns
         _matches = ofHosts ? NamePattern.MatchesHost : NamePattern.Matches;
         All = [.. patterns];
         _excluded = [.. All.Where(p => p.StartsWith('!')).Select(p => p[1..])];
-        _wanted = [.. All.Where(p => !p.StartsWith('!'))];
+        Included = [.. All.Where(p => !p.StartsWith('!'))];
     }
 
     public static Patterns Any { get; } = new([]);
@@ -26,8 +25,11 @@ internal sealed class Patterns
     /// <summary>Every pattern as it is written, with its <c>!</c>.</summary>
     public ImmutableArray<string> All { get; }
 
+    /// <summary>The patterns without <c>!</c>.</summary>
+    public ImmutableArray<string> Included { get; }
+
     public bool Fit(string text) =>
-        !_excluded.Any(p => _matches(p, text)) && (_wanted.IsEmpty || _wanted.Any(p => _matches(p, text)));
+        !_excluded.Any(p => _matches(p, text)) && (Included.IsEmpty || Included.Any(p => _matches(p, text)));
 }
 
 /// <summary>Patterns of several texts by their keys; all must fit.</summary>
@@ -51,6 +53,18 @@ internal sealed class KeyedPatterns(IEnumerable<KeyValuePair<string, Patterns>> 
 internal sealed record NodeSelector(Patterns Name, KeyedPatterns Labels)
 {
     public static NodeSelector All { get; } = new(Patterns.Any, KeyedPatterns.Any);
+
+    /// <summary>Whether it selects by naming nodes or labels, not only by excluding some.</summary>
+    public bool IsPositive => !Name.Included.IsEmpty || Labels.Keys.Any(key => !Labels.Of(key)!.Included.IsEmpty);
+
+    /// <summary>The short form: name patterns and <c>LABEL=PATTERN</c>.</summary>
+    public static NodeSelector Parse(IReadOnlyCollection<string> terms) => new(
+        new Patterns(terms.Where(term => !term.Contains('=', StringComparison.Ordinal)), ofHosts: true),
+        new KeyedPatterns(terms
+            .Select(term => term.Split('=', 2, StringSplitOptions.TrimEntries))
+            .Where(parts => parts.Length == 2)
+            .GroupBy(parts => parts[0], parts => parts[1], StringComparer.Ordinal)
+            .Select(label => KeyValuePair.Create(label.Key, new Patterns(label)))));
 
     public bool Fit(string name, IReadOnlyDictionary<string, string> labels) =>
         Name.Fit(name) && Labels.Fit(key => labels.GetValueOrDefault(key));

@@ -29,6 +29,9 @@ internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin
     public ImmutableArray<Inhibition> Inhibits { get; init; } = [];
     public RepairPlan? Repair { get; init; }
 
+    /// <summary>Where several match a node and set the same key, the later one wins.</summary>
+    public ImmutableArray<RuleOverride> Overrides { get; init; } = [];
+
     /// <summary>A command line whose processes agents have to count; null: none.</summary>
     public string? Process => (Condition as ProcessCondition)?.Command;
 
@@ -38,4 +41,28 @@ internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin
     public long? TrendOverMs => (Condition as ColumnCondition)?.TrendOverMs;
 
     public bool WantsTrend => TrendOverMs is not null || Text.WantsTrend;
+
+    /// <summary>The rule as it applies to one node or service, with its overrides; null: it does not apply there.</summary>
+    public Rule? For(string name, IReadOnlyDictionary<string, string> labels)
+    {
+        if (!Nodes.Fit(name, labels))
+        {
+            return null;
+        }
+
+        var (rule, isEnabled) = (this, true);
+        foreach (var match in Overrides.Where(o => o.Nodes.Fit(name, labels)))
+        {
+            isEnabled = match.Enabled ?? isEnabled;
+            rule = rule with
+            {
+                Condition = match.Threshold is { } threshold ? Condition.WithThreshold(threshold, match.Clear) : rule.Condition,
+                ForMs = match.ForMs ?? rule.ForMs,
+                ClearForMs = match.ClearForMs ?? rule.ClearForMs,
+                Severity = match.Severity ?? rule.Severity,
+            };
+        }
+
+        return isEnabled ? rule : null;
+    }
 }

@@ -29,7 +29,26 @@ internal static class RuleDoubts
             ? OfProcess($"rules.{r.Name}.process", process)
             : []),
         .. OfTimes(file, ""),
+        .. OfRuleNames(file),
     ];
+
+    /// <summary>Patterns in routes and inhibitions that match no rule, not even a disabled one.</summary>
+    private static IEnumerable<string> OfRuleNames(HoconObject file)
+    {
+        var rules = (file.Find(["rules"]) as HoconObject)?.Fields ?? [];
+        List<string> names = [Rule.ReceiverBroken, .. rules.Select(r => r.Key)];
+        var routes = Items(file.Find(["routes"]))
+            .Select((route, i) => (Path: $"routes[{i}].match.rule", Value: (route as HoconObject)?.Find(["match", "rule"])));
+        var inhibitions = rules.SelectMany(rule => Items((rule.Value as HoconObject)?.Find(["inhibits"]))
+            .Select(entry => (Path: $"rules.{rule.Key}.inhibits.rules", Value: (entry as HoconObject)?.Find(["rules"]))));
+        return
+            from place in routes.Concat(inhibitions)
+            from pattern in Items(place.Value).OfType<HoconScalar>()
+            where !pattern.IsNull && !pattern.Text.StartsWith('!') && !names.Exists(name => NamePattern.Matches(pattern.Text, name))
+            select Say(pattern, $"{place.Path}: no rule matches \"{pattern.Text}\"{Nearest.Hint(pattern.Text, names)}");
+
+        static IReadOnlyList<HoconValue> Items(HoconValue? value) => value is HoconArray list ? list.Items : value is null ? [] : [value];
+    }
 
     /// <summary>The name of a process is its program, and no program is called like an option.</summary>
     private static IEnumerable<string> OfProcess(string path, HoconScalar process)
@@ -67,12 +86,17 @@ internal static class RuleDoubts
                 $"{path}.attributes has {key}, and {metric.Name} has {known}{Nearest.Hint(key, metric.Attributes)}");
         }
 
-        foreach (var key in Limits)
+        var overrides = ((block.Find(["overrides"]) as HoconObject)?.Fields ?? [])
+            .Select(o => (Path: $"{path}.overrides.{HoconPath.Render([o.Key])}", Block: o.Value as HoconObject));
+        foreach (var (at, limits) in overrides.Prepend((path, block)))
         {
-            if (block.Find([key]) is HoconScalar { IsNull: false } limit
-                && (OfUnit(limit.Text, metric) ?? OfRange(key, limit.Text, metric, condition)) is { } doubt)
+            foreach (var key in Limits)
             {
-                yield return Say(limit, $"{path}.{key} is {limit.Text}, {doubt}");
+                if (limits?.Find([key]) is HoconScalar { IsNull: false } limit
+                    && (OfUnit(limit.Text, metric) ?? OfRange(key, limit.Text, metric, condition)) is { } doubt)
+                {
+                    yield return Say(limit, $"{at}.{key} is {limit.Text}, {doubt}");
+                }
             }
         }
     }

@@ -42,13 +42,15 @@ internal static class RuleReader
             Nodes = ReadNodes(fields),
             Inhibits = ReadInhibitions(fields),
             Repair = RepairPlan.Read(fields),
+            Overrides = RuleOverride.ReadAll(fields, condition),
         };
         fields.NoOthers();
         return rule;
     }
 
-    public static NodeSelector ReadNodes(ConfigBlock fields) =>
-        fields.Block("nodes", nodes => new NodeSelector(nodes.Hosts("name"), nodes.Keyed("labels", "group")));
+    public static NodeSelector ReadNodes(ConfigBlock fields) => fields.IsBlock("nodes")
+        ? fields.Block("nodes", nodes => new NodeSelector(nodes.Hosts("name"), nodes.Keyed("labels", "group")))
+        : NodeSelector.Parse(fields.Texts("nodes"));
 
     private static TextTemplate ReadText(ConfigBlock fields, string key, string fallback)
     {

@@ -38,7 +38,7 @@ internal sealed record RuleSet(
     /// <summary>The processes and units of a node that rules name.</summary>
     public WatchProcesses WatchedOn(string name, IReadOnlyDictionary<string, string> labels)
     {
-        var conditions = Rules.Where(r => r.Nodes.Fit(name, labels)).Select(r => r.Condition).ToList();
+        var conditions = Rules.Where(r => r.For(name, labels) is not null).Select(r => r.Condition).ToList();
         return new WatchProcesses
         {
             Commands = { conditions.OfType<ProcessCondition>().Select(c => c.Command).Distinct().Order(StringComparer.Ordinal) },

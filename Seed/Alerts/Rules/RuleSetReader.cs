@@ -162,11 +162,13 @@ internal static class RuleSetReader
         var hours = ReadHours(fields, TimeZoneInfo.Utc);
         var days = fields.Texts("days");
         var end = hours.Length is null ? $"to {hours.To:HH:mm}" : $"for {fields.Text("for")}";
-        var nodes = fields.Inner("nodes");
+        var nodes = fields.IsBlock("nodes") && fields.Inner("nodes") is { } selector
+            ? selector.Texts("name").Concat(selector.Keys.Where(k => k != "name"))
+            : fields.Texts("nodes");
         var plan = new MaintenancePlan(
             name,
             RuleReader.ReadNodes(fields),
-            nodes is null ? "all" : string.Join(' ', nodes.Texts("name").Concat(nodes.Keys.Where(k => k != "name"))),
+            fields.Has("nodes") ? string.Join(' ', nodes) : "all",
             hours,
             $"{(days.IsEmpty ? "every day" : string.Join(", ", days))} {hours.From:HH:mm} {end}, {hours.Zone.Id}",
             fields.OptionalText("why") ?? "",

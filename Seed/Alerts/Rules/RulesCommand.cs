@@ -46,7 +46,7 @@ internal static class RulesCommand
         var rules = Read(run, path, out var read);
         var line = $"{read}: {rules.Rules.Length} rules, {rules.Receivers.Count} receivers, {rules.Routes.Length} routes";
         await run.Context.Out.WriteLineAsync(Printable.Escape(line)).ConfigureAwait(false);
-        foreach (var doubt in rules.Doubts)
+        foreach (var doubt in rules.Doubts.Concat(await UnmatchedAsync(run, rules).ConfigureAwait(false)))
         {
             run.Context.Complain(doubt);
         }
@@ -57,6 +57,36 @@ internal static class RulesCommand
         }
 
         return ExitCodes.Done;
+    }
+
+    /// <summary>Only a running seed knows the nodes and services.</summary>
+    private static async Task<IEnumerable<string>> UnmatchedAsync(ProgramRun run, RuleSet rules)
+    {
+        try
+        {
+            if (!new UnmatchedNames(rules, []).InRules().Any() || !IsSeedRunning(run.Folder()))
+            {
+                return [];
+            }
+
+            await using var link = run.OpenLink();
+            return (await UnmatchedNames.ReadAsync(link, rules).ConfigureAwait(false)).InRules();
+        }
+        catch (UserError e)
+        {
+            return [$"names of nodes and services were not checked: {e.Message}"];
+        }
+    }
+
+    private static bool IsSeedRunning(DataFolder folder)
+    {
+        if (SeedLock.WhereIs(folder) is null)
+        {
+            return false;
+        }
+
+        using var free = SeedLock.TryTake(folder, out _);
+        return free is null;
     }
 
     private static RuleSet Read(ProgramRun run, string? path, out string read)

@@ -20,12 +20,10 @@ internal interface IRulesFile
 /// <param name="environment">Looks up <c>${?…}</c>, for secrets.</param>
 internal sealed class RulesFile(string path, Func<string, string?> environment, ChannelDependencies channels) : IRulesFile
 {
-    private static readonly Lazy<HoconObject> Shipped = new(ReadShipped);
-
     private readonly EditedFile _file = new(path);
     private IReadOnlyDictionary<string, FileStamp> _secrets = new Dictionary<string, FileStamp>();
 
-    public RuleSet Default => RuleSetReader.Read(Shipped.Value);
+    public RuleSet Default => DefaultRules.Set;
 
     public RuleSet? Changed()
     {
@@ -56,21 +54,13 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     /// <exception cref="HoconException">It is broken.</exception>
     public RuleSet Read()
     {
-        var file = HoconFile.Read(path, environment, Shipped.Value);
+        var file = DefaultRules.AdjustInheritedClear(HoconFile.Read(path, environment, DefaultRules.File));
         var rules = RuleSetReader.Read(file);
         return rules with
         {
             Channels = ReceiverSet.Read(file.Find(["receivers"]), channels),
             SignOfLife = SignOfLifePlan.Read(file.Find([SignOfLifePlan.Key]), channels),
-            Doubts = RuleDoubts.Of(file, rules.Rules),
+            Doubts = [.. DefaultRules.Warnings(file, rules), .. RuleDoubts.Of(file, rules.Rules)],
         };
-    }
-
-    private static HoconObject ReadShipped()
-    {
-        using var stream = typeof(RulesFile).Assembly.GetManifestResourceStream("rules.conf")
-            ?? throw new InvalidOperationException("the rules are missing from this build");
-        using var reader = new StreamReader(stream);
-        return HoconReader.Read(reader.ReadToEnd(), "rules.conf");
     }
 }

@@ -77,13 +77,14 @@ internal sealed class PublicHtml(PublicState state)
         var (share, (word, _, look)) = (state.Availability(past), PublicState.Shown(current));
         var days = state.Days.Select(d => Day(past, d.Day, d.FromMs, d.ToMs)).ToList();
         var troubles = string.Join("; ", days.Where(d => d.IsTrouble).Select(d => $"{d.Date} {d.Text}"));
+        var summary = troubles.Length > 0 ? troubles : days.TrueForAll(d => d.Look == "unknown") ? "not watched" : "no outage in 90 days";
         return $"""
                   <div class="span service">
                     <div class="line">
                       <h3>{Sign(current)}{Say(service.Name)} <span class="{(current == ServiceState.Works ? "quiet" : look)}">{word}</span></h3>
                       <output>{(double.IsFinite(share) ? PublicWords.Percent(share) : "")}</output>
                     </div>
-                    <div class="strip days" role="img" aria-label="{(troubles.Length == 0 ? "no outage in 90 days" : troubles)}">
+                    <div class="strip days" role="img" aria-label="{summary}">
                       {All(days, d => $"<i class=\"{d.Look}\" data-say=\"{d.Date}  {d.Text}\"></i>")}
                     </div>
                   </div>
@@ -95,7 +96,8 @@ internal sealed class PublicHtml(PublicState state)
     private static (string Date, string Look, string Text, bool IsTrouble) Day(ServicePast past, DateOnly day, long from, long to)
     {
         var date = $"{day:d MMM}";
-        if (to <= past.SinceMs)
+        var begin = Math.Max(from, past.SinceMs);
+        if (to - begin <= past.Spells.Where(s => s.State == ServiceState.Unknown).Sum(s => s.Within(begin, to)))
         {
             return (date, "unknown", "not watched", false);
         }

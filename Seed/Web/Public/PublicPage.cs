@@ -12,6 +12,9 @@ internal sealed class PublicPage : IAsyncDisposable
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_pace = TimeSpan.FromSeconds(2);
 
+    /// <summary>On a first start, the seed's own node and the checks are not known at once.</summary>
+    private static readonly TimeSpan s_startupGrace = TimeSpan.FromSeconds(5);
+
     /// <summary>Spans of the availability on a badge, in days.</summary>
     private static readonly Dictionary<string, int> s_spans = new() { ["7d"] = 7, ["30d"] = 30, ["90d"] = 90 };
 
@@ -21,18 +24,22 @@ internal sealed class PublicPage : IAsyncDisposable
     private readonly Lazy<FormerServices> _former;
     private readonly CancellationTokenSource _end = new();
     private readonly Task _running;
+    private readonly long _startedAt;
     private IReadOnlyDictionary<string, ServicePast> _past = ImmutableDictionary<string, ServicePast>.Empty;
+    private List<string> _unmatched = [];
+    private List<string> _reported = [];
     private long _readMs;
     private (object? Past, IncidentBook Incidents, string Planned) _shown = (null, IncidentBook.Empty, "");
     private Answers _answers;
 
-    /// <param name="warn">Told what keeps it from being up to date.</param>
+    /// <param name="warn">Gets errors that keep the page from being updated, and settings that match nothing.</param>
     public PublicPage(PublicSettings settings, IActorRef door, DataFolder folder, TimeProvider time, Action<string> warn)
     {
         Settings = settings;
         _door = door;
         _time = time;
         _warn = warn;
+        _startedAt = time.GetTimestamp();
         _former = new Lazy<FormerServices>(() => FormerServices.Read(folder.Seed), LazyThreadSafetyMode.PublicationOnly);
         Incidents = IncidentBook.In(folder);
         _answers = Make(IncidentBook.Empty);
@@ -132,6 +139,7 @@ internal sealed class PublicPage : IAsyncDisposable
     {
         var now = NowMs;
         if (now / 60_000 != _readMs / 60_000
+            || !_unmatched.SequenceEqual(_reported)
             || await AskAsync<EventsAnswer>(new EventsQuery { FromMs = _readMs, ToMs = now, Limit = 1 }).ConfigureAwait(false)
                 is { Transitions.Count: > 0 } or { Services.Count: > 0 })
         {
@@ -143,6 +151,8 @@ internal sealed class PublicPage : IAsyncDisposable
                 book.NameFeed(RandomNumberGenerator.GetHexString(32, lowercase: true)).On(new(Settings.Names, _time.LocalTimeZone.Id)),
                 true));
             _readMs = now;
+            _unmatched = [.. past.Unmatched.OrderBy(u => u.Key).Select(u => $"status page service {Settings.Names[u.Key]}: {u.Value}")];
+            ReportUnmatched();
         }
 
         await EndWithAlertsAsync().ConfigureAwait(false);
@@ -153,6 +163,18 @@ internal sealed class PublicPage : IAsyncDisposable
             _shown = (_past, Incidents.Read(), planned.ToString());
             _answers = Make(_shown.Incidents.With(planned.Plans));
         }
+    }
+
+    private void ReportUnmatched()
+    {
+        if (_unmatched.SequenceEqual(_reported) || _time.GetElapsedTime(_startedAt) < s_startupGrace)
+        {
+            return;
+        }
+
+        _unmatched.Except(_reported).ToList().ForEach(_warn);
+        _reported = _unmatched;
+        _door.Tell(new WarningRaised("status-page", string.Join("; ", _reported)));
     }
 
     private Task<T> AskAsync<T>(object question) => _door.AskAsync<T>(question, _end.Token, s_patience);

@@ -24,6 +24,13 @@ public sealed class PublicStateTests
     }
 
     [Fact]
+    public void A_service_that_was_never_measured_has_no_green_day()
+    {
+        var past = NoPast.Add("Website", Seed.Reports.ServiceTimes.Unwatched(At("2026-11-10T11:59+01:00").ToUnixTimeMilliseconds()));
+        Assert.DoesNotContain("no outage", Html(IncidentBook.Empty, past), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void No_outage_is_so_short_that_it_is_rounded_away()
     {
         var outage = At("2026-10-20T00:10+02:00").ToUnixTimeMilliseconds();
