@@ -13,6 +13,23 @@ internal interface IUnits : IDisposable
     /// <summary>Why the last question failed; null: it did not.</summary>
     string? Problem { get; }
 
+    /// <summary>Consecutive automatic restarts after a failure, for the units that have any.</summary>
+    IReadOnlyDictionary<string, int> Crashes => ImmutableDictionary<string, int>.Empty;
+
+    /// <summary>The main names of the units that are watched under an alias.</summary>
+    IReadOnlyList<string> AliasTargets => [];
+
+    /// <summary>See <see cref="ICollector.Faults"/>.</summary>
+    IReadOnlyList<string> Faults => [];
+
+    /// <summary>Sets the names that <see cref="IsRunning"/> is called with after the next <see cref="Look"/>.</summary>
+    void Watch(ImmutableArray<string> names)
+    {
+    }
+
+    /// <summary>Whether the unit of this name is running or starting; null if that is not known yet.</summary>
+    bool? IsRunning(string name) => Units.Any(u => IsNamed(u, name) && u.Active is "active" or "activating");
+
     /// <summary>Asks again. The answer may take its time.</summary>
     void Look();
 

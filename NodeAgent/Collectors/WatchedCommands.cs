@@ -13,6 +13,13 @@ internal sealed class WatchedCommands
 
     private volatile object _units = ImmutableArray<string>.Empty;
 
+    private volatile object _measuredUnits = ImmutableArray<string>.Empty;
+
+    private volatile IReadOnlyList<string> _aliasTargets = [];
+
+    /// <summary><see cref="Units"/> and the main names of those that are aliases. A cgroup has its unit's main name.</summary>
+    public ImmutableArray<string> MeasuredUnits => (ImmutableArray<string>)_measuredUnits;
+
     /// <summary>Units of systemd that rules name, in the order of their columns.</summary>
     public ImmutableArray<string> Units => (ImmutableArray<string>)_units;
 
@@ -26,6 +33,13 @@ internal sealed class WatchedCommands
     {
         _commands = Next(All, commands);
         _units = Next(Units, units);
+        SetAliasTargets(_aliasTargets);
+    }
+
+    public void SetAliasTargets(IReadOnlyList<string> names)
+    {
+        _aliasTargets = names;
+        _measuredUnits = Next(MeasuredUnits, Units.Concat(names));
     }
 
     /// <summary>The same array as before unless they have changed.</summary>

@@ -1,3 +1,5 @@
+using ClusterMonitor.NodeAgent.Collectors.Jobs;
+
 namespace ClusterMonitor.NodeAgent;
 
 /// <summary>
@@ -70,7 +72,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             reported =>
             {
                 var job = reported.Run;
-                var problem = _state.Jobs!.Report(job.Job, job.Started, job.ExitCode, job.DurationMs, job.Output);
+                var problem = _state.Jobs!.Report(job.Job, job.Started, job.ExitCode, job.DurationMs, job.Output, JobSource.Api);
                 Sender.Tell(new JobTaken { NodeId = _state.Profile.NodeId, Ask = reported.Ask, Problem = problem ?? "" }, Self);
             },
             reported => reported.Run is not null && _state.Jobs is not null);

@@ -1,5 +1,3 @@
-using ClusterMonitor.NodeAgent.Collectors.Linux;
-
 namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 
 /// <summary>
@@ -9,120 +7,152 @@ namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 /// <param name="file">Null: nothing is kept.</param>
 internal sealed class JobBook(string? file, TimeProvider time, Action<string> log)
 {
-    private const int Most = 200;
-    private const int LongestName = 100;
+    public const int MaxNameLength = 100;
+
+    private const int MaxJobsPerSource = 200;
+
+    // Smaller differences between the wall clock and the monotonic clock are drift.
+    private const long MinClockStepMs = 10_000;
 
     /// <summary>A job that has not run for this long is forgotten.</summary>
     private static readonly TimeSpan KeepFor = TimeSpan.FromDays(90);
 
+    /// <summary>How long a rejected report is shown as a fault.</summary>
+    private static readonly TimeSpan ErrorLifetime = TimeSpan.FromHours(1);
+
     private readonly Lock _lock = new();
-    private ImmutableSortedDictionary<string, Job> _jobs = Read(file, log);
+    private readonly SortedDictionary<JobSource, (string Text, long Time)> _errors = [];
+    private ImmutableSortedDictionary<string, Job> _jobs = JobFile.Read(file, time.GetUtcNow().ToUnixTimeMilliseconds(), log);
+    private long? _clockOffsetMs;
 
-    public IReadOnlyCollection<Job> All => [.. _jobs.Values];
+    public IReadOnlyCollection<Job> All
+    {
+        get
+        {
+            lock (_lock)
+            {
+                Refresh();
+                return [.. _jobs.Values];
+            }
+        }
+    }
 
-    private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+    /// <summary>The sources that have recently had a report rejected, each with the reason.</summary>
+    public IReadOnlyList<string> Faults
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return [.. _errors.Values.Where(e => time.GetElapsedTime(e.Time) < ErrorLifetime).Select(e => e.Text)];
+            }
+        }
+    }
+
+    public static bool IsValidName(string name) => name.Length is > 0 and <= MaxNameLength && !name.Any(char.IsControl);
 
     /// <summary>A program reports that a job has started, or ended.</summary>
     /// <param name="durationMs">0: since its start was reported.</param>
     /// <returns>The fault of the report; null: it was taken.</returns>
-    public string? Report(string name, bool started, int exitCode, long durationMs, string output)
+    public string? Report(string name, bool started, int exitCode, long durationMs, string output, JobSource source = JobSource.Local)
     {
-        if (name.Length is 0 or > LongestName || name.Any(char.IsControl))
+        if (!IsValidName(name))
         {
-            return $"the name of a job has 1 to {LongestName} letters";
+            return Reject(source, name, $"the name of a job has 1 to {MaxNameLength} letters");
         }
 
         lock (_lock)
         {
-            var job = _jobs.GetValueOrDefault(name) ?? new Job(name, []);
-            if (!_jobs.ContainsKey(name) && _jobs.Count >= Most)
+            var now = Refresh();
+            if (!_jobs.ContainsKey(name) && _jobs.Values.Count(j => j.Source == source) >= MaxJobsPerSource)
             {
-                return $"this machine has {Most} jobs already";
+                return Reject(source, name, $"this machine has {MaxJobsPerSource} jobs already");
             }
 
-            var now = NowMs;
-            var begun = durationMs > 0 ? now - durationMs : job.Last is { EndedMs: 0 } running ? running.StartedMs : now;
+            var job = _jobs.GetValueOrDefault(name) ?? new Job(name, []) { Source = source };
+            var begun = durationMs > 0 ? Math.Max(0, now - durationMs) : job.Last is { EndedMs: 0 } ? job.LastStartMs ?? now : now;
             _jobs = _jobs.SetItem(name, job.With(started
                 ? new JobRun(now, 0, 0)
-                : new JobRun(begun, now, exitCode, SafeName.Of(Encoding.UTF8.GetBytes(output)))));
-            Write();
+                : new JobRun(begun, now, exitCode, SafeName.Of(Encoding.UTF8.GetBytes(JobOutput.Redact(output))))));
+            JobFile.Write(file, _jobs.Values, log);
             return null;
         }
     }
 
-    /// <summary>Takes what systemd knows of its timers now.</summary>
-    public void Take(IReadOnlyDictionary<string, (long NextMs, JobRun? Last)> timers)
+    /// <summary>Removes a job and its runs. A job with a timer comes back when systemd is next read.</summary>
+    public void Forget(string name)
     {
         lock (_lock)
         {
+            if (_jobs.TryGetValue(name, out var job))
+            {
+                _jobs = _jobs.Remove(name);
+                _errors.Remove(job.Source);
+                JobFile.Write(file, _jobs.Values, log);
+            }
+        }
+    }
+
+    /// <summary>Records a rejected report. The first error stays, so that a flood of bad reports does not flood the log.</summary>
+    public void SetError(JobSource source, string error)
+    {
+        lock (_lock)
+        {
+            var text = _errors.TryGetValue(source, out var last) && time.GetElapsedTime(last.Time) < ErrorLifetime
+                ? last.Text
+                : $"{(source == JobSource.Api ? "API" : "local")} job reports ({error})";
+            _errors[source] = (text, time.GetTimestamp());
+        }
+    }
+
+    /// <summary>Replaces the jobs that have timers with those that systemd has now.</summary>
+    public void SetTimers(IReadOnlyDictionary<string, TimerStatus> timers)
+    {
+        lock (_lock)
+        {
+            Refresh();
             var before = _jobs;
-            foreach (var (name, (next, last)) in timers)
+            foreach (var (name, timer) in timers)
             {
-                var job = (_jobs.GetValueOrDefault(name) ?? new Job(name, [])) with { HasTimer = true, NextMs = next };
-                _jobs = _jobs.SetItem(name, last is null || job.Last == last ? job : job.With(last));
+                _jobs = _jobs.SetItem(name, (_jobs.GetValueOrDefault(name) ?? new Job(name, [])).With(timer));
             }
 
-            var oldest = NowMs - (long)KeepFor.TotalMilliseconds;
-            _jobs = _jobs.RemoveRange(_jobs.Values
-                .Where(j => j.HasTimer ? !timers.ContainsKey(j.Name) : j.Last is null || j.Last.StartedMs < oldest)
-                .Select(j => j.Name));
-            if (!_jobs.Values.SelectMany(j => j.Runs).SequenceEqual(before.Values.SelectMany(j => j.Runs)))
+            _jobs = _jobs.RemoveRange(_jobs.Values.Where(j => j.HasTimer && !timers.ContainsKey(j.Name)).Select(j => j.Name));
+            if (!Stored(_jobs).SequenceEqual(Stored(before)))
             {
-                Write();
+                JobFile.Write(file, _jobs.Values, log);
             }
         }
+
+        static IEnumerable<(JobSource, JobRun)> Stored(ImmutableSortedDictionary<string, Job> jobs) =>
+            jobs.Values.SelectMany(job => job.Runs.Select(run => (job.Source, run)));
     }
 
-    /// <summary>
-    /// Separated by tabs: of each job name, first start, longest and usual pause, and the word <c>job</c>; of each of its runs name, start,
-    /// end, exit code.
-    /// </summary>
-    private static ImmutableSortedDictionary<string, Job> Read(string? file, Action<string> log)
+    private string Reject(JobSource source, string name, string error)
     {
-        var jobs = ImmutableSortedDictionary.Create<string, Job>(StringComparer.Ordinal);
-        try
-        {
-            foreach (var line in file is not null && File.Exists(file) ? File.ReadAllLines(file) : [])
-            {
-                var words = line.Split('\t');
-                var numbers = words[1..].Select(w => long.TryParse(w, CultureInfo.InvariantCulture, out var n) ? n : -1).ToList();
-                var job = jobs.GetValueOrDefault(words[0]) ?? new Job(words[0], []);
-                if (numbers is [>= 0 and var since, >= 0 and var longest, >= 0 and var usual, -1])
-                {
-                    jobs = jobs.SetItem(job.Name, job with { SinceMs = since, LongestPauseMs = longest, UsualPauseMs = usual });
-                }
-                else if (numbers is [>= 0 and var started, >= 0 and var ended, >= 0 and <= int.MaxValue and var code])
-                {
-                    jobs = jobs.SetItem(job.Name, job with { Runs = job.Runs.Add(new JobRun(started, ended, (int)code)) });
-                }
-            }
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            log($"{file}: the past runs of jobs can't be read: {e.Message}");
-        }
-
-        return jobs;
+        SetError(source, $"\"{SafeName.Of(name, 60)}\" was dropped: {error}");
+        return error;
     }
 
-    private void Write()
+    /// <summary>Compensates for a step of the wall clock and removes expired jobs. Returns the time in Unix milliseconds.</summary>
+    private long Refresh()
     {
-        if (file is null)
+        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        var offset = now - (long)time.GetElapsedTime(0).TotalMilliseconds;
+        var step = offset - (_clockOffsetMs ?? offset);
+        _clockOffsetMs = offset;
+        foreach (var (name, job) in _jobs)
         {
-            return;
+            if (Math.Abs(step) >= MinClockStepMs)
+            {
+                _jobs = _jobs.SetItem(name, job.AfterClockStep(step));
+            }
+            else if (job.Timer is null && now - (job.LastStartMs ?? 0) > KeepFor.TotalMilliseconds)
+            {
+                _jobs = _jobs.Remove(name);
+            }
         }
 
-        var lines = _jobs.Values.SelectMany(job => job.Runs
-            .Select(run => string.Create(CultureInfo.InvariantCulture, $"{job.Name}\t{run.StartedMs}\t{run.EndedMs}\t{run.ExitCode}\n"))
-            .Prepend(string.Create(
-                CultureInfo.InvariantCulture, $"{job.Name}\t{job.SinceMs}\t{job.LongestPauseMs}\t{job.UsualPauseMs}\tjob\n")));
-        try
-        {
-            FileModes.WriteAtomically(file, Encoding.UTF8.GetBytes(string.Concat(lines)), FileModes.OwnerFile);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            log($"{file}: the runs of jobs can't be kept: {e.Message}");
-        }
+        return now;
     }
 }

@@ -9,16 +9,17 @@ internal sealed class JobCollector(JobBook jobs, TimeProvider time) : ICollector
     private const int ReadEvery = 5;
     private const double ShortShare = 0.5;
 
-    private readonly ColumnSet _columns = new();
     private readonly HashSet<string> _noted = new(StringComparer.Ordinal);
-    private Dictionary<string, Job> _jobs = [];
+    private ColumnSet _columns = new();
+    private string[] _alerting = [];
+    private long[] _values = [];
     private double _seconds;
 
     public string Name => "jobs";
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
-    private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+    public IReadOnlyList<string> Faults { get; private set; } = [];
 
     public void Read(in CollectorTick tick)
     {
@@ -28,27 +29,25 @@ internal sealed class JobCollector(JobBook jobs, TimeProvider time) : ICollector
             return;
         }
 
-        _jobs = jobs.All.ToDictionary(j => j.Name, StringComparer.Ordinal);
-        _noted.UnionWith(_jobs.Values.Where(IsNotable).Select(j => j.Name));
-        _noted.IntersectWith(_jobs.Keys);
-        if (_columns.Change([.. _noted.Order(StringComparer.Ordinal)], (long)_seconds))
+        var all = jobs.All.ToDictionary(j => j.Name, StringComparer.Ordinal);
+        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        _noted.UnionWith(all.Values.Where(j => !j.HasTimer || IsAlerting(j, now)).Select(j => j.Name));
+        _noted.IntersectWith(all.Keys);
+
+        // The alerts of a removed job resolve when its columns are gone, so that change does not wait.
+        var hasRemoved = _alerting.Any(name => !all.ContainsKey(name));
+        _alerting = [.. all.Values.Where(j => IsAlerting(j, now)).Select(j => j.Name)];
+        _columns = hasRemoved ? new ColumnSet() : _columns;
+        if (_columns.Change([.. _noted.Order(StringComparer.Ordinal)], (long)_seconds) || hasRemoved)
         {
             Descriptors = [.. _columns.Names.SelectMany(DescriptorsOf)];
         }
+
+        _values = [.. _columns.Names.SelectMany(name => ValuesOf(all.GetValueOrDefault(name) ?? new Job(name, []), now))];
+        Faults = jobs.Faults is var faults && !faults.SequenceEqual(Faults) ? faults : Faults;
     }
 
-    public void Write(Span<long> values)
-    {
-        var (at, now) = (0, NowMs);
-        foreach (var name in _columns.Names)
-        {
-            var job = _jobs.GetValueOrDefault(name);
-            values[at++] = job?.LastEnded?.ExitCode ?? MetricValue.Missing;
-            values[at++] = job?.LastEnded?.DurationMs ?? MetricValue.Missing;
-            values[at++] = job?.OverdueMs(now) / 1000 ?? MetricValue.Missing;
-            values[at++] = job?.ShareOfUsual is { } share ? (long)Math.Min(share * 10_000, long.MaxValue / 2.0) : MetricValue.Missing;
-        }
-    }
+    public void Write(Span<long> values) => _values.CopyTo(values);
 
     /// <summary>The columns of a job.</summary>
     internal static IEnumerable<MetricDescriptor> DescriptorsOf(string job) =>
@@ -59,5 +58,14 @@ internal sealed class JobCollector(JobBook jobs, TimeProvider time) : ICollector
         MetricDescriptor.Of("job.share_of_usual", "1", MetricKind.Gauge, -4, ("job", job)),
     ];
 
-    private bool IsNotable(Job job) => !job.HasTimer || job.IsFailed || job.OverdueMs(NowMs) > 0 || job.ShareOfUsual < ShortShare;
+    private static long[] ValuesOf(Job job, long nowMs) =>
+    [
+        // Unsigned, as Windows defines exit codes: rules take a value above 0 for a failure.
+        job.LastEnded is { } last ? unchecked((uint)last.ExitCode) : MetricValue.Missing,
+        job.LastEnded?.DurationMs ?? MetricValue.Missing,
+        job.OverdueMs(nowMs) / 1000 ?? (job.Timer is null ? MetricValue.Missing : 0),
+        job.ShareOfUsual is { } share ? (long)Math.Min(share * 10_000, long.MaxValue / 2.0) : MetricValue.Missing,
+    ];
+
+    private static bool IsAlerting(Job job, long nowMs) => job.IsFailed || job.OverdueMs(nowMs) > 0 || job.ShareOfUsual < ShortShare;
 }

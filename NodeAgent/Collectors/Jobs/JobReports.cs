@@ -37,20 +37,43 @@ internal sealed class JobReports(ILocalPrograms programs, string place)
             ["output"] = output,
         }.ToJsonString()));
 
-    /// <summary>Anybody can send anything: what makes no sense is passed over.</summary>
+    /// <summary>Asks the agent to remove a job. False: no agent listens there.</summary>
+    public bool Forget(string job) => programs.Send(place, Encoding.UTF8.GetBytes(new JsonObject { ["forget"] = job }.ToJsonString()));
+
     private static void Take(ReadOnlySpan<byte> message, JobBook jobs)
     {
+        if ((message.Length > MostBytes ? $"a report is larger than {MostBytes} bytes" : Apply(message, jobs)) is { } error)
+        {
+            jobs.SetError(JobSource.Local, error);
+        }
+    }
+
+    /// <summary>Returns the error if the message is not a report. Any local user can send anything.</summary>
+    private static string? Apply(ReadOnlySpan<byte> message, JobBook jobs)
+    {
+        const string Invalid = "a report is not a JSON object like {\"job\": \"backup\", \"exit_code\": 0}";
         try
         {
-            if (JsonNode.Parse(message) is JsonObject report && (string?)report["job"] is { } job)
+            var report = message.IsEmpty ? null : JsonNode.Parse(message) as JsonObject;
+            if ((string?)report?["job"] is { } job)
             {
                 var (started, code) = ((bool?)report["started"] ?? false, (int?)report["exit_code"] ?? 0);
                 jobs.Report(job, started, code, (long?)report["duration_ms"] ?? 0, (string?)report["output"] ?? "");
             }
+            else if ((string?)report?["forget"] is { } name)
+            {
+                jobs.Forget(name);
+            }
+            else if (!message.IsEmpty)
+            {
+                return Invalid;
+            }
+
+            return null;
         }
-        catch (Exception e) when (e is JsonException or InvalidOperationException or FormatException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException or FormatException or ArgumentException)
         {
-            // no report
+            return Invalid;
         }
     }
 }

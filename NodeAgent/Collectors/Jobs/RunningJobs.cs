@@ -24,7 +24,7 @@ internal sealed class RunningJobs(JobBook jobs) : ILiveTable
                         InTrouble = !Good.Contains(job.State(now)),
                         StartedMs = job.Last?.StartedMs ?? 0,
                         DurationMs = job.Last?.DurationMs ?? 0,
-                        NextMs = job.NextMs,
+                        NextMs = job.Timer?.NextMs ?? 0,
                         Output = job.LastEnded?.Output ?? "",
                     })
                     .OrderByDescending(w => w.InTrouble)

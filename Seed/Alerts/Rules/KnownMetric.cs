@@ -70,6 +70,7 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("hw.gpu.memory.limit", "By", "device"),
         new("systemd.units.failed", "{unit}"),
         Share("systemd.unit.failed", "unit"),
+        new("systemd.unit.crashes", "{restart}", "unit"),
         Share(UnitCondition.ActiveMetric, UnitCondition.UnitAttribute),
         new("job.exit_code", "", "job"),
         new("job.duration", "s", "job"),

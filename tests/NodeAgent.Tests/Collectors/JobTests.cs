@@ -1,6 +1,5 @@
 using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
-using ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
@@ -11,7 +10,6 @@ public sealed class JobTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("jobs-").FullName;
     private readonly TestClock _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(100 * Hour));
     private readonly List<string> _log = [];
-    private long _tick;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
@@ -71,10 +69,10 @@ public sealed class JobTests : IDisposable
     [Fact]
     public void A_timer_is_late_when_systemd_did_not_start_it()
     {
-        var job = new Job("backup", [new(0, 1, 0)]) { HasTimer = true, NextMs = Hour };
+        var job = new Job("backup", []).With(new TimerStatus(Hour, Hour, new(0, 1, 0)));
         Assert.Equal("good", job.State(Hour + 60_000));
         Assert.Equal("late", job.State(Hour + 600_000));
-        Assert.Null((job with { NextMs = 0 }).OverdueMs(9 * Hour));
+        Assert.Null(job.With(new TimerStatus(0, 0, null)).OverdueMs(9 * Hour));
     }
 
     [Fact]
@@ -110,7 +108,7 @@ public sealed class JobTests : IDisposable
     }
 
     [Fact]
-    public async Task Programs_report_over_the_socket_and_nonsense_is_passed_over()
+    public async Task Programs_report_over_the_socket_and_an_invalid_report_is_a_fault()
     {
         var path = Path.Combine(_folder, "socket");
         var reports = new JobReports(new LinuxPrograms(""), path);
@@ -132,60 +130,113 @@ public sealed class JobTests : IDisposable
         Assert.True(reports.Report("backup", 4, 90_000, "no space"));
         Assert.True(SpinWait.SpinUntil(() => book.All.Count > 0, TimeSpan.FromSeconds(10)));
         Assert.Equal(new JobRun((100 * Hour) - 90_000, 100 * Hour, 4, "no space"), Assert.Single(book.All).Last);
+        Assert.StartsWith("local job reports (a report is not a JSON object", Assert.Single(book.Faults), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Systemds_own_timers_have_columns_only_when_they_fail()
+    public void Each_source_has_its_own_limit_and_fault()
     {
-        var (systemd, book) = (new StandInSystemd(), new JobBook(null, _clock, _log.Add));
-        systemd.Units.AddRange(
-            [new("logrotate.timer", "active", "/t"), new("logrotate.service", "inactive", "/s"), new("web.service", "active", "")]);
-        using var watch = new SystemdWatch(systemd, book, _clock);
-        using var units = new UnitCollector("systemd", watch, new WatchedCommands());
-        ICollector jobs = new JobCollector(book, _clock);
-        Assert.Equal(["systemd.units.failed=0"], Run(units, watch));
-        Assert.Empty(Run(jobs, watch));
-        Assert.Equal("good", Assert.Single(book.All).State(100 * Hour));
+        var book = new JobBook(null, _clock, _log.Add);
+        Assert.All(Enumerable.Range(0, 200), n => Assert.Null(book.Report($"job-{n}", true, 0, 0, "")));
+        book.Report("nightly", false, 1, 1, "");
+        Assert.Null(book.Report("remote", false, 1, 1, "", JobSource.Api));
 
-        systemd.Units[1] = new("logrotate.service", "failed", "/s");
-        systemd.Run = new ServiceRun(99 * Hour, (99 * Hour) + 5_000, 143);
-        Assert.Equal(["systemd.units.failed=0"], Run(units, watch));
-        Assert.Contains("job.exit_code{job=logrotate}=143", Run(jobs, watch));
+        var collector = new JobCollector(book, _clock);
+        collector.Read(default);
+        Assert.Equal(["local job reports (\"nightly\" was dropped: this machine has 200 jobs already)"], collector.Faults);
+
+        book.Forget("job-0");
+        Assert.Null(book.Report("nightly", false, 1, 1, ""));
+        Assert.Empty(book.Faults);
     }
 
     [Fact]
-    public void A_failed_unit_is_named_and_one_that_a_rule_names_is_watched()
+    public void Jobs_expire_on_a_machine_without_systemd()
     {
-        var (systemd, watched) = (new StandInSystemd(), new WatchedCommands());
-        systemd.Units.AddRange([new("web.service", "active", ""), new("db.service", "failed", "")]);
-        using var watch = new SystemdWatch(systemd, new JobBook(null, _clock, _log.Add), _clock);
-        using var units = new UnitCollector("systemd", watch, watched);
-        watched.Use([], ["web.service", "gone.service"]);
-        Assert.Equal(
-            [
-                "systemd.units.failed=1", "systemd.unit.failed{unit=db.service}=1", "systemd.unit.active{unit=web.service}=1",
-                "systemd.unit.active{unit=gone.service}=0",
-            ],
-            Run(units, watch));
+        var book = new JobBook(null, _clock, _log.Add);
+        book.Report("backup", false, 0, 1, "");
+        _clock.Advance(TimeSpan.FromDays(91));
+        Assert.Empty(book.All);
+    }
 
-        systemd.Units[1] = new("db.service", "active", "");
-        systemd.Units.RemoveAt(0);
-        Assert.Equal(["0", "0", "0", "0"], Run(units, watch).Select(c => c.Split('=')[^1]));
+    [Theory]
+    [InlineData(-1, 0xFFFFFFFF)]
+    [InlineData(-1073741819, 0xC0000005)]
+    public void A_negative_exit_code_is_a_failure_and_survives_a_restart(int code, long value)
+    {
+        var file = Path.Combine(_folder, "jobs");
+        new JobBook(file, _clock, _log.Add).Report("backup", false, code, 1, "");
+
+        var collector = new JobCollector(new JobBook(file, _clock, _log.Add), _clock);
+        collector.Read(default);
+        var values = new long[4];
+        collector.Write(values);
+        Assert.Equal(value, values[0]);
     }
 
     [Fact]
-    public void A_machine_without_systemd_has_no_columns_and_one_whose_systemd_fails_says_so()
+    public void A_timer_that_was_removed_while_the_agent_was_down_is_forgotten()
     {
-        var systemd = new StandInSystemd { IsThere = false, Units = { new("web.service", "active", "") } };
-        using var watch = new SystemdWatch(systemd, new JobBook(null, _clock, _log.Add), _clock);
-        using var units = new UnitCollector("systemd", watch, new WatchedCommands());
-        Assert.Empty(Run(units, watch));
+        var file = Path.Combine(_folder, "jobs");
+        new JobBook(file, _clock, _log.Add).SetTimers(new Dictionary<string, TimerStatus> { ["old"] = new(0, 0, new(Day(0), Day(0), 1)) });
 
-        systemd.IsThere = true;
-        systemd.Fault = new IOException("broken pipe");
-        Assert.Equal("systemd does not answer: broken pipe", Assert.Throws<IOException>(() => Run(units, watch)).Message);
-        systemd.Fault = null;
-        Assert.Equal(["systemd.units.failed=0"], Run(units, watch));
+        var book = new JobBook(file, _clock, _log.Add);
+        Assert.True(book.All.Single().IsFailed);
+        book.SetTimers(new Dictionary<string, TimerStatus>());
+        Assert.Empty(book.All);
+    }
+
+    [Theory]
+    [InlineData(-3)]
+    [InlineData(30)]
+    public void A_step_of_the_clock_hides_no_failure_and_does_not_change_when_a_job_is_late(int days)
+    {
+        var book = new JobBook(null, _clock, _log.Add);
+        for (var day = 0; day < 5; day++)
+        {
+            _clock.Advance(TimeSpan.FromDays(1));
+            book.Report("backup", false, 0, 0, "");
+        }
+
+        _clock.Set(TimeSpan.FromDays(days));
+        _clock.Advance(TimeSpan.FromHours(37));
+        Assert.Equal(Hour, book.All.Single().OverdueMs(_clock.GetUtcNow().ToUnixTimeMilliseconds()));
+
+        book.Report("backup", false, 3, 0, "");
+        Assert.Equal("failed (3)", book.All.Single().State(_clock.GetUtcNow().ToUnixTimeMilliseconds()));
+    }
+
+    [Fact]
+    public void A_run_without_a_duration_is_not_short()
+    {
+        var job = Enumerable.Range(1, 4).Aggregate(new Job("backup", []), (j, n) => j.With(new JobRun(n * Hour, (n * Hour) + 60_000, 0)));
+        Assert.Equal("good", job.With(new JobRun(5 * Hour, 5 * Hour, 0)).State(5 * Hour));
+    }
+
+    [Theory]
+    [InlineData("\r 10% done\r 20% done\rno space left\n\n", "no space left")]
+    [InlineData("\e[31merror\e[0m:\tdisk full\r\n\e[?25h\e(B", "error: disk full")]
+    [InlineData("cannot reach postgres://app:Swordfish@db/shop\n", "cannot reach postgres://***@db/shop")]
+    [InlineData("host=db password='Sword fish' failed", "host=db password=*** failed")]
+    [InlineData("GET /x?access_token=abc&y=1: 401", "GET /x?access_token=***&y=1: 401")]
+    [InlineData("password authentication failed", "password authentication failed")]
+    public void The_output_is_the_last_visible_line_without_credentials(string written, string expected)
+    {
+        var output = new JobOutput();
+        foreach (var value in Encoding.UTF8.GetBytes(written))
+        {
+            output.Append([value]);
+        }
+
+        Assert.Equal(expected, output.LastLine);
+    }
+
+    [Fact]
+    public void Credentials_are_removed_from_reports_of_other_programs()
+    {
+        var book = new JobBook(null, _clock, _log.Add);
+        book.Report("dump", false, 1, 1, "postgres://app:Swordfish@db", JobSource.Api);
+        Assert.Equal("postgres://***@db", book.All.Single().Last!.Output);
     }
 
     /// <summary>A job whose last run was on day 0.</summary>
@@ -193,49 +244,4 @@ public sealed class JobTests : IDisposable
         new Job("backup", []), (job, day) => job.With(new JobRun(Day(day), Day(day) + 1, 0)));
 
     private static long Day(int day) => (100 + (day * 24)) * Hour;
-
-    /// <summary>Columns with their values, after systemd has answered.</summary>
-    private string[] Run(ICollector collector, SystemdWatch watch)
-    {
-        for (var second = 0; second < 61; second++)
-        {
-            _clock.Advance(TimeSpan.FromSeconds(1));
-            try
-            {
-                collector.Read(new CollectorTick(_tick++, TimeSpan.FromSeconds(1)));
-            }
-            catch (IOException) when (second < 60)
-            {
-                // the answer before the last
-            }
-
-            Assert.True(watch.Looking.Wait(TimeSpan.FromSeconds(10)));
-        }
-
-        var values = new long[collector.Descriptors.Length];
-        collector.Write(values);
-        return [.. collector.Descriptors.Select((d, i) => $"{d}={values[i]}")];
-    }
-
-    private sealed class StandInSystemd : ISystemd
-    {
-        public bool IsThere { get; set; } = true;
-
-        public Exception? Fault { get; set; }
-
-        public List<SystemdUnit> Units { get; } = [];
-
-        public ServiceRun Run { get; set; } = new(98 * Hour, (98 * Hour) + 5_000, 0);
-
-        public Task<List<SystemdUnit>> ListUnitsAsync() =>
-            Fault is null ? Task.FromResult(Units.ToList()) : Task.FromException<List<SystemdUnit>>(Fault);
-
-        public Task<SystemdTimer> TimerAsync(string path) => Task.FromResult(new SystemdTimer("logrotate.service", 98 * Hour, 122 * Hour));
-
-        public Task<ServiceRun> ServiceAsync(string path) => Task.FromResult(Run);
-
-        public void Dispose()
-        {
-        }
-    }
 }

@@ -48,9 +48,9 @@ internal sealed class CgroupCollector(string root, ContainerNames names, Watched
     public void Read(in CollectorTick tick)
     {
         _seconds += tick.Elapsed.TotalSeconds;
-        if (tick.Number >= _nextFind || _status is { HasUpdate: true } || (watched is not null && watched.Units != _units))
+        if (tick.Number >= _nextFind || _status is { HasUpdate: true } || (watched is not null && watched.MeasuredUnits != _units))
         {
-            _units = watched?.Units ?? [];
+            _units = watched?.MeasuredUnits ?? [];
             _nextFind = tick.Number + (Find() ? FindSoon : FindEvery);
         }
 

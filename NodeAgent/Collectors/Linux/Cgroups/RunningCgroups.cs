@@ -117,13 +117,14 @@ internal sealed class RunningCgroups(string root, ContainerNames names, SystemdW
         var byName = lines.ToDictionary(l => l.Name, StringComparer.Ordinal);
         foreach (var unit in systemd.Units.Where(u => u.Name.EndsWith(".service", StringComparison.Ordinal)))
         {
+            var state = unit is SystemdUnit { IsWaitingForRestart: true } ? "restarting" : unit.Active;
             if (byName.TryGetValue(unit.Name, out var line))
             {
-                line.State = unit.Active == "active" ? "running" : unit.Active;
+                line.State = state == "active" ? "running" : state;
             }
-            else if (unit.Active == "failed")
+            else if (state is "failed" or "restarting")
             {
-                lines.Add(Ended("systemd", unit.Name, unit.Active));
+                lines.Add(Ended("systemd", unit.Name, state));
             }
         }
     }

@@ -6,47 +6,90 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
 /// <summary>
 /// Keeps the states of units, and the runs of what timers start. It asks in the background: systemd may be slow to answer.
 /// </summary>
-internal sealed class SystemdWatch(ISystemd systemd, JobBook jobs, TimeProvider time) : IUnits
+internal sealed class SystemdWatch : IUnits
 {
-    private static readonly TimeSpan TimersEvery = TimeSpan.FromMinutes(1);
+    // The default TimeoutStartSec= is 90 s, but many databases have none.
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(5);
 
-    private Task _looking = Task.CompletedTask;
-    private Dictionary<string, string> _startedByTimers = []; // with their states
-    private long? _timersRead;
+    // A service in a crash loop is briefly active after each restart.
+    private static readonly TimeSpan MinUptime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ResolveInterval = TimeSpan.FromMinutes(1);
+
+    private readonly ISystemd _systemd;
+    private readonly TimeProvider _time;
+    private readonly TimerReader _timers;
+    private readonly CrashCounter _crashes;
+    private readonly Dictionary<string, (string? Path, long Time)> _resolved = new(StringComparer.Ordinal);
+    private Dictionary<string, long> _startingSince = [];
+    private Dictionary<string, bool> _running = [];
+    private ImmutableArray<string> _watched = [];
+
+    public SystemdWatch(ISystemd systemd, JobBook jobs, TimeProvider time)
+    {
+        _systemd = systemd;
+        _time = time;
+        _timers = new TimerReader(systemd, jobs, time);
+        _crashes = new CrashCounter(time);
+        systemd.ServiceChanged += change =>
+        {
+            _crashes.Add(change);
+            _timers.Invalidate(change.Path);
+        };
+    }
 
     /// <summary>All units but those that timers start; empty: systemd does not run here, or has not answered yet.</summary>
     public IReadOnlyList<ServiceUnit> Units { get; private set; } = [];
+
+    public IReadOnlyDictionary<string, int> Crashes { get; private set; } = ImmutableDictionary<string, int>.Empty;
+
+    public IReadOnlyList<string> AliasTargets { get; private set; } = [];
+
+    public IReadOnlyList<string> Faults => _timers.Faults;
 
     /// <summary>Why the last question failed; null: it did not.</summary>
     public string? Problem { get; private set; }
 
     /// <summary>Completed when no question is open.</summary>
-    public Task Looking => _looking;
+    public Task Looking { get; private set; } = Task.CompletedTask;
+
+    public void Watch(ImmutableArray<string> names) => _watched = names;
+
+    public bool? IsRunning(string name) => _running.TryGetValue(name, out var isRunning) ? isRunning : _systemd.IsThere ? null : false;
 
     /// <summary>Asks again, unless a question is open.</summary>
     public void Look()
     {
-        if (_looking.IsCompleted && systemd.IsThere)
+        if (Looking.IsCompleted && _systemd.IsThere)
         {
-            _looking = Task.Run(LookAsync);
+            var watched = _watched;
+            Looking = Task.Run(() => LookAsync(watched));
         }
     }
 
-    public void Dispose() => systemd.Dispose();
+    /// <summary>Disconnects. The next <see cref="Look"/> starts afresh.</summary>
+    public void Dispose()
+    {
+        _systemd.Dispose();
+        Problem = null;
+    }
 
-    private async Task LookAsync()
+    private async Task LookAsync(ImmutableArray<string> watched)
     {
         try
         {
-            var units = await systemd.ListUnitsAsync().ConfigureAwait(false);
-            var hasChanged = units.Exists(u => _startedByTimers.TryGetValue(u.Name, out var before) && before != u.Active);
-            if (hasChanged || _timersRead is not { } read || time.GetElapsedTime(read) >= TimersEvery)
-            {
-                await ReadTimersAsync(units).ConfigureAwait(false);
-                _timersRead = time.GetTimestamp();
-            }
+            var units = await _systemd.ListUnitsAsync().ConfigureAwait(false);
+            var crashes = _crashes.Update(units);
+            await _timers.ReadAsync(units).ConfigureAwait(false);
+            var named = await FindAsync(watched, units).ConfigureAwait(false);
+            _startingSince = units.Where(u => u.Active == "activating")
+                .ToDictionary(u => u.Name, u => _startingSince.GetValueOrDefault(u.Name, _time.GetTimestamp()), StringComparer.Ordinal);
+            _running = named.ToDictionary(
+                n => n.Key, n => n.Value is { } unit && IsRunning(unit, crashes.GetValueOrDefault(unit.Name)), StringComparer.Ordinal);
+            AliasTargets = [.. named.Values.OfType<SystemdUnit>().Select(u => u.Name).Except(watched)];
+            Crashes = crashes.ToDictionary(c => c.Key, c => c.Value.Crashes, StringComparer.Ordinal);
 
-            Units = [.. units.Where(u => !_startedByTimers.ContainsKey(u.Name))];
+            // Last, because readers take a new list as the sign of new data.
+            Units = [.. units.Where(u => !_timers.Triggered.Contains(u.Name) && !TimerReader.IsHealthCheck(u.Name))];
             Problem = null;
         }
         catch (Exception e) when (e is DBusExceptionBase or IOException or TimeoutException or SocketException or InvalidOperationException)
@@ -55,29 +98,37 @@ internal sealed class SystemdWatch(ISystemd systemd, JobBook jobs, TimeProvider 
         }
     }
 
-    private async Task ReadTimersAsync(List<SystemdUnit> units)
+    private bool IsRunning(SystemdUnit unit, (int Crashes, TimeSpan SinceLast) history) => unit.Active switch
     {
-        var byName = units.ToDictionary(u => u.Name, StringComparer.Ordinal);
-        var found = new Dictionary<string, (long NextMs, JobRun? Last)>(StringComparer.Ordinal);
-        var started = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var unit in units.Where(u => u.Name.EndsWith(".timer", StringComparison.Ordinal) && u.Active == "active"))
-        {
-            var timer = await systemd.TimerAsync(unit.Path).ConfigureAwait(false);
-            started[timer.Starts] = byName.GetValueOrDefault(timer.Starts)?.Active ?? "";
-            var name = timer.Starts.EndsWith(".service", StringComparison.Ordinal) ? timer.Starts[..^".service".Length] : timer.Starts;
+        "active" or "reloading" or "refreshing" => history.Crashes < 2 || history.SinceLast >= MinUptime,
 
-            // A service that systemd has unloaded since its last run ended well.
-            var last = byName.TryGetValue(timer.Starts, out var service) && service.Name.EndsWith(".service", StringComparison.Ordinal)
-                ? await systemd.ServiceAsync(service.Path).ConfigureAwait(false)
-                : null;
-            found[name] = (
-                timer.NextMs,
-                last is { StartedMs: > 0 } ? new JobRun(last.StartedMs, Math.Max(last.EndedMs, 0), last.ExitCode)
-                    : timer.LastMs > 0 ? new JobRun(timer.LastMs, timer.LastMs, 0)
-                    : null);
+        // A oneshot service is activating for as long as it runs.
+        "activating" => !unit.IsWaitingForRestart
+            && history.Crashes < 2
+            && (_timers.Triggered.Contains(unit.Name) || _time.GetElapsedTime(_startingSince[unit.Name]) < StartTimeout),
+        _ => false,
+    };
+
+    /// <summary>The unit for each name or alias; null if none is loaded.</summary>
+    private async Task<Dictionary<string, SystemdUnit?>> FindAsync(ImmutableArray<string> names, List<SystemdUnit> units)
+    {
+        foreach (var (name, _) in _resolved.Where(r => _time.GetElapsedTime(r.Value.Time) >= ResolveInterval).ToList())
+        {
+            _resolved.Remove(name);
         }
 
-        _startedByTimers = started;
-        jobs.Take(found);
+        var found = new Dictionary<string, SystemdUnit?>(StringComparer.Ordinal);
+        foreach (var name in names)
+        {
+            var unit = units.Find(u => u.Name == name);
+            if (unit is null && !_resolved.ContainsKey(name))
+            {
+                _resolved[name] = (await _systemd.ResolveAsync(name).ConfigureAwait(false), _time.GetTimestamp());
+            }
+
+            found[name] = unit ?? units.Find(u => u.Path == _resolved[name].Path);
+        }
+
+        return found;
     }
 }

@@ -1,0 +1,48 @@
+using ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
+
+namespace ClusterMonitor.NodeAgent.Tests.Collectors;
+
+/// <summary>Answers as org.freedesktop.systemd1(5) describes. The object path of a unit is its name.</summary>
+internal sealed class FakeSystemd : ISystemd
+{
+    private readonly Dictionary<string, SystemdUnit> _units = [];
+
+    public event Action<ServiceChange>? ServiceChanged;
+
+    public bool IsThere { get; set; } = true;
+
+    public Exception? Fault { get; set; }
+
+    public Dictionary<string, string> Aliases { get; } = [];
+
+    public Dictionary<string, SystemdTimer> Timers { get; } = [];
+
+    public Dictionary<string, TriggeredUnit> Services { get; } = [];
+
+    public void Set(string name, string active, string subState = "") => _units[name] = new(name, active, name) { SubState = subState };
+
+    public void Unload(string name) => _units.Remove(name);
+
+    /// <summary>The signals of an automatic restart. <c>Result</c> is reset only after <c>NRestarts</c> has risen.</summary>
+    public void Restart(string name, string result, uint restarts)
+    {
+        Signal(name, result, restarts - 1);
+        Signal(name, result, restarts);
+        Signal(name, "success", restarts);
+    }
+
+    public void Signal(string name, string result, uint restarts) => ServiceChanged?.Invoke(new ServiceChange(name, result, restarts));
+
+    public Task<List<SystemdUnit>> ListUnitsAsync() =>
+        Fault is null ? Task.FromResult(_units.Values.ToList()) : Task.FromException<List<SystemdUnit>>(Fault);
+
+    public Task<string?> ResolveAsync(string name) => Task.FromResult<string?>(Aliases.GetValueOrDefault(name, name));
+
+    public Task<SystemdTimer> TimerAsync(SystemdUnit timer) => Task.FromResult(Timers[timer.Path]);
+
+    public Task<TriggeredUnit> TriggeredUnitAsync(SystemdUnit unit) => Task.FromResult(Services[unit.Path]);
+
+    public void Dispose()
+    {
+    }
+}
