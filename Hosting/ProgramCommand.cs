@@ -24,6 +24,9 @@ public sealed class ProgramCommand
 
     public Command Command { get; }
 
+    /// <summary>For a verb that loads its settings itself, instead of using <see cref="OnRun"/>.</summary>
+    public ProgramContext Context => _context;
+
     /// <param name="valueName">Its name in the help: <c>PORT</c>.</param>
     /// <param name="check">From <see cref="OptionChecks"/>.</param>
     public void Option(string name, string key, string valueName, string description, Func<string, string?> check, bool recursive = false)

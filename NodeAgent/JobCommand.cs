@@ -1,15 +1,32 @@
 using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
+using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
+using ClusterMonitor.NodeAgent.Helper;
+using Hocon;
 
 namespace ClusterMonitor.NodeAgent;
 
-/// <summary><c>NodeAgent job NAME -- COMMAND</c>: runs a command, and reports the run to the agent of this machine.</summary>
-internal static class JobCommand
+/// <summary>
+/// <c>NodeAgent job NAME -- COMMAND</c>: runs a command, and reports the run to the agent of this machine. A problem with the monitor or
+/// its config is only a warning: the command always runs.
+/// </summary>
+internal sealed class JobCommand(ProgramContext context)
 {
-    private const int NotFound = 127; // as shells have it
-    private const int LongestOutput = 300;
+    // As in env(1) and shells.
+    private const int CannotExecute = 126;
+    private const int NotFound = 127;
+
+    private const string ConfigVariable = "MONITOR_CONFIG";
+    private const string SocketVariable = "MONITOR_AGENT_JOBS_SOCKET";
+
+    // Long enough for a restart of the agent.
+    private const int MaxReportRetries = 5;
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ConfigTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
 
     public static void AddTo(ProgramCommand root)
     {
@@ -18,74 +35,178 @@ internal static class JobCommand
         var command = new Argument<string[]>("COMMAND")
         {
             Description = "The program and its arguments, behind --",
-            Arity = ArgumentArity.OneOrMore,
+            Arity = ArgumentArity.ZeroOrMore,
         };
-        verb.Add(name, command);
-        verb.OnRun(run => RunAsync(run, run.Arguments.GetRequiredValue(name), run.Arguments.GetRequiredValue(command)));
+        var forget = new Option<bool>("--forget") { Description = "Remove the job and its alerts instead", Arity = ArgumentArity.Zero };
+        verb.Add(name, command, forget);
+        verb.Command.Validators.Add(result =>
+        {
+            if (result.GetValue(forget) == result.GetResult(command) is { Tokens.Count: > 0 })
+            {
+                result.AddError("give either a command, as in job NAME -- COMMAND, or --forget");
+            }
+        });
+
+        // Not OnRun, which fails if the config is invalid.
+        verb.Command.SetAction(arguments =>
+        {
+            var (job, config) = (new JobCommand(root.Context), arguments.GetValue<string>("--config"));
+            return arguments.GetValue(forget)
+                ? job.ForgetAsync(arguments.GetRequiredValue(name), config)
+                : job.RunAsync(arguments.GetRequiredValue(name), arguments.GetRequiredValue(command), config);
+        });
     }
 
-    private static async Task<int> RunAsync(ProgramRun run, string name, string[] command)
+    private async Task<int> ForgetAsync(string name, string? config)
     {
-        var (context, place) = (run.Context, run.Settings.Text(JobReports.PlaceKey));
-        var programs = AgentCommand.ThisMachine(run.Settings, context.Time).Programs;
-        var reports = new JobReports(programs, place);
-        var begun = context.Time.GetTimestamp();
-        if (!reports.Report(name, 0, null, ""))
+        var agent = await FindAgentAsync(config).ConfigureAwait(false);
+        return agent is var (reports, _) && reports.Forget(name)
+            ? ExitCodes.Done
+            : throw new UserError($"cannot remove the job {name}: no agent listens at {agent?.Socket ?? JobReports.PlaceKey}");
+    }
+
+    private async Task<int> RunAsync(string name, string[] command, string? config)
+    {
+        var agent = await FindAgentAsync(config).ConfigureAwait(false);
+        if (!JobBook.IsValidName(name))
         {
-            context.Complain($"runs {name} without reporting it: no agent listens at {place}");
+            name = SafeName.Of(name.Length > 0 ? name : Path.GetFileName(command[0]), JobBook.MaxNameLength);
+            Warn($"a job name must have 1 to {JobBook.MaxNameLength} characters and no control characters; using \"{name}\"");
         }
 
-        // Its output and input are this program's own; of its errors the last line goes into the report.
-        var start = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true };
-        Process process;
+        using var unix = OperatingSystem.IsWindows() ? null : new JobProcess();
+        var isReported = Report(agent, name, 0, null, "");
+        if (!isReported && agent is not null)
+        {
+            Warn($"runs {name} without reporting it: no agent listens at {agent.Value.Socket}");
+        }
+
+        var (errors, begun) = (new JobOutput(), context.Time.GetTimestamp());
+        ChildExit exit;
         try
         {
-            process = Process.Start(start)!;
+            exit = unix?.Run(command, context.Environment, errors) ?? await RunOnWindowsAsync(command, errors).ConfigureAwait(false);
         }
-        catch (Win32Exception e)
+        catch (Exception e) when (e is Win32Exception or InvalidOperationException)
         {
-            context.Complain($"{command[0]}: {e.Message}");
-            reports.Report(name, NotFound, Took(), e.Message);
-            return NotFound;
+            Warn($"{command[0]}: {e.Message}");
+            errors.Append(Encoding.UTF8.GetBytes($"{command[0]}: {e.Message}"));
+            exit = new ChildExit(e is Win32Exception { NativeErrorCode: not ChildProcess.NotFound } ? CannotExecute : NotFound, 0);
         }
 
-        using (process)
+        var durationMs = (long)context.Time.GetElapsedTime(begun).TotalMilliseconds;
+        for (var retry = 0; !Report(agent, name, exit.Code, durationMs, exit.Code == 0 ? "" : errors.LastLine) && isReported; retry++)
         {
-            using var signals = new ProgramSignals(_ => programs.End(process));
-            var last = await CopyErrorsAsync(process.StandardError.BaseStream).ConfigureAwait(false);
-            await process.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
-            reports.Report(name, process.ExitCode, Took(), process.ExitCode == 0 ? "" : last);
-            return process.ExitCode;
+            if (retry == MaxReportRetries)
+            {
+                Warn($"failed to report the result of {name}: the agent has stopped");
+                break;
+            }
+
+            await Task.Delay(RetryDelay, context.Time).ConfigureAwait(false);
         }
 
-        long Took() => (long)context.Time.GetElapsedTime(begun).TotalMilliseconds;
+        if (exit.Signal != 0)
+        {
+            JobProcess.Raise(exit.Signal);
+        }
+
+        return exit.Code;
     }
 
-    /// <summary>Passes bytes on as they come, and returns the last line that has any letters.</summary>
-    private static async Task<string> CopyErrorsAsync(Stream errors)
+    private async Task<ChildExit> RunOnWindowsAsync(string[] command, JobOutput errors)
+    {
+        // Windows sends Ctrl+C to every process of the console, so this one only has to outlive the command.
+        using var signals = new ProgramSignals(_ => { }, forceExit: _ => { });
+        using var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true })!;
+        var copying = CopyErrorsAsync(process.StandardError.BaseStream, errors);
+        await process.WaitForExitAsync().ConfigureAwait(false);
+
+        // Background processes may keep the pipe open.
+        await Task.WhenAny(copying, Task.Delay(DrainTimeout, context.Time)).ConfigureAwait(false);
+        return new ChildExit(process.ExitCode, 0);
+    }
+
+    private static async Task CopyErrorsAsync(Stream source, JobOutput errors)
     {
         await using var own = Console.OpenStandardError();
-        var (buffer, line, last) = (new byte[4096], new List<byte>(), "");
-        int length;
-        while ((length = await errors.ReadAsync(buffer).ConfigureAwait(false)) > 0)
+        var buffer = new byte[4096];
+        while (await source.ReadAsync(buffer).ConfigureAwait(false) is > 0 and var length)
         {
-            await own.WriteAsync(buffer.AsMemory(0, length)).ConfigureAwait(false);
-            foreach (var letter in buffer.AsSpan(0, length))
+            errors.Append(buffer.AsSpan(0, length));
+            try
             {
-                if (letter == '\n')
+                await own.WriteAsync(buffer.AsMemory(0, length)).ConfigureAwait(false);
+            }
+            catch (IOException)
+            {
+                // A full disk. The pipe must still be drained, or the command blocks.
+            }
+        }
+    }
+
+#pragma warning disable CA1031 // No failure of the monitor may keep the command from running or change its exit code.
+    /// <summary>Null if reporting is turned off. Leaves out more of the settings with each attempt that fails.</summary>
+    private async Task<(JobReports Reports, string Socket)?> FindAgentAsync(string? config)
+    {
+        var all = new Dictionary<string, string>(context.Environment);
+        if (config is not null)
+        {
+            all[ConfigVariable] = config;
+        }
+
+        string[][] attempts = [[.. all.Keys], [ConfigVariable, SocketVariable], [SocketVariable], []];
+        foreach (var (attempt, names) in attempts.Index())
+        {
+            try
+            {
+                var environment = all.Where(v => names.Contains(v.Key) || !v.Key.StartsWith("MONITOR_", StringComparison.Ordinal));
+                return await Task.Run(() => Connect(SettingsLoader.Load(environment.ToDictionary(), HoconObject.Empty)))
+                    .WaitAsync(ConfigTimeout, context.Time)
+                    .ConfigureAwait(false);
+            }
+            catch (Exception e)
+            {
+                if (attempt == 0)
                 {
-                    last = Text(line) is { Length: > 0 } text ? text : last;
-                    line.Clear();
-                }
-                else if (line.Count < LongestOutput)
-                {
-                    line.Add(letter);
+                    Warn($"ignoring invalid settings: {e.Message}");
                 }
             }
         }
 
-        return Text(line) is { Length: > 0 } rest ? rest : last;
+        return null;
+
+        (JobReports, string)? Connect(MonitorSettings settings) => settings.OptionalText(JobReports.PlaceKey) is { } socket
+            ? (new JobReports(AgentCommand.ThisMachine(settings, context.Time).Programs, socket), socket)
+            : null;
     }
 
-    private static string Text(List<byte> line) => Encoding.UTF8.GetString([.. line]).Trim();
+    private bool Report((JobReports Reports, string Socket)? agent, string name, int exitCode, long? durationMs, string output)
+    {
+        try
+        {
+            return agent?.Reports.Report(name, exitCode, durationMs, output) ?? false;
+        }
+        catch (Exception e)
+        {
+            Warn($"failed to report {name}: {e.Message}");
+            return false;
+        }
+    }
+#pragma warning restore CA1031
+
+    private void Warn(string text)
+    {
+        try
+        {
+            if (OperatingSystem.IsWindows() || JobProcess.HasStandardError)
+            {
+                context.Complain(text);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // Standard error is on a full disk or is read-only, so there is nowhere to report this.
+        }
+    }
 }

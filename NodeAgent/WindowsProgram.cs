@@ -39,7 +39,16 @@ internal static class WindowsProgram
             "ClusterMonitor");
         if (isMachines)
         {
-            WindowsRights.CheckOwner(folder);
+            try
+            {
+                WindowsRights.CheckOwner(folder);
+            }
+            catch (UserError e) when (args is ["job", ..])
+            {
+                // A job's command always runs, but without the settings of an untrusted folder.
+                context.Complain(e.Message);
+                return await AgentCommand.Build(context).RunAsync(args).ConfigureAwait(false);
+            }
         }
 
         context = context with { Environment = WithPlaces(context.Environment, folder) };

@@ -1,0 +1,129 @@
+using System.Diagnostics;
+using ClusterMonitor.NodeAgent.Collectors.Jobs;
+using ClusterMonitor.NodeAgent.Helper;
+
+namespace ClusterMonitor.NodeAgent.Tests;
+
+/// <summary>Runs <c>NodeAgent job</c> as a process, from a shell in which <c>$JOB</c> stands for <c>NodeAgent job test --</c>.</summary>
+public sealed class JobCommandTests : IDisposable
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("job-").FullName;
+    private readonly JobBook _jobs = new(null, TimeProvider.System, Assert.Fail);
+    private readonly IDisposable _socket;
+
+    public JobCommandTests()
+    {
+        _socket = new JobReports(new LinuxPrograms(""), $"{_folder}/socket").Listen(_jobs, Assert.Fail)!;
+        File.CreateSymbolicLink($"{_folder}/agent", Path.Combine(AppContext.BaseDirectory, "NodeAgent"));
+    }
+
+    public void Dispose()
+    {
+        _socket.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Theory]
+    [InlineData("echo 'echo planted' >uname; chmod +x uname; $JOB uname")]
+    [InlineData("echo 'echo \"$1\"' >plain; chmod +x plain; $JOB ./plain 'a b'")]
+    [InlineData("$JOB printf '[%s]' \"$(printf 'K\\366ln')\" '' -- --help @x | od -An -c")]
+    [InlineData("X=$(printf '\\366') $JOB env | grep -av '^_=' | sort | cksum")]
+    [InlineData("trap '' HUP INT; $JOB grep '^Sig[BI]' /proc/self/status")]
+    [InlineData("echo input | $JOB sh -c 'cat; echo extra >&7' 7>&1")]
+    [InlineData("touch data; $JOB ./data 2>/dev/null; echo $?; $JOB no-such-program 2>/dev/null; echo $?")]
+    [InlineData("$JOB sh -c 'echo lost >&2; echo ran; exit 4' 2>&-; echo $?")]
+    public async Task The_command_behaves_as_it_does_behind_env(string script) =>
+        Assert.Equal(await RunAsync(script.Replace("$JOB", "env")), await RunAsync(script));
+
+    [Theory]
+    [InlineData("echo 'monitor { deeds = [' >bad.conf; MONITOR_CONFIG=bad.conf")]
+    [InlineData("MONITOR_DATA='~nobody-at-all/x'")]
+    public async Task Invalid_settings_are_a_warning(string prefix)
+    {
+        var output = await RunAsync($"{prefix} $JOB sh -c 'echo ran; exit 7'; echo $?");
+        Assert.Matches("^NodeAgent: ignoring invalid settings.*\nran\n7\n$", output);
+        Assert.Equal(7, LastRun().ExitCode);
+    }
+
+    [Fact]
+    public async Task A_failure_is_reported_when_standard_error_is_on_a_full_disk()
+    {
+        Assert.Equal("3\n", await RunAsync("$JOB sh -c 'seq 100000 >&2; echo no space >&2; exit 3' 2>/dev/full; echo $?"));
+        Assert.Equal((3, "no space"), (LastRun().ExitCode, LastRun().Output));
+    }
+
+    [Fact]
+    public async Task An_invalid_name_is_shortened_with_a_warning()
+    {
+        Assert.Contains("1 to 100 characters", await RunAsync($"./agent job {new string('n', 101)} -- false"));
+        Assert.Equal((1, new string('n', 100)), (LastRun().ExitCode, _jobs.All.Single().Name));
+    }
+
+    [Fact]
+    public async Task A_background_process_outlives_the_job_and_can_still_write() => Assert.Equal(
+        "3\nstill here\n",
+        await RunAsync("mkfifo go; $JOB sh -c '(read line <go; echo still here >&2) & exit 3'; echo $?; echo >go"));
+
+    [Theory]
+    [InlineData(15)]
+    [InlineData(10)]
+    public async Task A_signal_is_forwarded_and_the_job_dies_of_it_too(int signal)
+    {
+        using var job = Start("exec $JOB sh -c 'echo started; exec sleep 600'");
+        await new StreamReader(job.StandardOutput).ReadLineAsync().WaitAsync(Timeout);
+        job.Signal(signal);
+
+        Assert.Equal(signal, (await job.Exited.WaitAsync(Timeout)).Signal);
+        Assert.Equal(128 + signal, LastRun().ExitCode);
+    }
+
+    [Fact]
+    public async Task A_job_can_be_forgotten()
+    {
+        _jobs.Report("old", false, 1, 1, "");
+        Assert.Equal("", await RunAsync("./agent job old --forget"));
+        Assert.True(SpinWait.SpinUntil(() => _jobs.All.Count == 0, Timeout));
+    }
+
+    [Fact]
+    public async Task The_packaged_command_does_not_pass_the_agents_config_to_the_job()
+    {
+        var script = new StringBuilder(await File.ReadAllTextAsync(Path.Combine(Clone.Root, "packaging/command.sh")))
+            .Replace("@PREFIX@/lib/clustermonitor/@PROGRAM@/@PROGRAM@", "./agent")
+            .Replace("@STATE@", ".").Replace("@CONFIG@", ".").Replace("@PART@", "agent");
+        await File.WriteAllTextAsync($"{_folder}/command.sh", script.ToString());
+        await File.WriteAllTextAsync($"{_folder}/agent.conf", $"monitor.agent.jobs-socket = \"{_folder}/socket\"");
+
+        Assert.Equal("", await RunAsync("unset MONITOR_AGENT_JOBS_SOCKET; sh command.sh job test -- printenv MONITOR_CONFIG"));
+        Assert.Equal(1, LastRun().ExitCode);
+    }
+
+    private JobRun LastRun()
+    {
+        Assert.True(SpinWait.SpinUntil(() => _jobs.All.SingleOrDefault()?.LastEnded is not null, Timeout));
+        return _jobs.All.Single().LastEnded!;
+    }
+
+    private async Task<string> RunAsync(string script)
+    {
+        using var shell = Start(script);
+        return await new StreamReader(shell.StandardOutput).ReadToEndAsync().WaitAsync(Timeout);
+    }
+
+    private ChildProcess Start(string script)
+    {
+        var environment = new ProcessStartInfo().Environment
+            .Where(v => !v.Key.StartsWith("MONITOR_", StringComparison.Ordinal))
+            .ToDictionary(v => v.Key, v => v.Value ?? "");
+        environment["MONITOR_AGENT_JOBS_SOCKET"] = $"{_folder}/socket";
+        environment["JOB"] = "./agent job test --";
+        return ChildProcess.Start(ChildStartInfo.Create(["/bin/sh", "-c", script], environment) with
+        {
+            Output = ChildStream.Pipe,
+            Error = ChildStream.Output,
+            WorkingDirectory = _folder,
+        });
+    }
+}
