@@ -18,6 +18,7 @@ internal static class AlertStart
         INodeHistory history,
         IActorRef fleet,
         LaterActors later,
+        JournalHealth journal,
         bool isAlone)
     {
         var channels = new ChannelDependencies(options.Time, options.Variable).With(options.Settings);
@@ -30,6 +31,7 @@ internal static class AlertStart
             later.Membership, later.Nodes, fleet, pages, history, file, options.DiskUsed, options.Time)
         {
             Peers = later.Peers,
+            Journal = journal,
             Checks = later.Checks,
             Reports = later.Reports,
             Actions = later.Door,

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Data.Common;
+using ClusterMonitor.Seed.Care;
 using ClusterMonitor.Seed.Nodes.Archive;
 using ClusterMonitor.Seed.Sharding;
 using ClusterMonitor.Seed.Trust;
@@ -52,7 +53,7 @@ internal static class DrainCommand
         }
         catch (DbException e)
         {
-            throw new UserError($"can't use the PostgreSQL database of monitor.seed.store: {DatabaseTrouble.Explain(e)}", e);
+            throw StoreGuard.Unusable(settings, e);
         }
 
         return await run.PrintAsync($"Seed {name} has handed over everything: stop or upgrade it. It takes part again when it starts")

@@ -27,6 +27,8 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
 
     public required OutputStart Outputs { get; init; }
 
+    public required JournalHealth Journal { get; init; }
+
     /// <summary>Starts them all.</summary>
     /// <param name="system">The seed's actor system; it has joined its cluster, or is about to.</param>
     /// <param name="options">The seed's start options.</param>
@@ -62,8 +64,12 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
         history = singleton is null ? history : new SharedHistory(history, system);
         var outputs = new OutputStart(
             system, options, singleton is null ? OutputBook.In(options.Folder) : OutputBook.In(database.Database.Open));
-        var fleet = place.ActorOf(Props.Create(() => new FleetProjection(facts, later.Membership, clock, history)), SeedPaths.Fleet);
-        var alerts = AlertStart.Start(place, options, incarnation, history, fleet, later, isAlone: singleton is not null);
+        Func<IEnumerable<ClusterMember>>? members =
+            singleton is null ? null : () => ClusterMembers.Of(Cluster.Get(system).State, singleton.Sight.Members);
+        var fleet = place.ActorOf(
+            Props.Create(() => new FleetProjection(facts, later.Membership, clock, history, members)), SeedPaths.Fleet);
+        var journal = new JournalHealth();
+        var alerts = AlertStart.Start(place, options, incarnation, history, fleet, later, journal, isAlone: singleton is not null);
 
         // The registry first: membership sends it the known nodes as soon as it has recovered.
         var nodesNeeds = new NodesDependencies(later.Membership, fleet, database, clock)
@@ -89,7 +95,8 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
             Peers = later.Peers,
         };
         var settings = new MembershipSettings(options.Name, incarnation, options.Timing) { SharesSinceMs = singleton?.SinceMs };
-        var membership = place.ActorOf(Props.Create(() => new MembershipSupervisor(settings, needs, outcome)), SeedPaths.Membership);
+        var report = journal.Report + outcome;
+        var membership = place.ActorOf(Props.Create(() => new MembershipSupervisor(settings, needs, report)), SeedPaths.Membership);
 
         // Membership may have published all standings before this one was there: it asks for them.
         var ownNode = options.OwnAgent ? options.Name : "";
@@ -109,7 +116,7 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
             Reports = reports,
         };
         var door = place.ActorOf(Props.Create(() => new DashboardDoor(doorNeeds)), SeedPaths.Dashboards);
-        var actors = new SeedActors(membership, fleet, door) { Nodes = nodes, Outputs = outputs };
+        var actors = new SeedActors(membership, fleet, door) { Nodes = nodes, Outputs = outputs, Journal = journal };
         outputs.Run(door, membership, checks, alerts, fleet);
         if (singleton is not null)
         {
@@ -130,6 +137,8 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
             Checks = checks,
             Trust = trust,
             Setup = setup,
+            Fleet = fleet,
+            HasAuthority = options.Folder.HasAuthority,
         });
         system.ActorOf(Props.Create(() => new SeedPeers(facts, seeds, peers, clock)), SeedPaths.Peers);
         return actors;

@@ -45,6 +45,9 @@ internal sealed class SeedHost
     /// <summary>Whether all seeds with its database are one monitor.</summary>
     public bool IsShared { get; private init; }
 
+    /// <summary>Ends after the shutdown, when the last notification about a database outage is sent.</summary>
+    private Task Outages { get; init; } = Task.CompletedTask;
+
     /// <summary>Null with a database on a server.</summary>
     private LostDatabase? Database { get; init; }
 
@@ -53,6 +56,20 @@ internal sealed class SeedHost
     /// <param name="log">Takes what is logged.</param>
     /// <exception cref="UserError">A port in use, a damaged database, …: one line with the remedy.</exception>
     public static async Task<SeedHost> StartAsync(SeedOptions options, ProgramLog log)
+    {
+        try
+        {
+            await Task.Run(() => new StoreGuard(options.Settings, options.Folder, options.Time).Check(options.Name)).ConfigureAwait(false);
+            return await StartSystemAsync(options, log).ConfigureAwait(false);
+        }
+        catch (UserError e)
+        {
+            await OutageWatch.StartFailedAsync(options, e, text => log.Warning("seed", text)).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    private static async Task<SeedHost> StartSystemAsync(SeedOptions options, ProgramLog log)
     {
         void Note(string text) => log.Info("seed", text);
 
@@ -118,6 +135,7 @@ internal sealed class SeedHost
         }
 
         await ProgramShutdown.Get(System).RunAsync(CoordinatedShutdown.ClrExitReason.Instance).ConfigureAwait(false);
+        await Outages.ConfigureAwait(false);
         using var database = Database;
         if (database is { IsLost: false } && database.Checkpoint() is { } error)
         {
@@ -146,8 +164,8 @@ internal sealed class SeedHost
         var desk = system.ActorOf(Props.Create(() => new SetupDesk(setup)), SeedPaths.Setup);
         if (isShared)
         {
-            var door = await SharedSeed.StartAsync(system, address, options, history, desk, trust).ConfigureAwait(false);
-            return new SeedHost(system, address, new LaterActors(system).Nodes, door, trust, log) { IsShared = true };
+            var (door, outages) = await SharedSeed.StartAsync(system, address, options, history, desk, trust).ConfigureAwait(false);
+            return new SeedHost(system, address, new LaterActors(system).Nodes, door, trust, log) { IsShared = true, Outages = outages };
         }
 
         var actors = SeedActors.Start(system, options, address, history, error => started.TrySetResult(error), desk, trust);

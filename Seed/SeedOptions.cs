@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Nodes.Archive;
 using ClusterMonitor.Seed.Outputs;
+using ClusterMonitor.Seed.Sharding;
 
 namespace ClusterMonitor.Seed;
 
@@ -26,6 +27,11 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
     public HostPort Listen => new(Settings.Host("monitor.seed.host"), Settings.Port("monitor.seed.port"));
 
     public TimeSpan KeepRaw => Settings.Duration("monitor.seed.history.keep-raw", TimeSpan.FromMinutes(10));
+
+    public RetentionConfig Retention => new(
+        Settings.IsDefault("monitor.seed.history.keep-raw") ? null : KeepRaw,
+        Settings.IsDefault("monitor.seed.history.keep-minutes") ? null : Archive.Retention.Minutes,
+        Settings.IsDefault("monitor.seed.history.keep-hours") ? null : Archive.Retention.Hours);
 
     public ArchiveSettings Archive
     {

@@ -81,8 +81,10 @@ internal static class SeedRun
 
         var why = await stop.Task.ConfigureAwait(false);
 
+        var reason = ProgramShutdown.Get(host.System).Reason;
+
         // A service manager would start it again at once.
-        var staysEmpty = !draws && ProgramShutdown.Get(host.System).Reason is SeedDrained;
+        var staysEmpty = !draws && reason is SeedDrained;
         if (!staysEmpty)
         {
             service.Stopping();
@@ -109,7 +111,14 @@ internal static class SeedRun
             log.Info(Source, $"Ends: {await signalled.Task.ConfigureAwait(false)}");
         }
 
-        return ExitCodes.Done;
+        return reason switch
+        {
+            SeedRejected rejected => throw new UserError(rejected.Message) { ExitCode = rejected.ExitCode },
+            null or SeedDrained => ExitCodes.Done,
+
+            // Nobody asked for the stop, so Restart=on-failure has to start the seed again.
+            _ => signalled.Task.IsCompleted ? ExitCodes.Done : ExitCodes.Failed,
+        };
     }
 
     private static PageOpener OpenPages(

@@ -17,10 +17,17 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     private static readonly TimeSpan Courtesy = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Calm = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long requests wait for the journals to load. Dashboards give up after about this time.</summary>
+    private static readonly TimeSpan s_holdTimeout = TimeSpan.FromSeconds(4);
+
     private readonly SightOfSeeds _sight;
     private readonly SeedActors _actors;
     private readonly string _name;
-    private IReadOnlyList<string> _places = [];
+    private readonly SeedList _seeds;
+    private readonly StartupGate _gate;
+    private SeedsKnown _known = new();
+    private HistorySized _history = new(0, 0);
+    private string _warnings = "";
     private string _unlike = "";
 
     /// <param name="name">What agents call all seeds together.</param>
@@ -33,7 +40,12 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         _name = name;
         _sight = new SightOfSeeds(options.Time);
         var parts = new SingletonParts(Context, Self.Path.ToStringWithoutAddress(), name, region, _sight) { SinceMs = sinceMs };
+        _seeds = options.Seeds;
+
+        // Before the actors that publish it are started.
+        Context.System.EventStream.Subscribe(Self, typeof(JournalLoaded));
         _actors = SeedActors.Start(Context.System, options, address, database, _ => { }, setup, ActorRefs.Nobody, parts);
+        _gate = new StartupGate(_actors.Door, [SeedPaths.Membership, SeedPaths.Alerts]);
         log.Info("This seed judges, shows and notifies for all seeds of the database");
 
         Receive<NodeHello>(hello =>
@@ -44,14 +56,20 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         Receive<SeedSight>(sight =>
         {
             _sight.Hear(Sender, sight);
-            Sender.Tell(new SingletonHere { Incarnation = incarnation }, Self);
+            Sender.Tell(
+                new SingletonHere { Incarnation = incarnation, Loading = _gate.IsLoading, JournalFailing = _actors.Journal.IsFailing },
+                Self);
             TellSeeds();
             CompareFiles(address.ToString());
+            ShowReports();
         });
+        Receive<JournalLoaded>(loaded => _gate.Loaded(loaded.PersistenceId));
+        Receive<HoldTimeout>(_ => _gate.StopHolding());
         Receive<SampleBatch>(batch => Context.Child(SingletonParts.Samples).Forward(batch));
         Receive<AgentNews>(news =>
         {
             var read = Read(news);
+            _sight.Track(read, Sender.Path.Address);
             if (read is not LinkNews { Open: false, Left: false } broken || _sight.Broke(broken.Address))
             {
                 _actors.Membership.Tell(read, Self);
@@ -82,14 +100,18 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
 
             Context.Stop(Self);
         });
-        ReceiveAny(_actors.Door.Forward);
+        ReceiveAny(request => _gate.Handle(request, Sender));
     }
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <inheritdoc/>
-    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(BookTaken));
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe(Self, typeof(BookTaken));
+        Timers.StartSingleTimer(nameof(HoldTimeout), new HoldTimeout(), s_holdTimeout);
+    }
 
     /// <inheritdoc/>
     protected override void PostStop()
@@ -107,14 +129,41 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     /// <summary>An agent reports to one of the seeds, and knows the others as further addresses of the same one.</summary>
     private void TellSeeds()
     {
-        var places = _sight.Places;
-        if (!places.SequenceEqual(_places))
+        var roster = _seeds.Now;
+        var inUse = roster.Seeds.Select(s => s.Addresses[^1]);
+        var revoked = roster.Gone
+            .SelectMany(s => s.Addresses.Except(inUse).Select(a => new SeedPlace { Name = s.Name, Address = a.ToString() }))
+            .ToList();
+        var places = _sight.Places.Except(revoked.Select(r => r.Address)).ToList();
+        var known = new SeedsKnown
         {
-            _places = places;
-            var known = new SeedsKnown { Together = places.Count > 1 };
-            known.Others.Add(places.Select(p => new SeedPlace { Name = _name, Address = p }));
+            Together = places.Count > 1,
+            Others = { places.Select(p => new SeedPlace { Name = _name, Address = p }) },
+            Revoked = { revoked },
+
+            // For agents that still know a standby seed from before the move. The monitor keeps its name when that seed is revoked.
+            Gone = { roster.Gone.Select(s => s.Name).Where(name => name != _name) },
+        };
+        if (!known.Equals(_known))
+        {
+            _known = known;
             _actors.Nodes.Tell(known, Self);
             _actors.Door.Tell(known, Self);
+        }
+    }
+
+    private void ShowReports()
+    {
+        if (_sight.Warnings is var warnings && warnings != _warnings)
+        {
+            _warnings = warnings;
+            _actors.Fleet.Tell(new WarningRaised("seeds", warnings), Self);
+        }
+
+        if (_sight.History is var history && history != _history)
+        {
+            _history = history;
+            _actors.Fleet.Tell(history, Self);
         }
     }
 
@@ -145,6 +194,8 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     }
 
     private sealed record Stopped;
+
+    private sealed record HoldTimeout;
 
     private sealed record StartAgain(string PersistenceId);
 }

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Akka.Cluster.Sharding;
 using Akka.Cluster.Tools.Singleton;
+using ClusterMonitor.Seed.Care;
 using ClusterMonitor.Seed.Checks.Mesh;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Membership;
@@ -9,6 +10,7 @@ using ClusterMonitor.Seed.Nodes.Archive;
 using ClusterMonitor.Seed.Nodes.History;
 using ClusterMonitor.Seed.Peers;
 using ClusterMonitor.Seed.Sharding;
+using ClusterMonitor.Seed.Trust;
 
 namespace ClusterMonitor.Seed;
 
@@ -27,19 +29,24 @@ internal static class SharedSeed
     private const string SingletonPath = "/user/singleton";
 
     /// <summary>Starts everything; when this returns, agents and dashboards are served.</summary>
-    /// <returns>The door for dashboards.</returns>
+    /// <returns>The door for dashboards, and the outage watch, which must be awaited after the shutdown.</returns>
     /// <exception cref="UserError">The database can't be used.</exception>
-    public static async Task<IActorRef> StartAsync(
-        ActorSystem system, HostPort address, SeedOptions options, SqlHistory database, IActorRef setup, ICanTell trust)
+    public static async Task<(IActorRef Door, Task OutageWatch)> StartAsync(
+        ActorSystem system, HostPort address, SeedOptions options, SqlHistory database, IActorRef setup, SeedTrust trust)
     {
         var clock = options.Time;
-        var self = StoredSeed.Of(options.Name, Cluster.Get(system).SelfUniqueAddress);
-        var file = options.Folder.SeedDatabase;
-        var name = await EnterAsync(system, self, database.Database, file, options.Seeds, clock).ConfigureAwait(false);
+        var (health, retention) = (new SeedHealth(clock), new SharedRetention(database.Database, options.Archive.Retention));
+        var finderNeeds = new SeedFinderDependencies(
+            options.Seeds, retention, health, () => trust.RevokedSeeds().Select(c => (c.Name, c.Serial)), new LaterActors(system).Nodes);
+        var name = await EnterAsync(system, options, database.Database, finderNeeds).ConfigureAwait(false);
         SeedDetector.Listen(system);
         var up = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Cluster.Get(system).RegisterOnMemberUp(up.SetResult);
-        await up.Task.ConfigureAwait(false);
+        Cluster.Get(system).RegisterOnMemberUp(() => up.TrySetResult());
+        using (ProgramShutdown.Get(system).Begun.Register(
+            () => up.TrySetException(new UserError("this seed was removed before it joined the other seeds; its log has the reason"))))
+        {
+            await up.Task.ConfigureAwait(false);
+        }
 
         // As agents know this process: they join its clusters.
         var incarnation = unchecked((ulong)options.Dice.NextInt64(1, long.MaxValue));
@@ -47,7 +54,7 @@ internal static class SharedSeed
         var facts = new SeedFacts(name, address.ToString(), ProgramContext.Version, now, incarnation);
         var singleton = system.ActorOf(
             ClusterSingletonProxy.Props(SingletonPath, ClusterSingletonProxySettings.Create(system)), "singleton-proxy");
-        var region = await StartNodesAsync(system, options, database, singleton, incarnation).ConfigureAwait(false);
+        var region = await StartNodesAsync(system, options, database, retention, singleton, incarnation).ConfigureAwait(false);
 
         system.ActorOf(
             ClusterSingletonManager.Props(
@@ -65,23 +72,32 @@ internal static class SharedSeed
         });
         var (links, down) = (new LinkEvidence(system), new Func<Address, bool>(AgentClusters.Of(system).Down));
         var agents = system.ActorOf(
-            Props.Create(() => new AgentProxies(facts, singleton, region, listener, down, links, files, own, clock)), SeedPaths.Nodes);
-        var door = system.ActorOf(Props.Create(() => new DoorProxy(singleton, agents, setup)), SeedPaths.Dashboards);
+            Props.Create(() => new AgentProxies(facts, singleton, region, listener, down, links, files, own, health, clock)),
+            SeedPaths.Nodes);
+        var jobNode = options.OwnAgent ? own : name;
+        var door = system.ActorOf(Props.Create(() => new DoorProxy(singleton, agents, setup, jobNode)), SeedPaths.Dashboards);
 
         // Certificates, rules and receivers are in files of each seed.
         var itself = facts with { Name = own };
-        var peers = new PeersDependencies(ActorRefs.Nobody, ActorRefs.Nobody, ActorRefs.Nobody) { Trust = trust, Setup = setup };
+        var peers = new PeersDependencies(ActorRefs.Nobody, ActorRefs.Nobody, ActorRefs.Nobody)
+        {
+            Trust = trust,
+            Setup = setup,
+            Fleet = agents,
+            SharesDatabase = true,
+            HasAuthority = options.Folder.HasAuthority,
+        };
         system.ActorOf(Props.Create(() => new SeedPeers(itself, options.Seeds, peers, clock)), SeedPaths.Peers);
-        return door;
+        return (door, Task.Run(() => OutageWatch.RunAsync(system, options, health, database.Database)));
     }
 
     /// <summary>Enters the table of seeds and starts to join their cluster.</summary>
-    /// <param name="file">Where a seed without a shared database has its history.</param>
     /// <returns>What agents call all seeds together.</returns>
     private static async Task<string> EnterAsync(
-        ActorSystem system, StoredSeed self, HistoryDatabase database, string file, SeedList seeds, TimeProvider clock)
+        ActorSystem system, SeedOptions options, HistoryDatabase database, SeedFinderDependencies needs)
     {
-        var table = new SeedTable(database);
+        var (table, folder, clock) = (new SeedTable(database), options.Folder, options.Time);
+        var (self, file) = (StoredSeed.Of(options.Name, Cluster.Get(system).SelfUniqueAddress), folder.SeedDatabase);
         try
         {
             database.Claim(text => system.Log.Info("{Text}", text));
@@ -93,9 +109,24 @@ internal static class SharedSeed
                         + "with Seed move, or rename the file to start without history");
             }
 
-            var name = table.NameOfAll(self.Name);
-            table.Enter(self);
-            _ = new SeedFinder(system, table, self, seeds, clock).RunAsync();
+            new StoreGuard(options.Settings, folder, clock).Claim(database, text => system.Log.Warning("{Text}", text));
+            var metadata = new StoreMetadata(database);
+            var name = metadata.GetOrAdd(StoreMetadata.MonitorName, self.Name);
+            if (File.Exists(file))
+            {
+                system.Log.Warning("The history in {File} is not used, because this seed uses the shared database", file);
+            }
+
+            using var certificate = KeyFiles.ReadPfx(folder.SeedCertificate.Certificate, "restore it from a backup");
+            table.Enter(self, certificate.SerialNumber);
+            needs.Retention.Publish(self.Name, options.Retention);
+            if (folder.HasAuthority)
+            {
+                // Only after the retention is stored: from now on other seeds apply the default where none is set.
+                metadata.Set(StoreMetadata.Issuer, self.Name);
+            }
+
+            _ = new SeedFinder(system, table, self, needs, clock).RunAsync();
             CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterShutdown, "leave-table", () => Task.Run(() =>
             {
                 try
@@ -113,21 +144,26 @@ internal static class SharedSeed
         }
         catch (Exception e) when (e is DbException or InvalidDataException)
         {
-            throw new UserError($"can't use the PostgreSQL database of monitor.seed.store: {DatabaseTrouble.Explain(e)}", e);
+            throw StoreGuard.Unusable(options.Settings, e);
         }
     }
 
     private static async Task<IActorRef> StartNodesAsync(
-        ActorSystem system, SeedOptions options, SqlHistory database, IActorRef singleton, ulong incarnation)
+        ActorSystem system, SeedOptions options, SqlHistory database, SharedRetention retention, IActorRef singleton, ulong incarnation)
     {
-        var (clock, archiving, log) = (options.Time, options.Archive, system.Log);
+        var (clock, log) = (options.Time, system.Log);
+        var archiving = options.Archive with { SharedRetention = () => retention.Current };
         var instants = new NodeHistory(system.ActorSelection(LocalNodes.Path), database, text => log.Warning("{Text}", text));
-        var archivist = new LaterActors(system).Archive;
+        var (archivist, reports) = (new LaterActors(system).Archive, new LaterActors(system).Nodes);
         var local = system.ActorOf(Props.Create(() => new LocalNodes(archivist, instants)), LocalNodes.Name);
         var (mostBytes, dice) = (FleetParts.MostBytes(system.Settings.Config), options.Dice);
         var samples = system.ActorOf(Props.Create(() => new SampleSender(singleton, mostBytes, dice)), "samples");
-        system.ActorOf(Props.Create(() => new Archivist(archiving, local, ActorRefs.Nobody, database, clock)), SeedPaths.Archive);
-        var settings = new NodesSettings(options.Name, incarnation) { KeepRaw = options.KeepRaw, ArchiveLag = TimeSpan.FromHours(6) };
+        system.ActorOf(Props.Create(() => new Archivist(archiving, local, reports, database, clock)), SeedPaths.Archive);
+        var settings = new NodesSettings(options.Name, incarnation)
+        {
+            SharedKeepRaw = () => retention.Current.Raw,
+            ArchiveLag = TimeSpan.FromHours(6),
+        };
         var around = new ShardedNodes(settings, database, local, samples, clock) { IsPing = r => Ping.PeerOf(r) is not null };
         var history = new HistoryReader(database, text => log.Warning("{Text}", text));
         var (sharding, shards) = (ClusterSharding.Get(system), ClusterShardingSettings.Create(system));

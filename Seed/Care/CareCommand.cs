@@ -99,12 +99,20 @@ internal static class CareCommand
                     .WithFallback(ConfigurationFactory.ParseString($"akka.persistence {{ {config.GetConfig("akka.persistence")} }}"))));
             await JournalTables.MakeAsync(system, to, run.Context.Time).ConfigureAwait(false);
             await system.Terminate().ConfigureAwait(false);
+            var guard = new StoreGuard(run.Settings, folder, run.Context.Time);
+            guard.Check(run.Settings.Name("monitor.name", Environment.MachineName));
             using var progress = new ProgressLine(run.Context, "Move");
             var rows = new HistoryMove(from, to).Run(progress.At);
+            guard.Claim(to, run.Context.Complain);
             SqliteConnection.ClearAllPools();
             File.Move(folder.SeedDatabase, folder.SeedDatabase + ".moved");
             run.Context.Out.WriteLine(
                 $"Moved {rows} rows; the next start of Seed uses them. {folder.SeedDatabase}.moved is no longer needed");
+            if (HistoryMove.StandbyAdvice(folder) is { } advice)
+            {
+                run.Context.Out.WriteLine(advice);
+            }
+
             return ExitCodes.Done;
         }
         catch (Exception e) when (e is DbException or InvalidDataException)

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using ClusterMonitor.Seed.Nodes.Archive;
+using ClusterMonitor.Seed.Trust;
 using Microsoft.Data.Sqlite;
 using Npgsql;
 using NpgsqlTypes;
@@ -79,6 +80,23 @@ internal sealed class HistoryMove(HistoryDatabase from, HistoryDatabase to)
 
         transaction.Commit();
         return done;
+    }
+
+    /// <summary>What the operator must do about the seeds that kept their own copy of the history; null if there are none.</summary>
+    public static string? StandbyAdvice(DataFolder folder)
+    {
+        var seeds = SeedList.Read(folder.Seeds).Seeds;
+        if (seeds.Length < 2)
+        {
+            return null;
+        }
+
+        // The seed's name may have been an option of its last start, which this command does not know.
+        using var certificate = KeyFiles.ReadPfx(folder.SeedCertificate.Certificate, "restore it from a backup");
+        var others = seeds.Where(s => s.Name != CertificateNames.Name(certificate)).Select(s => $"{s.Name} at {s.Addresses[^1]}");
+        return $"These seeds still keep their own history: {string.Join(", ", others)}. Set the same {SeedStorage.StoreKey} on each and "
+            + "restart it, or remove it with Seed cert revoke NAME. Until then it stops with exit code 2, or, if it runs an older "
+            + "release, sends every notification a second time";
     }
 
     private static void Write(NpgsqlBinaryImporter copy, DbDataReader row, int i, NpgsqlDbType type)

@@ -11,13 +11,18 @@ internal static class ClusterMembers
         let state = cluster.State
         from member in state.Members
         where member.Address != cluster.SelfAddress || cluster == clusters.All.First()
-        let address = member.Address.ToString()
-        orderby address
-        select new ClusterMember
-        {
-            Address = address,
-            Status = member.Status.ToString().ToLowerInvariant(),
-            Roles = { member.Roles.Order(StringComparer.Ordinal) },
-            Unreachable = state.Unreachable.Contains(member),
-        };
+        orderby member.Address.ToString()
+        select Of(member, state);
+
+    /// <summary>The seeds of a shared database and the agents of all of them, ordered by address.</summary>
+    public static IEnumerable<ClusterMember> Of(ClusterEvent.CurrentClusterState seeds, IEnumerable<ClusterMember> agents) =>
+        seeds.Members.Select(member => Of(member, seeds)).UnionBy(agents, m => m.Address).OrderBy(m => m.Address, StringComparer.Ordinal);
+
+    private static ClusterMember Of(Member member, ClusterEvent.CurrentClusterState state) => new()
+    {
+        Address = member.Address.ToString(),
+        Status = member.Status.ToString().ToLowerInvariant(),
+        Roles = { member.Roles.Order(StringComparer.Ordinal) },
+        Unreachable = state.Unreachable.Contains(member),
+    };
 }

@@ -21,13 +21,22 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     private readonly List<string> _withoutTrail = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<IActorRef, FleetPull> _pulls = [];
+    private readonly Func<IEnumerable<ClusterMember>>? _members;
     private readonly int _mostBytes;
     private HistorySized _history = new(0, 0);
     private int _viewerCount;
 
     /// <param name="history">Source for the last minute of CPU when the seed starts; null: trails start with the first samples.</param>
     public FleetProjection(SeedFacts seed, ICanTell membership, TimeProvider clock, INodeHistory? history)
+        : this(seed, membership, clock, history, members: null)
     {
+    }
+
+    /// <param name="members">Lists the cluster members of all seeds; null: this seed has them all.</param>
+    public FleetProjection(
+        SeedFacts seed, ICanTell membership, TimeProvider clock, INodeHistory? history, Func<IEnumerable<ClusterMember>>? members)
+    {
+        _members = members;
         _trails = history is null ? null : new TrailReader(history);
         _seed = seed;
         _membership = membership;
@@ -100,7 +109,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
             var frame = Frame(_viewers.KnownVersion(pull.SeedIncarnation, pull.KnownVersion));
             if (pull.Members)
             {
-                frame.Members.Add(ClusterMembers.Of(AgentClusters.Of(Context.System)));
+                frame.Members.Add(_members?.Invoke() ?? ClusterMembers.Of(AgentClusters.Of(Context.System)));
             }
 
             Sender.Tell(pull.Parts ? FleetParts.Of(frame, after, _mostBytes) : frame);

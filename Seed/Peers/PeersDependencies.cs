@@ -6,4 +6,12 @@ internal sealed record PeersDependencies(ICanTell Membership, ICanTell Nodes, IC
     public ICanTell Setup { get; init; } = ActorRefs.Nobody;
     public ICanTell Checks { get; init; } = ActorRefs.Nobody;
     public ICanTell Trust { get; init; } = ActorRefs.Nobody;
+
+    /// <summary>Takes <see cref="WarningRaised"/>.</summary>
+    public ICanTell Fleet { get; init; } = ActorRefs.Nobody;
+
+    public bool SharesDatabase { get; init; }
+
+    /// <summary>Whether this seed has the CA's key.</summary>
+    public bool HasAuthority { get; init; }
 }

@@ -21,6 +21,7 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
     private readonly PeersDependencies _needs;
     private readonly TimeProvider _clock;
     private readonly Dictionary<string, Peer> _living = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _otherModeHeardAt = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly long _since;
     private IReadOnlyList<string> _gone = [];
@@ -103,6 +104,11 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
         Lose(p => _clock.GetElapsedTime(p.HeardAt) > Patience, "it is silent");
         ChooseSpeaker();
         CompareChecks();
+        foreach (var (name, _) in _otherModeHeardAt.Where(p => _clock.GetElapsedTime(p.Value) > SpeakerPatience).ToList())
+        {
+            _otherModeHeardAt.Remove(name);
+            _needs.Fleet.Tell(new WarningRaised($"mode of {name}", ""), Self);
+        }
     }
 
     /// <summary>Each seed has a file of its own, and people forget to copy it.</summary>
@@ -157,6 +163,8 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
             Address = _self.Address,
             Incarnation = _self.Incarnation,
             StartedMs = _self.StartedMs,
+            SharesDatabase = _needs.SharesDatabase,
+            HasAuthority = _needs.HasAuthority,
         };
         hello.Others.Add(Others.Where(s => s.Name.Length > 0).Select(PlaceOf));
         if (_checks is { } checks)
@@ -174,12 +182,19 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
             return;
         }
 
-        var others = SeedRoster.Places(hello.Others.Where(o => o.Name != _self.Name));
+        // With a shared database, the table of seeds is the source of the other addresses.
+        var others = SeedRoster.Places(hello.Others.Where(o => o.Name != _self.Name && !_needs.SharesDatabase));
         var before = _seeds.Now;
         _seeds.Learn(seeds => seeds.Told([(hello.Name, address), .. others], _gone));
         if (!ReferenceEquals(before, _seeds.Now) || !Timers.IsTimerActive(nameof(Tick)))
         {
             Known();
+        }
+
+        if (hello.HasSharesDatabase && hello.SharesDatabase != _needs.SharesDatabase)
+        {
+            RejectOtherMode(hello);
+            return;
         }
 
         var isNew = !_living.TryGetValue(hello.Name, out var peer) || peer.Incarnation != hello.Incarnation || !peer.Speaks.Equals(Sender);
@@ -195,6 +210,28 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
 
             // It may have been started just now, and wait for a second otherwise.
             Sender.Tell(Hello(), Self);
+        }
+    }
+
+    /// <summary>Seeds with and without a shared database would each send every notification. The seed with the CA decides.</summary>
+    private void RejectOtherMode(SeedHello hello)
+    {
+        var isNew = !_otherModeHeardAt.ContainsKey(hello.Name);
+        _otherModeHeardAt[hello.Name] = _clock.GetTimestamp();
+        if (!isNew)
+        {
+            return;
+        }
+
+        var (shared, standby) = hello.SharesDatabase ? (hello.Name, _self.Name) : (_self.Name, hello.Name);
+        var text = $"seed {shared} uses a shared database and seed {standby} keeps its own, so both would notify: give them the same "
+            + $"{SeedStorage.StoreKey}, or remove one with Seed cert revoke";
+        _log.Warning("{Text}", text);
+        _needs.Fleet.Tell(new WarningRaised($"mode of {hello.Name}", text), Self);
+        Sender.Tell(Hello(), Self);
+        if (hello.HasAuthority && !_needs.HasAuthority)
+        {
+            _ = CoordinatedShutdown.Get(Context.System).Run(new SeedRejected(text));
         }
     }
 

@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Nodes;
+using ClusterMonitor.Seed.Nodes.Archive;
 
 namespace ClusterMonitor.Seed.Sharding;
 
@@ -11,7 +12,6 @@ namespace ClusterMonitor.Seed.Sharding;
 internal sealed class AgentProxies : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan SightEvery = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     /// <summary>Time for two moves: the seed that an agent goes to may fail just then.</summary>
     private static readonly TimeSpan Move = TimeSpan.FromMilliseconds(2 * AvailabilityTiming.MoveMs);
@@ -27,12 +27,15 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
     private readonly Props _listener;
     private readonly IPeerEvidence _links;
     private readonly SeedFiles _files;
+    private readonly SeedHealth _health;
+    private readonly Func<Address, bool> _down;
     private readonly TimeProvider _clock;
+    private readonly SortedDictionary<string, string> _warnings = new(StringComparer.Ordinal);
     private readonly Dictionary<string, LinkedAgent> _agents = new(StringComparer.Ordinal);
     private readonly Dictionary<Address, string> _idAt = [];
     private IActorRef? _news;
     private ulong _known;
-    private long? _heardAt;
+    private HistorySized _history = new(0, 0);
 
     /// <param name="listener">Hears links and clusters, and tells its parent.</param>
     /// <param name="down">Removes an agent from its cluster. False: it is in none.</param>
@@ -48,6 +51,7 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
         IPeerEvidence links,
         SeedFiles files,
         string ownNode,
+        SeedHealth health,
         TimeProvider clock)
     {
         _self = self;
@@ -55,6 +59,8 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
         _listener = listener;
         _links = links;
         _files = files;
+        _health = health;
+        _down = down;
         _clock = clock;
         var (system, moves) = (Context.System, new AgentMoves(clock));
         Receive<NodeHello>(hello =>
@@ -95,7 +101,9 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
         });
         Receive<PeerRefused>(refused => singleton.Tell(
             new RefusedPeer { Name = refused.Name, Who = refused.Who, Reason = refused.Reason }, Self));
-        Receive<ReadyQuery>(_ => Sender.Tell(new JournalWritable(IsHeard), Self));
+        Receive<ReadyQuery>(_ => Sender.Tell(new JournalWritable(health.IsReady), Self));
+        Receive<WarningRaised>(warning => _warnings[warning.Source] = warning.Text);
+        Receive<HistorySized>(sized => _history = sized);
         Receive<WhoIsConnected>(_ =>
         {
             var linked = _agents.Values.Where(a => a.EndedAt is null && a.Name != ownNode);
@@ -119,8 +127,6 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
-
-    private bool IsHeard => _heardAt is { } at && _clock.GetElapsedTime(at) < Patience;
 
     /// <inheritdoc/>
     protected override void PreStart()
@@ -173,13 +179,19 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
 
     private void Tell()
     {
-        var sight = new SeedSight { Address = _self.Address };
+        var sight = new SeedSight
+        {
+            Address = _self.Address,
+            Warnings = { _warnings.Values.Where(text => text.Length > 0) },
+            HistoryBytes = _history.Bytes,
+            HistoryExpectedBytes = _history.ExpectedBytes,
+        };
         foreach (var (name, hash) in _files.Hashes())
         {
             sight.Files.Add(name, hash);
         }
 
-        foreach (var (id, agent) in _agents)
+        foreach (var (id, agent) in _agents.ToList())
         {
             if (agent.EndedAt is { } ended && _clock.GetElapsedTime(ended) > Remembered)
             {
@@ -192,6 +204,12 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
             else if (_links.SilentMs(agent.Address) is var silent && silent is null or > SilentMs)
             {
                 sight.Silent.Add(new AgentSilence { Address = agent.Address.ToString(), Ms = silent ?? long.MaxValue });
+                if (agent.StartsAnew && silent is null)
+                {
+                    // Its actor system has ended without leaving, and an unreachable member keeps others from joining the cluster.
+                    _down(agent.Address);
+                    _agents[id] = agent with { StartsAnew = false };
+                }
             }
         }
 
@@ -200,7 +218,7 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
 
     private void Hear(SingletonHere here)
     {
-        _heardAt = _clock.GetTimestamp();
+        _health.SingletonReplied(here);
         if (here.Incarnation == _known)
         {
             return;

@@ -8,7 +8,8 @@ internal sealed class DoorProxy : ReceiveActor
 {
     private readonly Dictionary<IActorRef, IActorRef> _proxies = [];
 
-    public DoorProxy(IActorRef singleton, IActorRef agents, ICanTell setup)
+    /// <param name="jobNode">For jobs reported without a node. The singleton's own node would change with each failover.</param>
+    public DoorProxy(IActorRef singleton, IActorRef agents, ICanTell setup, string jobNode)
     {
         Receive<KeepRule>(keep => setup.Tell(keep, Sender));
         Receive<KeepReceiver>(keep => setup.Tell(keep, Sender));
@@ -27,7 +28,7 @@ internal sealed class DoorProxy : ReceiveActor
                 _proxies.Add(dashboard, proxy);
             }
 
-            proxy.Forward(request);
+            proxy.Forward(request is ReportJob { Node.Length: 0 } job ? new ReportJob(job) { Node = jobNode } : request);
         });
     }
 

@@ -12,7 +12,6 @@ internal sealed class SeedLease : Lease
 {
     private readonly ExtendedActorSystem _system;
     private readonly SeedTable _table;
-    private bool _isHeld;
 
     public SeedLease(LeaseSettings settings, ExtendedActorSystem system)
         : base(settings)
@@ -30,14 +29,14 @@ internal sealed class SeedLease : Lease
         try
         {
             var others = Cluster.Get(_system).State.Unreachable.Select(m => StoredSeed.Of("", m.UniqueAddress));
-            return _isHeld = _table.Acquire(Settings.LeaseName, Self, others);
+            return _table.Acquire(Settings.LeaseName, Self, others);
         }
         catch (DbException e)
         {
             // Nobody can be asked: the majority goes on, as without a lease.
             var state = Cluster.Get(_system).State;
             _system.Log.Warning("The database does not answer which seeds go on, so the majority does: {Why}", e.Message);
-            return _isHeld = (state.Members.Count - state.Unreachable.Count) * 2 > state.Members.Count;
+            return (state.Members.Count - state.Unreachable.Count) * 2 > state.Members.Count;
         }
     });
 
@@ -49,7 +48,6 @@ internal sealed class SeedLease : Lease
     {
         try
         {
-            _isHeld = false;
             _table.Release(Settings.LeaseName, Self);
         }
         catch (DbException e)
@@ -61,6 +59,9 @@ internal sealed class SeedLease : Lease
         return true;
     });
 
-    /// <inheritdoc/>
-    public override bool CheckLease() => _isHeld;
+    /// <summary>
+    /// Always false. Akka's resolver skips <see cref="Acquire()"/> while this is true, and only that call marks the downed seeds as
+    /// removed in the database. The owner can acquire the lease again.
+    /// </summary>
+    public override bool CheckLease() => false;
 }

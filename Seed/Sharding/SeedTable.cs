@@ -40,7 +40,9 @@ internal sealed class SeedTable(HistoryDatabase database)
     private const string HoldsSeeds = "pid IN (SELECT pid FROM pg_locks WHERE relation = to_regclass('seed_member'))";
 
     /// <summary>Makes the tables, and puts this seed behind all that are there.</summary>
-    public void Enter(StoredSeed seed) => Run(connection =>
+    /// <param name="serial">Serial number of the seed's certificate.</param>
+    /// <exception cref="UserError">The certificate is revoked.</exception>
+    public void Enter(StoredSeed seed, string serial = "") => Run(connection =>
     {
         HistoryDatabase.Execute(connection, $"{EndAbandoned} AND {HoldsSeeds}");
 
@@ -53,6 +55,9 @@ internal sealed class SeedTable(HistoryDatabase database)
               address VARCHAR(255) NOT NULL PRIMARY KEY, name VARCHAR(255) NOT NULL, uid INTEGER NOT NULL, number BIGSERIAL,
               heard TIMESTAMPTZ NOT NULL, removed BOOLEAN NOT NULL DEFAULT FALSE);
             CREATE TABLE IF NOT EXISTS seed_lease(name VARCHAR(255) NOT NULL PRIMARY KEY, owner VARCHAR(255) NOT NULL);
+            CREATE TABLE IF NOT EXISTS seed_revoked(serial VARCHAR(255) NOT NULL PRIMARY KEY, name VARCHAR(255) NOT NULL);
+            CREATE TABLE IF NOT EXISTS seed_retention(
+              name VARCHAR(255) NOT NULL PRIMARY KEY, raw_ms BIGINT, minutes_ms BIGINT, hours_ms BIGINT);
             """);
 
         // Even with IF NOT EXISTS it would wait for a running pg_dump, and all other seeds behind it.
@@ -60,6 +65,18 @@ internal sealed class SeedTable(HistoryDatabase database)
         if (HistoryDatabase.Number(connection, Drained) == 0)
         {
             HistoryDatabase.Execute(connection, "ALTER TABLE seed_member ADD COLUMN drained BOOLEAN NOT NULL DEFAULT FALSE");
+        }
+
+        using var revoked = Command(connection, "SELECT 1 FROM seed_revoked WHERE serial = @serial", seed);
+        Add(revoked, "serial", serial);
+        if (revoked.ExecuteScalar() is not null)
+        {
+            throw new UserError(
+                $"the certificate of seed {seed.Name} was revoked; to use this machine as a seed again, run Seed join with a new token and "
+                    + "an empty data folder")
+            {
+                ExitCode = ExitCodes.Usage,
+            };
         }
 
         HistoryDatabase.Execute(connection, BookRow<IBook>.Table);
@@ -92,6 +109,19 @@ internal sealed class SeedTable(HistoryDatabase database)
         }
 
         return new LiveSeeds(seeds, isDrained);
+    });
+
+    /// <summary>Records a revoked certificate, and removes its seed so that it can neither take the lease nor enter again.</summary>
+    public void Revoke(string name, string serial) => Run(connection =>
+    {
+        HistoryDatabase.Execute(connection, "SELECT pg_advisory_xact_lock(4056)");
+        var seed = new StoredSeed(name, "", 0);
+        using var insert = Command(
+            connection, "INSERT INTO seed_revoked(serial, name) VALUES (@serial, @name) ON CONFLICT DO NOTHING", seed);
+        Add(insert, "serial", serial);
+
+        // Only the first time: later the name may belong to a seed that has joined again with a new certificate.
+        return insert.ExecuteNonQuery() > 0 && Change(connection, "UPDATE seed_member SET removed = TRUE WHERE name = @name", seed) > 0;
     });
 
     /// <summary>Asks a seed to hand over to the others.</summary>
@@ -153,20 +183,6 @@ internal sealed class SeedTable(HistoryDatabase database)
     /// <summary>The decision is carried out.</summary>
     public void Release(string lease, StoredSeed self) =>
         Run(connection => Change(connection, "DELETE FROM seed_lease WHERE name = @lease AND owner = @address", self, lease));
-
-    /// <summary>Agents' name for all seeds of this database together: that of the first.</summary>
-    public string NameOfAll(string own)
-    {
-        using var connection = database.Open();
-        database.Prepare(connection);
-        using var command = connection.CreateCommand();
-        command.CommandText =
-            """
-            INSERT INTO history_meta(name, value) VALUES ('seed_name', @own) ON CONFLICT (name) DO UPDATE SET name = excluded.name RETURNING value
-            """;
-        Add(command, "own", own);
-        return (string)command.ExecuteScalar()!;
-    }
 
     private T Run<T>(Func<DbConnection, T> work)
     {

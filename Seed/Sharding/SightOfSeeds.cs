@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Nodes.Archive;
 
 namespace ClusterMonitor.Seed.Sharding;
 
@@ -20,6 +21,27 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
     private readonly ConcurrentDictionary<Address, AgentLink> _links = [];
     private readonly Dictionary<string, Address> _addressOf = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<Address, Sight> _seeds = [];
+    private readonly ConcurrentDictionary<Address, AgentMember> _members = [];
+
+    /// <summary>The members of all seeds' agent clusters, without the previous addresses of agents that have moved.</summary>
+    public IEnumerable<ClusterMember> Members =>
+        from pair in _members
+        where _links.TryGetValue(pair.Key, out var link) && !link.IsReplaced
+        select new ClusterMember
+        {
+            Address = pair.Key.ToString(),
+            Status = pair.Value.Status.ToString().ToLowerInvariant(),
+            Roles = { AkkaConfig.AgentRole },
+            Unreachable = !pair.Value.IsReachable,
+        };
+
+    /// <summary>The warnings of all seeds in one line.</summary>
+    public string Warnings => string.Join(
+        "; ", _seeds.Values.SelectMany(s => s.Warnings.Select(text => $"seed {s.Place}: {text}")).Order(StringComparer.Ordinal));
+
+    /// <summary>Each seed measures the whole database, and forecasts for its own nodes.</summary>
+    public HistorySized History => new(
+        _seeds.Values.Select(s => s.History.Bytes).DefaultIfEmpty().Max(), _seeds.Values.Sum(s => s.History.ExpectedBytes));
 
     /// <summary>HOST:PORT of the seeds that live.</summary>
     public IReadOnlyList<string> Places => [.. _seeds.Values.Select(s => s.Place).Order(StringComparer.Ordinal)];
@@ -54,6 +76,24 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
         _links[agent] = new AgentLink(nodeId, seed, HasEnded: false);
     }
 
+    /// <summary>Records what a seed reports about a member of its agent clusters.</summary>
+    public void Track(object news, Address seed)
+    {
+        switch (news)
+        {
+            case MemberNews { Status: MemberStatus.Removed } removed:
+                _members.TryRemove(removed.Address, out _);
+                break;
+            case MemberNews member:
+                var isReachable = _members.GetValueOrDefault(member.Address)?.IsReachable ?? true;
+                _members[member.Address] = new AgentMember(seed, member.Status, isReachable || member.Status == MemberStatus.Joining);
+                break;
+            case ReachabilityNews reachability when _members.TryGetValue(reachability.Address, out var known):
+                _members[reachability.Address] = known with { IsReachable = reachability.IsReachable };
+                break;
+        }
+    }
+
     /// <summary>An agent's link has ended without a goodbye.</summary>
     /// <returns>False: that says nothing about the agent. It may have left for another seed, with a goodbye that was lost.</returns>
     public bool Broke(Address agent)
@@ -73,11 +113,14 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
         {
             // The seed has restarted: it would never report the agents of its last process as silent.
             AgentsOf(seed).ForEach(End);
+            ForgetMembers(seed);
         }
 
         _seeds[seed] = new Sight(speaks, sight.Address, clock.GetTimestamp(), silent)
         {
             Files = sight.Files,
+            Warnings = sight.Warnings,
+            History = new HistorySized(sight.HistoryBytes, sight.HistoryExpectedBytes),
             Lapses = before?.Lapses ?? [],
         };
         NoticeLapses();
@@ -91,6 +134,7 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
         {
             _seeds.TryRemove(seed, out _);
             AgentsOf(seed).ForEach(agent => _links.TryRemove(agent, out _));
+            ForgetMembers(seed);
         }
     }
 
@@ -111,6 +155,14 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
 
     private List<Address> AgentsOf(Address seed) => [.. _links.Where(l => l.Value.Seed.Equals(seed)).Select(l => l.Key)];
 
+    private void ForgetMembers(Address seed)
+    {
+        foreach (var member in _members.Where(m => m.Value.Seed.Equals(seed)))
+        {
+            _members.TryRemove(member);
+        }
+    }
+
     private void End(Address agent)
     {
         if (_links.TryGetValue(agent, out var link))
@@ -125,7 +177,7 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
         if (_links.TryGetValue(agent, out var link) && link.NodeId == nodeId)
         {
             // Its seed still has to remove it from its cluster.
-            End(agent);
+            _links[agent] = link with { HasEnded = true, IsReplaced = true };
             Prolong(link.Seed);
         }
     }
@@ -173,11 +225,18 @@ internal sealed class SightOfSeeds(TimeProvider clock) : IPeerEvidence
     private static long Counted(TimeSpan silence) =>
         (long)(silence < Usual ? silence : silence < Usual + Move ? Usual : silence - Move).TotalMilliseconds;
 
-    private sealed record AgentLink(string NodeId, Address Seed, bool HasEnded);
+    /// <param name="IsReplaced">The node has sent a hello from another address since.</param>
+    private sealed record AgentLink(string NodeId, Address Seed, bool HasEnded, bool IsReplaced = false);
+
+    private sealed record AgentMember(Address Seed, MemberStatus Status, bool IsReachable);
 
     private sealed record Sight(IActorRef Speaks, string Place, long At, IReadOnlyDictionary<Address, long> Silent)
     {
         public required IReadOnlyDictionary<string, ulong> Files { get; init; }
+
+        public required IReadOnlyList<string> Warnings { get; init; }
+
+        public required HistorySized History { get; init; }
 
         public required IReadOnlyList<Lapse> Lapses { get; init; }
     }

@@ -110,12 +110,17 @@ internal static class JoinSeedCommand
         await LocalCertificates
             .PrepareAsync(folder, name, context.Time, _ => { }, wanted => FirstSeed.AskAsync(link.System, first, wanted))
             .ConfigureAwait(false);
-        var all = SeedRoster.Empty.Told([(welcome.Seed.Name, first), .. SeedRoster.Places(welcome.Others)], []);
-        SeedList.Write(folder.Seeds, all, FileModes.OwnerFile);
         var store = await StoreOfAsync(link.System, first).ConfigureAwait(false);
+
+        // Seeds with a shared database all report the same name. The new seed finds them in the database instead.
+        var links = PeerLinks.Of(link.System);
+        var peer = store.Length > 0 ? links.Who(await links.ConnectAsync(first, CancellationToken.None).ConfigureAwait(false)) : null;
+        var firstName = peer?.Name ?? welcome.Seed.Name;
+        var all = SeedRoster.Empty.Told([(firstName, first), .. SeedRoster.Places(store.Length > 0 ? [] : welcome.Others)], []);
+        SeedList.Write(folder.Seeds, all, FileModes.OwnerFile);
         Remember(folder, settings.WithDefault(SeedStorage.StoreKey, store, first.ToString()), name);
         context.Complain(
-            $"joined as seed {name}, with {welcome.Seed.Name} at {first}; from now on plain Seed with the same --data is enough");
+            $"joined as seed {name}, with {firstName} at {first}; from now on plain Seed with the same --data is enough");
     }
 
     /// <summary>The database that the first seed shares. Empty: it keeps its own, as those of older releases, which don't answer.</summary>

@@ -7,6 +7,14 @@ internal sealed partial class SeedTrust : ICanTell
 {
     private const int Portion = 2_000;
 
+    /// <summary>The certificates of the other seeds that have no valid certificate left.</summary>
+    public IReadOnlyList<CertificateEntry> RevokedSeeds()
+    {
+        var book = _book;
+        var names = book.SeedsGone.Where(s => s != _seedName).ToList();
+        return names.Count == 0 ? [] : [.. book.Certificates.Values.Where(c => c.Role == PeerRoles.Seed && names.Contains(c.Name))];
+    }
+
     public void Tell(object message, IActorRef? sender)
     {
         switch (message)

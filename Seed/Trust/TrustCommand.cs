@@ -142,6 +142,16 @@ internal static class TrustCommand
             await run.Context.Out.WriteLineAsync($"revoked {c.Name} ({c.Role}, {c.Serial}){remark}").ConfigureAwait(false);
         }
 
+        var folder = run.Folder();
+        var isShared = File.Exists(folder.StoreMarker)
+            || JoinSeedCommand.Remembered(folder, run.Settings).OptionalText(SeedStorage.StoreKey) is not null;
+        if (isShared && revoked.Any(c => c.Role == PeerRoles.Seed))
+        {
+            await run.Context.Out.WriteLineAsync(
+                $"A revoked seed still knows the database password: change it in PostgreSQL, and in {SeedStorage.StoreKey} of each "
+                    + "remaining seed (DATA/seed/joined on a seed that joined)").ConfigureAwait(false);
+        }
+
         return ExitCodes.Done;
     }
 

@@ -87,6 +87,7 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("monitor.collectors.failed", "{collector}"),
         Share("monitor.seed.disk.utilization"),
         new("monitor.seed.lag", "s"),
+        new("monitor.seed.database.up", "{database}"),
     ]).ToFrozenDictionary(m => m.Name, StringComparer.Ordinal);
 
     private static KnownMetric Share(string name, params string[] attributes) => new(name, "1", attributes) { Most = 1 };

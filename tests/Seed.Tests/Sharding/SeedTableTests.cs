@@ -49,6 +49,20 @@ public sealed class SeedTableTests
         HistoryDatabase.Execute(backup, "COMMIT");
     }
 
+    [FactWith(PostgresSchema.Variable)]
+    public void A_revoked_seed_gets_no_lease_and_enters_only_with_a_new_certificate()
+    {
+        using var schema = new PostgresSchema();
+        var table = Table(schema);
+        table.Revoke("b", "01");
+        Assert.False(table.Acquire("lease", s_b, [s_a]));
+        Assert.Throws<UserError>(() => table.Enter(s_b, "01"));
+
+        table.Enter(s_b, "02");
+        table.Revoke("b", "01");
+        Assert.Equal([s_a, s_b], table.Live(s_a)!.Seeds);
+    }
+
     private static SeedTable Table(PostgresSchema schema)
     {
         var table = new SeedTable(HistoryDatabase.Postgres(schema.ConnectionString));

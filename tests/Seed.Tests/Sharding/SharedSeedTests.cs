@@ -8,21 +8,21 @@ using ClusterMonitor.Tui;
 namespace ClusterMonitor.Seed.Tests.Sharding;
 
 /// <summary>Two seeds with one database, in one process. bench/faults/seeds.py kills them as processes.</summary>
-public sealed class SharedSeedTests : FolderTest
+public sealed partial class SharedSeedTests : FolderTest
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly StringWriter _log = new();
+    private readonly TextWriter _writer;
+
+    public SharedSeedTests() => _writer = TextWriter.Synchronized(_log);
 
     [FactWith(PostgresSchema.Variable)]
     public async Task A_seed_that_joins_gets_the_database_shows_all_nodes_and_takes_over_those_of_one_that_stops()
     {
         using var server = new PostgresSchema();
         var a = await StartAsync("a", ("MONITOR_SEED_STORE", server.Address));
-        var token = (await RunAsync(SeedCommand.Build, "a", "token", "create", "--role", "seed")).Split(' ', '\n');
-        await RunAsync(
-            SeedCommand.Build, "b", "join", a.Address.ToString(), "--token", token[Array.IndexOf(token, "--token") + 1], "--name", "b",
-            "--host", "127.0.0.1", "--no-run");
+        await JoinAsync("b", a);
 
         // Nobody names the database to the second one.
         var b = await StartAsync("b");
@@ -99,6 +99,15 @@ public sealed class SharedSeedTests : FolderTest
         return runner;
     }
 
+    private string Log()
+    {
+        // A synchronized writer locks itself.
+        lock (_writer)
+        {
+            return _log.ToString();
+        }
+    }
+
     private DataFolder FolderOf(string name) => new(Path.Combine(Folder.Path, name));
 
     private Task<SeedHost> StartAsync(string name, params (string Key, string Value)[] environment)
@@ -150,7 +159,7 @@ public sealed class SharedSeedTests : FolderTest
     }
 
     private ProgramContext Context(TextWriter said) => new(
-        "test", said, TextWriter.Synchronized(_log), TimeProvider.System, new Random(4), new Dictionary<string, string>(), Terminals.None);
+        "test", said, _writer, TimeProvider.System, new Random(4), new Dictionary<string, string>(), Terminals.None);
 
     private static MonitorSettings Settings(params (string Key, string Value)[] environment) =>
         SettingsLoader.Load(environment.ToDictionary(e => e.Key, e => e.Value), HoconObject.Empty);

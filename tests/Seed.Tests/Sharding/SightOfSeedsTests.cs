@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Sharding;
 
 namespace ClusterMonitor.Seed.Tests.Sharding;
@@ -189,6 +190,28 @@ public sealed class SightOfSeedsTests : IDisposable
         Assert.Equal([("rules.conf", "b:4053")], _sight.FilesUnlike("a:4053"));
         Assert.Equal([("rules.conf", "a:4053")], _sight.FilesUnlike("b:4053"));
         Assert.Empty(_sight.FilesUnlike("c:4053"));
+    }
+
+    [Fact]
+    public void Members_of_all_seeds_are_listed_without_the_previous_address_of_an_agent_that_moved()
+    {
+        var (other, moved) = (new Elsewhere().Path.Address, Agent.WithPort(40002));
+        _sight.Track(new MemberNews(Agent, MemberStatus.Up, IsSeed: false), Seed);
+        _sight.Linked("web", Agent, Seed);
+        _sight.Track(new ReachabilityNews(Agent, IsReachable: false), Seed);
+        Assert.True(Assert.Single(_sight.Members).Unreachable);
+
+        _sight.Linked("web", moved, other);
+        _sight.Track(new MemberNews(moved, MemberStatus.Up, IsSeed: false), other);
+        Assert.Equal(new ClusterMember { Address = moved.ToString(), Status = "up", Roles = { "agent" } }, Assert.Single(_sight.Members));
+    }
+
+    [Fact]
+    public void Warnings_and_history_sizes_of_all_seeds_are_combined()
+    {
+        _sight.Hear(_speaks, new SeedSight { Address = "a:1", HistoryBytes = 100, HistoryExpectedBytes = 300 });
+        _sight.Hear(new Elsewhere(), new SeedSight { Address = "b:1", HistoryBytes = 101, HistoryExpectedBytes = 200, Warnings = { "x" } });
+        Assert.Equal((101, 500, "seed b:1: x"), (_sight.History.Bytes, _sight.History.ExpectedBytes, _sight.Warnings));
     }
 
     private static SeedSight Sight(params (Address Agent, long Ms)[] silent) =>
