@@ -38,6 +38,7 @@ internal static class AgentCommand
         sample.OnRun(run => RunSample(run, run.Arguments.GetValue(count), run.Arguments.GetValue(json)));
         HelperCommand.AddTo(root);
         JobCommand.AddTo(root);
+        HardwareCommand.AddTo(root);
 
         runner.Example(
             "NodeAgent join seed.example:4053 --token cm1.…", "Joins, and reports from now on; Seed token create prints the line");
@@ -132,10 +133,11 @@ internal static class AgentCommand
     /// <summary>Where this machine's own root is mounted, without a slash at the end.</summary>
     private static string RootOf(MonitorSettings settings) => settings.Text("monitor.agent.root").TrimEnd('/');
 
-    internal static IMachine ThisMachine(MonitorSettings settings, TimeProvider time, JobBook? jobs = null, BestSeen? best = null) =>
+    internal static IMachine ThisMachine(
+        MonitorSettings settings, TimeProvider time, JobBook? jobs = null, HardwareInventory? inventory = null) =>
         OperatingSystem.IsWindows()
             ? new WindowsMachine(new WindowsCalls(), new WindowsPrograms(), time)
-            : new LinuxMachine(RootOf(settings), time, jobs, best);
+            : new LinuxMachine(RootOf(settings), time, jobs, inventory);
 
     private static OwnMetricsCollector OwnMetrics(MonitorSettings settings, IMachine machine, TimeProvider time, bool hasSocket) =>
         new(
@@ -153,7 +155,7 @@ internal static class AgentCommand
     {
         var folder = options.Data.Agent(identity.Name);
         var jobs = new JobBook(Path.Combine(folder, "jobs"), time, log);
-        var machine = ThisMachine(options.Settings, time, jobs, new BestSeen(Path.Combine(folder, "hardware")));
+        var machine = ThisMachine(options.Settings, time, jobs, new HardwareInventory(Path.Combine(folder, HardwareInventory.FileName)));
         var profile = new AgentProfile(
             identity.NodeId,
             identity.Name,

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
@@ -11,14 +10,34 @@ internal static class DisksTask
 {
     private const string NvmeLog = "nvme_smart_health_information_log";
 
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(15);
+    private const int MaxParallel = 8;
 
-    // Attributes whose value is the share of its life that an SSD has left, in percent.
+    // Exit statuses, see smartctl(8). By default a sleeping disk gets 2, like one that does not respond; 3 is otherwise unused.
+    private const int NoResponse = 2;
+    private const int LowPower = 3;
+
+    // Two attempts fit into the task's minute.
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(25);
+
+    // Attributes whose normalized value is the remaining life in percent, the most specific first (smartmontools, drivedb.h).
     private static readonly string[] LifeLeft =
-        ["Wear_Leveling_Count", "SSD_Life_Left", "Media_Wearout_Indicator", "Percent_Lifetime_Remain"];
+    [
+        "Percent_Lifetime_Remain", "SSD_Life_Left", "SSD_Life_Left_Perc", "Remaining_Lifetime_Perc", "Percent_Life_Remaining",
+        "Perc_Rated_Life_Remain", "Life_Remaining_Percent", "PCT_Life_Remaining", "Lifetime_Left", "Wear_Leveling_Count",
+        "Media_Wearout_Indicator",
+    ];
 
-    // Reallocated, pending and unreadable sectors.
-    private static readonly int[] BadSectors = [5, 197, 198];
+    // Names under which attributes 197 and 198 count pending or uncorrectable sectors. Some SSDs use these ids for other things.
+    private static readonly string[] BadSectors =
+    [
+        "Current_Pending_Sector", "Pending_Sector_Count", "Total_Pending_Sectors", "Total_Unc_Read_Failures", "Read_Failure_Blk_Ct",
+        "Offline_Uncorrectable", "Offline_UErr_Media_Scan", "Total_Offl_Uncorrectabl", "Uncor_Read_Error_Ct", "Uncorrectable_Sector_Ct",
+    ];
+
+    // In the sysfs path of disks on USB, iSCSI, Fibre Channel, NVMe over Fabrics, virtio and Hyper-V.
+    private static readonly string[] RemovableBuses = ["/usb", "/session", "/rport-", "/nvme-fabrics/", "/virtio", "vmbus"];
+
+    private static readonly string[] VirtualModels = ["Elastic Block Stor", "nvme_card-pd", "MSFT NVMe", "Virtual", "QEMU", "VBOX"];
 
     public static async Task RunAsync(HelperRequest request)
     {
@@ -27,32 +46,31 @@ internal static class DisksTask
             return;
         }
 
-        var (_, list) = await smartctl.RunAsync(["--json=c", "--scan"], Longest, request.Stop).ConfigureAwait(false);
-        foreach (var (name, type) in Devices(list))
+        var (_, list) = await smartctl.RunAsync(["--json=c", "--scan"], Timeout, request.Stop).ConfigureAwait(false);
+
+        // In parallel, so that a few hung disks do not use up the time of the others.
+        using var slots = new SemaphoreSlim(MaxParallel);
+        var disks = await Task.WhenAll(Devices(list).Select(async device =>
         {
-            string[] which = type.Contains(',', StringComparison.Ordinal) ? ["-d", type, name] : [name];
-            string answer;
+            await slots.WaitAsync(request.Stop).ConfigureAwait(false);
             try
             {
-                (_, answer) = await smartctl.RunAsync(["--json=c", "-n", "standby", "-i", "-H", "-A", .. which], Longest, request.Stop)
-                    .ConfigureAwait(false);
+                return await QueryAsync(smartctl, device.Name, device.Type, request).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (!request.Stop.IsCancellationRequested)
+            finally
             {
-                continue; // a broken disk may not answer; the kernel reports it
+                slots.Release();
             }
-
-            var disk = Path.GetFileName(name) + (which.Length > 1 ? $" {type}" : "");
-            if (Parse(disk, answer) is { } facts)
-            {
-                await request.AnswerAsync(facts.ToJson()).ConfigureAwait(false);
-            }
+        })).ConfigureAwait(false);
+        foreach (var disk in disks.OfType<DiskFacts>())
+        {
+            await request.AnswerAsync(disk.ToJson()).ConfigureAwait(false);
         }
     }
 
     /// <summary>Reads smartctl's answer about one disk; null: it has no health to tell, as virtual ones.</summary>
     /// <exception cref="JsonException">It is no JSON.</exception>
-    public static DiskFacts? Parse(string disk, string json)
+    public static DiskFacts? Parse(string disk, string json, bool isRemovable = false)
     {
         using var parsed = JsonDocument.Parse(json);
         var root = parsed.RootElement;
@@ -62,27 +80,107 @@ internal static class DisksTask
             : Find(root, "smart_status", "passed")?.GetBoolean();
         if (isHealthy is null)
         {
-            const long Asleep = 2; // a bit of the exit code, for which -n standby asks
-            return Number(root, "smartctl", "exit_status") is { } code && (code & Asleep) != 0 && Find(root, "device", "type") is not null
-                ? new DiskFacts(disk, null, null, null)
-                : null;
+            return WithoutHealth(disk, root, isRemovable) is { } facts ? facts with { IsRemovable = isRemovable } : null;
         }
 
-        var attributes = Find(root, "ata_smart_attributes", "table")?.EnumerateArray().ToList() ?? [];
-        var left = attributes
-            .Where(a => LifeLeft.Contains(Find(a, "name")?.GetString()) && Number(a, "value") is <= 100)
-            .Select(a => Number(a, "value"))
-            .FirstOrDefault();
-        var used = Number(root, NvmeLog, "percentage_used") ?? Number(root, "endurance_used", "current_percent");
+        var attributes = Items(root, "ata_smart_attributes", "table");
         List<long> errors =
         [
             .. new[] { Number(root, NvmeLog, "media_errors"), Number(root, "scsi_grown_defect_list") }
                 .Concat(attributes
-                    .Where(a => Number(a, "id") is { } id && BadSectors.Contains((int)id))
-                    .Select(a => FirstNumber(Find(a, "raw", "string")?.GetString())))
+                    .Where(a => Number(a, "id") is var id && (id == 5 || (id is 197 or 198 && BadSectors.Contains(Text(a, "name")))))
+                    .Select(RawValue))
                 .OfType<long>(),
         ];
-        return new DiskFacts(disk, isHealthy, used is { } share ? Math.Max(0, 100 - share) : left, errors.Count > 0 ? errors.Sum() : null);
+        var model = Text(root, "model_name") ?? Text(root, "scsi_model_name") ?? "";
+        return new DiskFacts(disk, isHealthy, PercentLeft(root, attributes), errors.Count > 0 ? errors.Sum() : null)
+        {
+            Serial = Text(root, "serial_number")?.Trim() is { Length: > 0 } serial ? serial : null,
+            IsRemovable = isRemovable || VirtualModels.Any(m => model.Contains(m, StringComparison.OrdinalIgnoreCase)),
+        };
+    }
+
+    private static async Task<DiskFacts?> QueryAsync(MachineTool smartctl, string path, string type, HelperRequest request)
+    {
+        string[] device = type.Contains(',', StringComparison.Ordinal) ? ["-d", type, path] : [path];
+        var disk = Path.GetFileName(path) + (device.Length > 1 ? $" {type}" : "");
+        var isRemovable = IsRemovable(request.Root, Path.GetFileName(path));
+        try
+        {
+            // The retry leaves out the power mode check, which some controllers fail for a healthy disk.
+            var facts = await AttemptAsync("-n", $"standby,{LowPower}").ConfigureAwait(false);
+            return facts is null or { IsUnresponsive: true } && !isRemovable ? await AttemptAsync().ConfigureAwait(false) : facts;
+        }
+        catch (OperationCanceledException) when (!request.Stop.IsCancellationRequested)
+        {
+            // Some USB bridges hang on SMART commands although the disk works.
+            request.Log($"smartctl timed out for {disk}");
+            return isRemovable ? null : DiskFacts.Unresponsive(disk);
+        }
+        catch (JsonException e)
+        {
+            request.Log($"smartctl printed invalid JSON for {disk}: {e.Message}");
+            return null;
+        }
+
+        async Task<DiskFacts?> AttemptAsync(params string[] options)
+        {
+            string[] arguments = ["--json=c", .. options, "-i", "-H", "-A", "-l", "devstat", .. device];
+            return Parse(disk, (await smartctl.RunAsync(arguments, Timeout, request.Stop).ConfigureAwait(false)).Output, isRemovable);
+        }
+    }
+
+    private static DiskFacts? WithoutHealth(string disk, JsonElement root, bool isRemovable)
+    {
+        // smartctl calls any failure of the power mode command SLEEP. USB bridges fail it while the disk is spun down.
+        var hasFailedCheck = Items(root, "smartctl", "messages")
+            .Exists(m => Text(m, "string")?.Contains("SLEEP mode", StringComparison.Ordinal) ?? false);
+        return Number(root, "smartctl", "exit_status") switch
+        {
+            LowPower => hasFailedCheck && !isRemovable ? DiskFacts.Unresponsive(disk) : new DiskFacts(disk, null, null, null),
+
+            // Empty card readers and volumes of RAID controllers get this status too. They are SCSI devices, or are not opened.
+            NoResponse when Text(root, "device", "protocol") is "ATA" or "NVMe" => DiskFacts.Unresponsive(disk),
+            _ => null,
+        };
+    }
+
+    private static long? PercentLeft(JsonElement root, List<JsonElement> attributes)
+    {
+        // Percentage Used Endurance Indicator of the ATA device statistics. Older releases of smartctl lack endurance_used.
+        var statistic = Items(root, "ata_device_statistics", "pages")
+            .Where(page => Number(page, "number") == 7)
+            .SelectMany(page => Items(page, "table"))
+            .Where(entry => Number(entry, "offset") == 8)
+            .Select(entry => Number(entry, "value"))
+            .FirstOrDefault();
+        var used = Number(root, NvmeLog, "percentage_used") ?? statistic ?? Number(root, "scsi_percentage_used_endurance_indicator")
+            ?? Number(root, "endurance_used", "current_percent");
+        if (used is { } share)
+        {
+            return Math.Max(0, 100 - share);
+        }
+
+        var isUnknownModel = Find(root, "in_smartctl_database")?.ValueKind == JsonValueKind.False;
+        return LifeLeft
+            .SelectMany(name => attributes.Where(a => Text(a, "name") == name))
+            .Select(a => (Text(a, "name"), Number(a, "value")) switch
+            {
+                // As id 230 (WD) it counts up. For a model that smartctl does not know, the name is only the default for id 233.
+                ("Media_Wearout_Indicator", _) when Number(a, "id") != 233 || isUnknownModel => null,
+
+                // Some firmware keeps this normalized value constant.
+                ("Remaining_Lifetime_Perc", 0 or 100) when RawValue(a) is > 0 and <= 100 and var raw => raw,
+                (_, var value) => value <= 100 ? value : null,
+            })
+            .FirstOrDefault(left => left is not null);
+    }
+
+    private static bool IsRemovable(string root, string name)
+    {
+        var folder = name.StartsWith("nvme", StringComparison.Ordinal) ? $"{root}/sys/class/nvme/{name}" : $"{root}/sys/block/{name}";
+        var path = new DirectoryInfo(folder).LinkTarget ?? "";
+        return RemovableBuses.Any(bus => path.Contains(bus, StringComparison.OrdinalIgnoreCase));
     }
 
     /// <summary>
@@ -106,8 +204,16 @@ internal static class DisksTask
     }
 
     // Makers pack more numbers behind the first: "8 (0 3)".
-    private static long? FirstNumber(string? text) =>
-        long.TryParse(text?.Split(' ')[0], NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
+    private static long? RawValue(JsonElement attribute) =>
+        long.TryParse(Text(attribute, "raw", "string")?.Split(' ')[0], NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : null;
+
+    private static string? Text(JsonElement of, params ReadOnlySpan<string> path) =>
+        Find(of, path) is { ValueKind: JsonValueKind.String } value ? value.GetString() : null;
+
+    private static List<JsonElement> Items(JsonElement of, params ReadOnlySpan<string> path) =>
+        Find(of, path) is { ValueKind: JsonValueKind.Array } array ? [.. array.EnumerateArray()] : [];
 
     private static long? Number(JsonElement of, params ReadOnlySpan<string> path) =>
         Find(of, path) is { ValueKind: JsonValueKind.Number } value && value.TryGetInt64(out var number) ? number : null;
@@ -123,28 +229,5 @@ internal static class DisksTask
         }
 
         return of;
-    }
-}
-
-/// <summary>The health of a disk.</summary>
-/// <param name="Name">As the kernel has it, without /dev/.</param>
-/// <param name="IsHealthy">Null: it sleeps, and was not asked.</param>
-/// <param name="PercentLeft">The share of its life that an SSD has left; null: unknown.</param>
-/// <param name="Errors">Sectors or blocks that were lost so far; null: unknown.</param>
-internal sealed record DiskFacts(string Name, bool? IsHealthy, long? PercentLeft, long? Errors)
-{
-    public string ToJson() => new JsonObject
-    {
-        ["name"] = Name,
-        ["healthy"] = IsHealthy,
-        ["left"] = PercentLeft,
-        ["errors"] = Errors,
-    }.ToJsonString();
-
-    /// <exception cref="JsonException">It is malformed.</exception>
-    public static DiskFacts Parse(string json)
-    {
-        var fields = JsonNode.Parse(json);
-        return new DiskFacts((string?)fields?["name"] ?? "", (bool?)fields?["healthy"], (long?)fields?["left"], (long?)fields?["errors"]);
     }
 }

@@ -17,6 +17,7 @@ internal static class HelperCatalog
     [
         new("containers", ContainersTask.RunAsync),
         new("disks", DisksTask.RunAsync),
+        new("pools", PoolsTask.RunAsync),
         new("updates", UpdatesTask.RunAsync),
     ];
 

@@ -4,7 +4,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// Fans: /sys/class/hwmon/hwmon*/fan*_input (kernel: hwmon/sysfs-interface). Standing still is normal for many; the chip's own alarm
 /// counts, of a fan that has turned without it.
 /// </summary>
-internal sealed class FanCollector(string sys, BestSeen best) : SeldomCollector("fan", 30)
+internal sealed class FanCollector(string sys, HardwareInventory inventory) : SeldomCollector("fan", 30)
 {
     protected override void Look(Readings into, long tick, TimeSpan elapsed)
     {
@@ -17,7 +17,7 @@ internal sealed class FanCollector(string sys, BestSeen best) : SeldomCollector(
                 var name = into.Unlike("fan", $"{KernelFile.TextOf($"{chip}/name") ?? Path.GetFileName(chip)} {label}");
                 var speed = SysFolder.Number(input);
                 var hasAlarm = SysFolder.Number($"{fan}_alarm") > 0 || SysFolder.Number($"{fan}_fault") > 0;
-                var wasGood = best.Of($"fan {name}", speed > 0 && !hasAlarm ? 1 : 0) > 0;
+                var wasGood = inventory.Best("fan", name, speed > 0 && !hasAlarm ? 1 : 0) > 0;
                 into.Gauge("hw.fan.speed", "rpm", 0, speed, ("type", "fan"), ("device", name));
                 into.Part("fan", name, wasGood && hasAlarm ? PartState.Failed : PartState.Good);
             }

@@ -4,12 +4,14 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// GPUs of AMD and Intel: /sys/class/drm/cardN (kernel: gpu/amdgpu, ABI/testing/sysfs-driver-intel-*). One that sleeps is not asked, as
 /// that would wake it.
 /// </summary>
-internal sealed class GpuCollector(string sys) : SeldomCollector("gpu", 5)
+internal sealed class GpuCollector(string sys, HardwareInventory inventory) : SeldomCollector("gpu", 5)
 {
     private const string Amd = "0x1002";
     private const string Intel = "0x8086";
 
     private readonly Dictionary<string, long> _counters = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _offBus = new(StringComparer.Ordinal);
+    private readonly GpuPresence _presence = new(sys, inventory, "gpu");
 
     /// <summary>Whether the kernel has put a device to sleep, or is doing so.</summary>
     /// <param name="device">Its folder in /sys.</param>
@@ -17,7 +19,7 @@ internal sealed class GpuCollector(string sys) : SeldomCollector("gpu", 5)
 
     protected override void Look(Readings into, long tick, TimeSpan elapsed)
     {
-        var names = new List<string>();
+        var gpus = new List<GpuReading>();
         foreach (var card in SysFolder.Folders($"{sys}/class/drm", "card*"))
         {
             if (Path.GetFileName(card).Contains('-', StringComparison.Ordinal))
@@ -33,9 +35,42 @@ internal sealed class GpuCollector(string sys) : SeldomCollector("gpu", 5)
             }
 
             var name = SafeName.Unlike(
-                KernelFile.TextOf($"{device}/product_name") ?? (vendor == Amd ? "AMD GPU" : "Intel GPU"), names);
-            names.Add(name);
-            (Sleeps(device) ? new GpuReading(name) : vendor == Amd ? ReadAmd(name, device) : ReadIntel(name, card, elapsed)).AddTo(into);
+                KernelFile.TextOf($"{device}/product_name") ?? (vendor == Amd ? "AMD GPU" : "Intel GPU"), gpus.ConvertAll(g => g.Name));
+            var address = Path.GetFileName(new DirectoryInfo(device).LinkTarget ?? card);
+            var sleeps = Sleeps(device);
+            if (!sleeps && IsOffBus(device))
+            {
+                // A reset looks the same for a moment, so only the second reading counts.
+                gpus.Add(new GpuReading(name) { Address = address, State = _offBus.Add(address) ? PartState.Good : PartState.Failed });
+                continue;
+            }
+
+            _offBus.Remove(address);
+            var gpu = sleeps ? new GpuReading(name) : vendor == Amd ? ReadAmd(name, device) : ReadIntel(name, card, elapsed);
+            gpus.Add(gpu with { Address = address, State = PartState.Good });
+        }
+
+        gpus.ForEach(gpu => gpu.AddTo(into));
+        _presence.AddMissing(into, gpus, tick);
+    }
+
+    // A device that fell off the bus keeps its files, but its PCI vendor id reads as ffff. So does that of an SR-IOV function.
+    private static bool IsOffBus(string device)
+    {
+        try
+        {
+            if (!File.Exists($"{device}/config") || Path.Exists($"{device}/physfn"))
+            {
+                return false;
+            }
+
+            using var config = Native.OpenUnlocked($"{device}/config");
+            Span<byte> vendor = stackalloc byte[2];
+            return RandomAccess.Read(config, vendor, 0) == 2 && vendor is [0xff, 0xff];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false; // it was just removed, which the next reading shows, or this user may not read it
         }
     }
 

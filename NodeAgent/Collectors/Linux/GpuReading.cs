@@ -4,6 +4,9 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// <param name="Name">Unlike that of any other GPU of the machine.</param>
 internal sealed record GpuReading(string Name)
 {
+    /// <summary>Its PCI address, such as 0000:65:00.0.</summary>
+    public string Address { get; init; } = "";
+
     /// <summary>Share of time that it worked, in 1/10000.</summary>
     public long Utilization { get; init; } = MetricValue.Missing;
 
@@ -20,6 +23,15 @@ internal sealed record GpuReading(string Name)
 
     /// <summary>Null: unknown.</summary>
     public PartState? State { get; init; }
+
+    /// <summary>The same columns without values.</summary>
+    public GpuReading WithoutValues() => new(Name)
+    {
+        Address = Address,
+        Celsius = Celsius is null ? null : MetricValue.Missing,
+        Errors = Errors is null ? null : MetricValue.Missing,
+        State = State,
+    };
 
     public void AddTo(Readings into)
     {

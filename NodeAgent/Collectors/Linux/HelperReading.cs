@@ -5,19 +5,22 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
 /// The helper's answer to one task, which is requested again after a while. Where the helper is not installed, or the owner of the machine
-/// doesn't allow the task, it is empty, and that is no fault.
+/// doesn't allow the task, there are no facts, and that is no fault.
 /// </summary>
 /// <param name="parse">Reads a line of the answer.</param>
 /// <param name="askEvery">In ticks, which are seconds.</param>
 internal sealed class HelperReading<T>(HelperClient helper, string task, Func<string, T> parse, int askEvery)
 {
-    private readonly SlowReading<(IReadOnlyList<T> Facts, string? Fault)?> _reading =
+    private readonly SlowReading<(IReadOnlyList<T>? Facts, string? Fault)?> _reading =
         new(task, () => Ask(helper, task, parse), askEvery, goodFor: int.MaxValue);
 
-    /// <summary>Null before the first answer; with a fault for people when the helper failed.</summary>
-    public (IReadOnlyList<T> Facts, string? Fault)? Newest(long tick) => helper.IsThere ? _reading.Newest(tick) : ([], null);
+    public long MeasuredAt => _reading.MeasuredAt;
 
-    private static (IReadOnlyList<T> Facts, string? Fault)? Ask(HelperClient helper, string task, Func<string, T> parse)
+    /// <summary>Null before the first answer; with a fault for people when the helper failed.</summary>
+    public (IReadOnlyList<T>? Facts, string? Fault)? Newest(long tick) =>
+        helper.IsThere ? _reading.Newest(tick) : (null, null);
+
+    private static (IReadOnlyList<T>? Facts, string? Fault)? Ask(HelperClient helper, string task, Func<string, T> parse)
     {
         try
         {
@@ -25,11 +28,11 @@ internal sealed class HelperReading<T>(HelperClient helper, string task, Func<st
         }
         catch (IOException e) when (e.Message.Contains(HelperDoor.Refused, StringComparison.Ordinal))
         {
-            return ([], null);
+            return (null, null);
         }
         catch (Exception e) when (e is IOException or JsonException or InvalidOperationException or FormatException)
         {
-            return ([], $"{task} ({e.Message})");
+            return (null, $"{task} ({e.Message})");
         }
     }
 }

@@ -8,8 +8,8 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// <summary>A machine with Linux, by the files of /proc and /sys.</summary>
 /// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
 /// <param name="jobs">Takes the runs of what timers start; null: nobody asks for them.</param>
-/// <param name="best">The best state of each part of the machine; null: nothing is known.</param>
-internal sealed class LinuxMachine(string root, TimeProvider time, JobBook? jobs = null, BestSeen? best = null) : IMachine
+/// <param name="inventory">The parts that the machine has had; null: nothing is known.</param>
+internal sealed class LinuxMachine(string root, TimeProvider time, JobBook? jobs = null, HardwareInventory? inventory = null) : IMachine
 {
     private readonly string _proc = $"{root}/proc";
     private readonly string _sys = $"{root}/sys";
@@ -23,7 +23,7 @@ internal sealed class LinuxMachine(string root, TimeProvider time, JobBook? jobs
     /// <summary>A new collector needs its file and a line here.</summary>
     public IEnumerable<ICollector> Collectors(WatchedCommands watched)
     {
-        var parts = best ?? new BestSeen();
+        var parts = inventory ?? new HardwareInventory();
         var helper = new HelperClient(root, time);
         return
         [
@@ -38,15 +38,15 @@ internal sealed class LinuxMachine(string root, TimeProvider time, JobBook? jobs
             new TemperatureCollector(_sys),
             new FanCollector(_sys, parts),
             new PowerSupplyCollector(_sys),
-            new UpsCollector(root),
-            new GpuCollector(_sys),
-            new NvidiaCollector(_proc, _sys),
+            new UpsCollector(root, parts),
+            new GpuCollector(_sys, parts),
+            new NvidiaCollector(_proc, _sys, parts),
             new RaidCollector(_sys, parts),
-            new PoolCollector(_proc, _sys),
+            new PoolCollector(_proc, _sys, helper, parts),
             new UptimeCollector(_proc),
             new ProcessCollector(_proc),
             new WatchedProcessCollector(_proc, watched),
-            new DiskHealthCollector(helper),
+            new DiskHealthCollector(root, helper, parts),
             new UpdatesCollector(root, helper, time),
             new CgroupCollector(root, _containers),
             new CgroupCollector(root, _containers, watched),

@@ -5,12 +5,16 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// were idle, and then opened for one look in a while.
 /// </summary>
 /// <param name="open">Opens the library; null when there is none.</param>
-internal sealed class NvidiaGpus(string proc, string sys, Func<Nvml> open) : IDisposable
+/// <param name="expected">GPUs that answered before the agent started.</param>
+internal sealed class NvidiaGpus(string proc, string sys, Func<Nvml> open, IEnumerable<KnownPart> expected) : IDisposable
 {
     private const int IdleLooks = 5;
     private const int RestLooks = 6;
 
-    private readonly SortedDictionary<string, GpuReading> _known = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, GpuReading> _known =
+        expected.ToDictionary(gpu => gpu.Id, gpu => new GpuReading(gpu.Name) { State = PartState.Good }, StringComparer.Ordinal);
+
+    private readonly HashSet<string> _failedOnce = new(StringComparer.Ordinal);
     private Nvml? _library;
     private int _idle;
     private int _rests;
@@ -36,10 +40,7 @@ internal sealed class NvidiaGpus(string proc, string sys, Func<Nvml> open) : IDi
             _library ??= open();
             foreach (var address in awake)
             {
-                if (_library.Read(address) is { } reading)
-                {
-                    _known[address] = reading;
-                }
+                _known[address] = Read(_library, address);
             }
 
             var maySleep = addresses.Exists(a => KernelFile.TextOf($"{sys}/bus/pci/devices/{a}/power/control") == "auto");
@@ -54,12 +55,12 @@ internal sealed class NvidiaGpus(string proc, string sys, Func<Nvml> open) : IDi
         var names = new List<string>();
         foreach (var address in addresses)
         {
-            var reading = _known.GetValueOrDefault(address) ?? new GpuReading("NVIDIA GPU");
+            var reading = _known.GetValueOrDefault(address) ?? new GpuReading(Nvml.DefaultName);
             names.Add(SafeName.Unlike(reading.Name, names));
-            _known[address] = awake.Contains(address) ? reading : Asleep(reading);
+            _known[address] = awake.Contains(address) ? reading : reading.WithoutValues();
         }
 
-        return [.. addresses.Select((a, i) => _known[a] with { Name = names[i] })];
+        return [.. addresses.Select((a, i) => _known[a] with { Name = names[i], Address = a })];
     }
 
     public void Dispose()
@@ -68,11 +69,18 @@ internal sealed class NvidiaGpus(string proc, string sys, Func<Nvml> open) : IDi
         _library = null;
     }
 
-    // It keeps its columns, without values.
-    private static GpuReading Asleep(GpuReading reading) => new(reading.Name)
+    // A GPU that fell off the bus often gets "Unknown Error" instead of GPU_IS_LOST. A single error may be a reset.
+    private GpuReading Read(Nvml library, string address)
     {
-        Celsius = reading.Celsius is null ? null : MetricValue.Missing,
-        Errors = reading.Errors is null ? null : MetricValue.Missing,
-        State = reading.State,
-    };
+        if (library.Read(address, out var error) is { } reading)
+        {
+            _failedOnce.Remove(address);
+            return reading;
+        }
+
+        var before = _known.GetValueOrDefault(address) ?? new GpuReading(Nvml.DefaultName);
+        var isHidden = before.State is null && Nvml.IsAccessError(error);
+        var hasFailed = error == Nvml.GpuIsLost || (!isHidden && !_failedOnce.Add(address));
+        return before.WithoutValues() with { State = hasFailed ? PartState.Failed : before.State };
+    }
 }

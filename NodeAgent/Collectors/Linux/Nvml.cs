@@ -8,6 +8,9 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// </summary>
 internal sealed unsafe class Nvml : IDisposable
 {
+    public const string DefaultName = "NVIDIA GPU";
+    public const int GpuIsLost = 15;
+
     // Where distributions, containers and NixOS have it.
     private static readonly string[] Places =
     [
@@ -15,7 +18,13 @@ internal sealed unsafe class Nvml : IDisposable
         "/usr/local/nvidia/lib64/libnvidia-ml.so.1", "/run/opengl-driver/lib/libnvidia-ml.so.1",
     ];
 
-    private const int IsLost = 15;
+    // nvmlReturn_t in nvml.h.
+    private const int InvalidArgument = 2;
+    private const int NotSupported = 3;
+    private const int NoPermission = 4;
+    private const int NotFound = 6;
+    private const int FunctionNotFound = 13;
+
     private const int LongestName = 96;
 
     private readonly nint _library;
@@ -34,22 +43,27 @@ internal sealed unsafe class Nvml : IDisposable
         }
 
         var nvml = new Nvml(library);
-        var code = nvml.Find("nvmlInit_v2") is not 0 and var init ? ((delegate* unmanaged[Cdecl]<int>)init)() : -1;
-        return code == 0 ? nvml : throw new IOException($"nvmlInit answers {code}: may this user read /dev/nvidiactl?");
+        var code = nvml.Find("nvmlInit_v2") is not 0 and var init ? ((delegate* unmanaged[Cdecl]<int>)init)() : FunctionNotFound;
+        var hint = code == NoPermission ? "; check that this user may read /dev/nvidiactl" : "";
+        return code == 0 ? nvml : throw new IOException($"nvmlInit failed: {nvml.ErrorText(code)} (error {code}){hint}");
     }
+
+    /// <summary>Whether an error can mean that a working GPU is not available to this process, as in a container.</summary>
+    public static bool IsAccessError(int error) => error is InvalidArgument or NotSupported or NoPermission or NotFound or FunctionNotFound;
 
     /// <summary>Asks one GPU, which wakes it.</summary>
     /// <param name="address">Its place on the bus, 0000:65:00.0.</param>
-    public GpuReading? Read(string address)
+    /// <param name="error">The reason if the result is null.</param>
+    public GpuReading? Read(string address, out int error)
     {
         nint device = 0;
         var place = stackalloc byte[32];
         Encoding.ASCII.GetBytes(address.AsSpan(0, Math.Min(address.Length, 31)), new Span<byte>(place, 31));
         var find = (delegate* unmanaged[Cdecl]<byte*, nint*, int>)Find("nvmlDeviceGetHandleByPciBusId_v2");
-        var found = find == null ? -1 : find(place, &device);
-        if (found != 0)
+        error = find == null ? FunctionNotFound : find(place, &device);
+        if (error != 0)
         {
-            return found == IsLost ? new GpuReading("NVIDIA GPU") { State = PartState.Failed } : null;
+            return null;
         }
 
         var name = stackalloc byte[LongestName];
@@ -59,14 +73,22 @@ internal sealed unsafe class Nvml : IDisposable
         // The shares of time of the chip and of its memory's bus, in percent.
         var rates = stackalloc uint[2];
         var utilization = (delegate* unmanaged[Cdecl]<nint, uint*, int>)Find("nvmlDeviceGetUtilizationRates");
-        var answer = utilization == null ? -1 : utilization(device, rates);
-        return new GpuReading(hasName ? SafeName.Of(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(name), 60) : "NVIDIA GPU")
+        error = utilization == null ? FunctionNotFound : utilization(device, rates);
+        var celsius = CelsiusOf(device);
+
+        // A GPU that still reports its temperature responds, even if it has no utilization.
+        if (error == GpuIsLost || (error != 0 && !IsAccessError(error) && celsius is null))
         {
-            State = answer == IsLost ? PartState.Failed : PartState.Good,
-            Utilization = answer == 0 ? rates[0] * 100 : MetricValue.Missing,
+            return null;
+        }
+
+        return new GpuReading(hasName ? SafeName.Of(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(name), 60) : DefaultName)
+        {
+            State = PartState.Good,
+            Utilization = error == 0 ? rates[0] * 100 : MetricValue.Missing,
             Memory = MemoryOf(device),
             Microwatts = Number("nvmlDeviceGetPowerUsage", device) is { } milliwatts ? milliwatts * 1000 : MetricValue.Missing,
-            Celsius = CelsiusOf(device),
+            Celsius = celsius,
             Errors = ErrorsOf(device),
         };
     }
@@ -118,6 +140,12 @@ internal sealed unsafe class Nvml : IDisposable
         uint value;
         var call = (delegate* unmanaged[Cdecl]<nint, uint*, int>)Find(function);
         return call != null && call(device, &value) == 0 ? value : null;
+    }
+
+    private string ErrorText(int code)
+    {
+        var call = (delegate* unmanaged[Cdecl]<int, byte*>)Find("nvmlErrorString");
+        return call == null ? "no description" : SafeName.Of(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(call(code)));
     }
 
     private nint Find(string function) => NativeLibrary.TryGetExport(_library, function, out var address) ? address : 0;

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>Arrays of the kernel's own RAID: /sys/block/mdN/md, see the kernel's admin-guide/md.</summary>
-internal sealed class RaidCollector(string sys, BestSeen best) : SeldomCollector("raid", 30)
+internal sealed class RaidCollector(string sys, HardwareInventory inventory) : SeldomCollector("raid", 30)
 {
     /// <param name="level">raid1, raid5, …</param>
     /// <param name="slots">Disks that it should have.</param>
@@ -29,25 +29,39 @@ internal sealed class RaidCollector(string sys, BestSeen best) : SeldomCollector
 
     protected override void Look(Readings into, long tick, TimeSpan elapsed)
     {
+        var arrays = new List<(string Name, PartState State)>();
+        var started = new List<KnownPart>();
         foreach (var block in SysFolder.Folders($"{sys}/block", "md*"))
         {
             var (name, array) = (Path.GetFileName(block), $"{block}/md");
             var level = KernelFile.TextOf($"{array}/level");
             if (level is null or "container" || SysFolder.Number($"{array}/raid_disks") is not (> 0 and var slots))
             {
-                continue; // the description of other arrays, or one that is being made
+                continue; // a container of other arrays, or an array that was not started: the kernel knows no level before that
             }
 
             var missing = Math.Max(0, SysFolder.Number($"{array}/degraded"));
-            var id = KernelFile.TextOf($"{array}/uuid") ?? name;
+            var id = KernelFile.TextOf($"{array}/uuid") is { } uuid && uuid.AsSpan().ContainsAnyExcept("0-") ? uuid : name;
             var isRunning = KernelFile.TextOf($"{array}/array_state") is not ("inactive" or "clear" or "broken");
             var working = isRunning ? slots - missing : 0;
-            var mostWorking = best.Of($"raid {id}", working);
+            var mostWorking = inventory.Best("raid", id, working);
             var hasFaulty = SysFolder.Folders(array, "dev-*")
                 .Any(d => KernelFile.TextOf($"{d}/state")?.Contains("faulty", StringComparison.Ordinal) ?? false);
 
             // An array that never ran waits for its other disks, or came with a disk from elsewhere.
-            into.Part("raid", name, mostWorking == 0 ? PartState.Good : Judge(level, slots, working, mostWorking, hasFaulty, isRunning));
+            arrays.Add((name, mostWorking == 0 ? PartState.Good : Judge(level, slots, working, mostWorking, hasFaulty, isRunning)));
+            if (mostWorking > 0)
+            {
+                started.Add(new KnownPart(id, name));
+            }
         }
+
+        // Missing arrays first: an inactive one has the same name without the UUID, and the first state of a name counts.
+        foreach (var (array, state) in inventory.Track("raid", started, tick))
+        {
+            into.Part("raid", array.Name, state);
+        }
+
+        arrays.ForEach(array => into.Part("raid", array.Name, array.State));
     }
 }

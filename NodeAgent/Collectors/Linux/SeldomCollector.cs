@@ -5,10 +5,13 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// columns, and that is no failure.
 /// </summary>
 /// <param name="lookEvery">In ticks, which are seconds.</param>
-internal abstract class SeldomCollector(string name, int lookEvery) : ICollector
+internal abstract class SeldomCollector(string name, int lookEvery) : ICollector, ISlowCounters
 {
+    private const int PendingInterval = 3;
+
     private long _next;
     private long[] _values = [];
+    private long[] _readTicks = [];
     private TimeSpan _sinceLook;
 
     public string Name => name;
@@ -16,6 +19,9 @@ internal abstract class SeldomCollector(string name, int lookEvery) : ICollector
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
     public IReadOnlyList<string> Faults { get; private set; } = [];
+
+    /// <summary>Set by <see cref="Look"/> while it waits for another thread, to be called again sooner.</summary>
+    protected bool IsAnswerPending { get; set; }
 
     public void Read(in CollectorTick tick)
     {
@@ -25,11 +31,13 @@ internal abstract class SeldomCollector(string name, int lookEvery) : ICollector
             return;
         }
 
-        var found = new Readings();
+        var found = new Readings { MeasuredAt = tick.Number };
+        IsAnswerPending = false;
         Look(found, tick.Number, _sinceLook);
-        _next = tick.Number + lookEvery;
+        _next = tick.Number + (IsAnswerPending ? Math.Min(PendingInterval, lookEvery) : lookEvery);
         _sinceLook = TimeSpan.Zero;
         _values = found.Values;
+        _readTicks = found.ReadTicks;
         if (!found.Metrics.SequenceEqual(Descriptors))
         {
             Descriptors = [.. found.Metrics];
@@ -37,6 +45,8 @@ internal abstract class SeldomCollector(string name, int lookEvery) : ICollector
     }
 
     public void Write(Span<long> values) => _values.CopyTo(values);
+
+    public ReadingTime ReadAt(int column) => new(_readTicks[column] * 1000);
 
     public virtual void Dispose()
     {

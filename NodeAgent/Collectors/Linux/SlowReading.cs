@@ -14,6 +14,9 @@ internal sealed class SlowReading<T>(string name, Func<T?> read, int readEvery, 
     private long _asked = -readEvery;
     private bool _isReading;
 
+    /// <summary>The tick at which the value that <see cref="Newest"/> last returned was requested.</summary>
+    public long MeasuredAt { get; private set; }
+
     /// <summary>The newest value that is not too old; null without one. Starts another reading when it is time.</summary>
     /// <exception cref="IOException">The last reading failed, and the next one has not ended.</exception>
     public T? Newest(long tick)
@@ -31,6 +34,7 @@ internal sealed class SlowReading<T>(string name, Func<T?> read, int readEvery, 
             throw new IOException(problem.Message, problem);
         }
 
+        MeasuredAt = answer?.Tick ?? tick;
         return answer is not null && tick - answer.Tick < goodFor ? answer.Value : default;
     }
 

@@ -93,7 +93,12 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
         }
 
         var answer = _reading.Newest(tick);
-        Report(answer?.Fault);
+        IsAnswerPending = answer is null;
+        if (answer is not null)
+        {
+            Report(answer.Value.Fault);
+        }
+
         _facts = (answer is { Facts: [var facts] } ? facts : _withoutHelper?.Newest(tick)) ?? _facts;
     }
 

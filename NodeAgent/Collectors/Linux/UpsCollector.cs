@@ -4,7 +4,8 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// Uninterruptible power supplies, from Network UPS Tools on this machine (NUT, RFC 9271). It is asked only where NUT is installed.
 /// </summary>
 /// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
-internal sealed class UpsCollector(string root, int port = UpsCollector.UsualPort) : SeldomCollector("ups", 10)
+internal sealed class UpsCollector(string root, HardwareInventory inventory, int port = UpsCollector.UsualPort)
+    : SeldomCollector("ups", 10)
 {
     private const int UsualPort = 3493;
     private const int MostMs = 5000;
@@ -13,6 +14,11 @@ internal sealed class UpsCollector(string root, int port = UpsCollector.UsualPor
     // A client that goes through all variables of a UPS reads some 60 lines.
     private const int MostLines = 1000;
 
+    // In ticks, which are seconds. The server may be restarting; a calibration flag that stays for longer is stale.
+    private const int MissingGrace = 120;
+    private const int MaxTestDuration = 2 * 3600;
+
+    private readonly Dictionary<string, long> _testingSince = new(StringComparer.Ordinal);
     private SlowReading<IReadOnlyList<Ups>>? _units;
 
     /// <summary>Reads the answer to LIST: lines of "UPS name "description"" or "VAR ups name "value"", by name.</summary>
@@ -54,9 +60,16 @@ internal sealed class UpsCollector(string root, int port = UpsCollector.UsualPor
         }
 
         _units ??= new SlowReading<IReadOnlyList<Ups>>("ups", Ask, readEvery: 10, goodFor: 60);
-        foreach (var ups in _units.Newest(tick) ?? [])
+        var units = _units.Newest(tick) ?? [];
+        foreach (var ups in units)
         {
-            ups.AddTo(into);
+            _testingSince[ups.Name] = ups.ReportsTest ? _testingSince.GetValueOrDefault(ups.Name, tick) : tick;
+            (ups with { IsTestFlagStale = tick - _testingSince[ups.Name] > MaxTestDuration }).AddTo(into);
+        }
+
+        foreach (var (ups, state) in inventory.Track("ups", [.. units.Select(u => new KnownPart(u.Device, u.Device))], tick, MissingGrace))
+        {
+            into.Part("ups", ups.Name, state);
         }
     }
 
@@ -91,22 +104,40 @@ internal sealed class UpsCollector(string root, int port = UpsCollector.UsualPor
 /// <param name="Values">Variables as NUT names them; empty while its driver doesn't reach it.</param>
 internal sealed record Ups(string Name, IReadOnlyDictionary<string, string> Values)
 {
+    // In hundredths of a volt; far below any mains voltage.
+    private const long MinInputVoltage = 5000;
+
+    public string Device => SafeName.Of(Name, 60);
+
+    /// <summary>Whether it reports a calibration or self-test, during which it runs on battery on purpose.</summary>
+    public bool ReportsTest => (Status?.Any(word => word is "CAL" or "TEST") ?? false)
+        || "In progress".Equals(Values.GetValueOrDefault("ups.test.result"), StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Whether it has reported a test for longer than one takes. That must not hide an outage.</summary>
+    public bool IsTestFlagStale { get; init; }
+
+    private string[]? Status => Values.GetValueOrDefault("ups.status")?.Split(' ');
+
     /// <summary>
     /// Words of ups.status: OL and OB are mains and battery, LB a battery that is almost empty, RB one to be replaced, OVER too much load.
-    /// With mains LB only means that it charges, or nothing: some units claim it for seconds.
+    /// With mains LB only means that it charges, or nothing: some units claim it for seconds. With OFF the load has no power, and with
+    /// BYPASS no protection, except in ECO mode.
     /// </summary>
     public void AddTo(Readings into)
     {
-        var status = Values.GetValueOrDefault("ups.status")?.Split(' ');
-        (string, string)[] who = [("type", "ups"), ("device", SafeName.Of(Encoding.UTF8.GetBytes(Name), 60))];
+        var status = Status;
+        var isTesting = ReportsTest && !IsTestFlagStale && Decimal("input.voltage", 2) is not (>= 0 and < MinInputVoltage);
+        var isOutage = status is null ? (bool?)null : status.Contains("OB") && !isTesting;
+        (string, string)[] who = [("type", "ups"), ("device", Device)];
         into.Gauge("hw.battery.charge", "1", -4, Decimal("battery.charge", 2), who);
         into.Gauge("hw.battery.time_left", "s", 0, Decimal("battery.runtime", 0), who);
         into.Gauge("hw.ups.utilization", "1", -4, Decimal("ups.load", 2), who);
-        into.Is("ups", who[1].Item2, "discharging", status?.Contains("OB"));
-        into.Is("ups", who[1].Item2, "low", status is null ? null : status.Contains("LB") && status.Contains("OB"));
-        into.Part("ups", who[1].Item2, Values.Count == 0 ? PartState.Failed
+        into.Is("ups", Device, "discharging", isOutage);
+        into.Is("ups", Device, "low", status is null ? null : status.Contains("LB") && isOutage == true);
+        into.Part("ups", Device, Values.Count == 0 ? PartState.Failed
             : status is null ? null
             : status.Contains("RB") || status.Contains("OVER") ? PartState.Degraded
+            : !isTesting && (status.Contains("OFF") || (status.Contains("BYPASS") && !status.Contains("ECO"))) ? PartState.Degraded
             : PartState.Good);
     }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
@@ -38,7 +39,7 @@ public sealed class HardwareTests
 
         (long Degraded, long Failed) Look()
         {
-            var seen = Fixture.Collect(new RaidCollector(tree.Sys, new BestSeen(file)));
+            var seen = Fixture.Collect(new RaidCollector(tree.Sys, new HardwareInventory(file)));
             return (seen["hw.status{device=md0,state=degraded,type=raid}"], seen["hw.status{device=md0,state=failed,type=raid}"]);
         }
     }
@@ -49,14 +50,14 @@ public sealed class HardwareTests
         using var tree = new KernelTree().With("sys/block/md127/md/level", "container\n").With("sys/block/md127/md/raid_disks", "\n")
             .With("sys/block/md3/md/level", "raid1\n").With("sys/block/md3/md/raid_disks", "2\n")
             .With("sys/block/md3/md/array_state", "inactive\n");
-        Assert.Equal([0, 0], Fixture.Collect(new RaidCollector(tree.Sys, new BestSeen())).Values);
+        Assert.Equal([0, 0], Fixture.Collect(new RaidCollector(tree.Sys, new HardwareInventory())).Values);
     }
 
     [Fact]
     public void A_fan_fails_by_its_alarm_once_it_has_turned_without_it()
     {
         using var tree = new KernelTree().With("sys/class/hwmon/hwmon1/name", "nct6779\n");
-        var best = new BestSeen();
+        var best = new HardwareInventory();
         Assert.Equal((0, 0), Look(1, speed: 0, alarm: 1)); // nothing is plugged in
         Assert.Equal((0, 0), Look(2, speed: 900, alarm: 0));
         Assert.Equal((0, 0), Look(2, speed: 0, alarm: 0)); // it rests
@@ -80,7 +81,7 @@ public sealed class HardwareTests
     public void Pools_of_ZFS_have_the_state_that_it_says(string state, long degraded, long failed)
     {
         using var tree = new KernelTree().With("proc/spl/kstat/zfs/tank/state", state + "\n").With("proc/spl/kstat/zfs/dbgmsg", "");
-        Assert.Equal([degraded, failed], Fixture.Collect(new PoolCollector(tree.Proc, tree.Sys)).Values);
+        Assert.Equal([degraded, failed], Fixture.Collect(Pools(tree)).Values);
     }
 
     [Fact]
@@ -95,7 +96,7 @@ public sealed class HardwareTests
                 ("hw.status{device=data,state=degraded,type=pool}", 1L), ("hw.status{device=data,state=failed,type=pool}", 0L),
                 ("hw.errors{device=data,type=pool}", 4L),
             ],
-            Fixture.Collect(new PoolCollector(tree.Proc, tree.Sys)).Select(v => (v.Key, v.Value)));
+            Fixture.Collect(Pools(tree)).Select(v => (v.Key, v.Value)));
     }
 
     [Fact]
@@ -122,11 +123,13 @@ public sealed class HardwareTests
             .With($"{Gpu}/mem_info_vram_used", "100\n").With($"{Gpu}/mem_info_vram_total", "512\n")
             .With($"{Gpu}/mem_info_gtt_used", "1000\n").With($"{Gpu}/mem_info_gtt_total", "8000\n")
             .With($"{Gpu}/hwmon/hwmon4/power1_average", "15000000\n");
-        Assert.Equal([3700, 1100, 8512, 15_000_000], Fixture.Collect(new GpuCollector(tree.Sys)).Values);
+        Assert.Equal([3700, 1100, 8512, 15_000_000, 0, 0], Look());
         tree.With($"{Gpu}/mem_info_vram_vendor", "samsung\n");
-        Assert.Equal([3700, 100, 512, 15_000_000], Fixture.Collect(new GpuCollector(tree.Sys)).Values);
+        Assert.Equal([3700, 100, 512, 15_000_000, 0, 0], Look());
         tree.With($"{Gpu}/power/runtime_status", "suspended\n");
-        Assert.Equal(Enumerable.Repeat(MetricValue.Missing, 4), Fixture.Collect(new GpuCollector(tree.Sys)).Values);
+        Assert.Equal([.. Enumerable.Repeat(MetricValue.Missing, 4), 0, 0], Look());
+
+        long[] Look() => [.. Fixture.Collect(new GpuCollector(tree.Sys, new HardwareInventory())).Values];
     }
 
     [Fact]
@@ -134,7 +137,7 @@ public sealed class HardwareTests
     {
         using var tree = new KernelTree().With("sys/class/drm/card0/device/vendor", "0x8086\n")
             .With("sys/class/drm/card0/gt/gt0/rc6_residency_ms", "70000\n");
-        using var gpu = new GpuCollector(tree.Sys);
+        using var gpu = new GpuCollector(tree.Sys, new HardwareInventory());
         gpu.Read(new CollectorTick(0, TimeSpan.Zero));
         tree.With("sys/class/drm/card0/gt/gt0/rc6_residency_ms", "74000\n");
         for (var tick = 1; tick <= 5; tick++)
@@ -142,7 +145,7 @@ public sealed class HardwareTests
             gpu.Read(new CollectorTick(tick, TimeSpan.FromSeconds(1)));
         }
 
-        var values = new long[4];
+        var values = new long[gpu.Descriptors.Length];
         gpu.Write(values);
         Assert.Equal(2000, values[0]);
     }
@@ -162,7 +165,7 @@ public sealed class HardwareTests
                 ("hw.status{device=rack,state=low,type=ups}", 1L), ("hw.status{device=rack,state=degraded,type=ups}", 0L),
                 ("hw.status{device=rack,state=failed,type=ups}", 0L),
             ],
-            server.Ask(new UpsCollector(tree.Root, server.Port)));
+            server.Ask(tree));
     }
 
     [Fact]
@@ -170,7 +173,7 @@ public sealed class HardwareTests
     {
         using var tree = new KernelTree().With("etc/nut/upsmon.conf", "");
         using var server = new StandInUps("LIST UPS=BEGIN LIST UPS|UPS rack \"x\"|END LIST UPS\nLIST VAR rack=ERR DATA-STALE");
-        Assert.Contains(("hw.status{device=rack,state=failed,type=ups}", 1L), server.Ask(new UpsCollector(tree.Root, server.Port)));
+        Assert.Contains(("hw.status{device=rack,state=failed,type=ups}", 1L), server.Ask(tree));
     }
 
     [Theory]
@@ -178,12 +181,51 @@ public sealed class HardwareTests
     [InlineData("OL LB", 0, 0, 0)] // some units claim a low battery for seconds (nut #2347)
     [InlineData("OB LB", 1, 1, 0)]
     [InlineData("OL RB", 0, 0, 1)]
+    [InlineData("OB DISCHRG LB CAL", 0, 0, 0)]
+    [InlineData("OL OFF CAL", 0, 0, 0)]
+    [InlineData("OL OFF", 0, 0, 1)]
+    [InlineData("OL BYPASS", 0, 0, 1)]
+    [InlineData("OL BYPASS ECO", 0, 0, 0)]
     [InlineData("", 0, 0, 0)]
     public void The_words_of_a_UPS_are_states(string status, int discharging, int low, int degraded)
     {
         var readings = new Readings();
         new Ups("rack", new Dictionary<string, string> { ["ups.status"] = status, ["battery.charge"] = "(null)" }).AddTo(readings);
         Assert.Equal([MetricValue.Missing, MetricValue.Missing, MetricValue.Missing, discharging, low, degraded, 0], readings.Values);
+    }
+
+    [Theory]
+    [InlineData("OB DISCHRG", "ups.test.result", "In progress", 0)]
+    [InlineData("OB DISCHRG", "ups.test.result", "Done and passed", 1)]
+    [InlineData("OB DISCHRG CAL", "input.voltage", "230.0", 0)]
+    [InlineData("OB DISCHRG CAL", "input.voltage", "0.0", 1)]
+    public void A_self_test_is_an_outage_only_without_input_voltage(string status, string variable, string value, int discharging)
+    {
+        var readings = new Readings();
+        new Ups("rack", new Dictionary<string, string> { ["ups.status"] = status, [variable] = value }).AddTo(readings);
+        Assert.Equal(discharging, readings.Values[3]);
+    }
+
+    [Fact]
+    public void A_stale_calibration_flag_hides_no_outage_and_a_UPS_whose_server_is_gone_has_failed()
+    {
+        const string Discharging = "hw.status{device=rack,state=discharging,type=ups}";
+        using var tree = new KernelTree().With("etc/nut/upsmon.conf", "");
+        using var server = new StandInUps("""
+            LIST UPS=BEGIN LIST UPS|UPS rack "x"|END LIST UPS
+            LIST VAR rack=BEGIN LIST VAR rack|VAR rack ups.status "OB DISCHRG CAL"|END LIST VAR rack
+            """);
+        var inventory = new HardwareInventory();
+        using var ups = new CollectorDriver(new UpsCollector(tree.Root, inventory, server.Port));
+        Assert.Equal(0, ups.Until(v => v.ContainsKey(Discharging))[Discharging]);
+        ups.Advance(3 * 3600);
+        Assert.Equal(1, ups.Until(v => v.ContainsKey(Discharging))[Discharging]);
+
+        using var closed = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        using var restarted = new CollectorDriver(new UpsCollector(tree.Root, inventory, ((IPEndPoint)closed.LocalEndPoint!).Port));
+        Assert.Equal(MetricValue.Missing, restarted.Advance(1)["hw.status{device=rack,state=failed,type=ups}"]);
+        Assert.Equal(1, restarted.Advance(120)["hw.status{device=rack,state=failed,type=ups}"]);
     }
 
     [Theory]
@@ -205,6 +247,9 @@ public sealed class HardwareTests
         Assert.Throws<IOException>(() => slow.Newest(tick)); // or the collector would be back for a second, each minute
     }
 
+    private static PoolCollector Pools(KernelTree tree) =>
+        new(tree.Proc, tree.Sys, new HelperClient(tree.Root, TimeProvider.System), new HardwareInventory());
+
     /// <summary>Answers as the server of Network UPS Tools does.</summary>
     private sealed class StandInUps : IDisposable
     {
@@ -221,8 +266,9 @@ public sealed class HardwareTests
 
         public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-        public List<(string Column, long Value)> Ask(UpsCollector collector)
+        public List<(string Column, long Value)> Ask(KernelTree tree)
         {
+            using var collector = new UpsCollector(tree.Root, new HardwareInventory(), Port);
             var tick = 0;
             Assert.True(SpinWait.SpinUntil(
                 () =>

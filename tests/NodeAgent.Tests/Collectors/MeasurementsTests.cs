@@ -83,7 +83,7 @@ public sealed class MeasurementsTests : IDisposable
 
         // What the helper answers has columns a minute later.
         Assert.True(SpinWait.SpinUntil(() => helper.Answers == 2, TimeSpan.FromSeconds(20)));
-        for (var minute = 1; minute < 50 && !all.Any(c => c.Name == "updates" && c.Descriptors.Length == 4); minute++)
+        for (var minute = 1; minute < 50 && all.Count(c => c is { Name: "updates" or "disk-health", Descriptors.Length: 4 }) < 2; minute++)
         {
             SpinWait.SpinUntil(() => false, 50);
             foreach (var collector in all)
@@ -185,7 +185,8 @@ public sealed class MeasurementsTests : IDisposable
             .With("proc/self/mountinfo", $"36 25 254:0 / {_machine.Root} rw - ext4 /dev/vda1 rw\n").With("sys/block/vda/device/x", "")
             .With("proc/sys/kernel/osrelease", "6.1.0-28-amd64\n").With("lib/modules/6.1.0-28-amd64/modules.dep", "")
             .With("var/lib/dpkg/status", "").With("var/lib/apt/lists/x", "").With("usr/bin/apt-get", "#!/bin/sh\n")
-            .With("usr/sbin/smartctl", "#!/bin/sh\necho '{\"devices\":[{\"name\":\"/dev/sda\"}],\"smart_status\":{\"passed\":true}}'\n")
+            .With("usr/sbin/smartctl", "#!/bin/sh\necho '{\"devices\":[{\"name\":\"/dev/sda\"}],\"smart_status\":{\"passed\":true},'\n"
+                + "echo '\"serial_number\":\"A\"}'\n")
             .With("sys/class/hwmon/hwmon0/temp1_input", "50000\n").With("sys/class/hwmon/hwmon0/fan1_input", "900\n")
             .With("sys/class/power_supply/BAT0/type", "Battery\n").With("sys/class/power_supply/AC/type", "Mains\n")
             .With("sys/class/drm/card0/device/vendor", "0x1002\n")

@@ -15,7 +15,7 @@ public sealed class MachineTasksTests : IDisposable
             case "$*" in
               *--scan*) echo '{"devices":[{"name":"/dev/sda","type":"scsi"},{"name":"/dev/sdb","type":"scsi"},{"name":"/dev/bus/0","type":"megaraid,8"},{"name":"/dev/nvme0","type":"nvme"}]}' ;;
               *"-n standby"*/dev/sda) echo '{"device":{"type":"sat"},"smart_status":{"passed":false},"ata_smart_attributes":{"table":[{"id":5,"name":"Reallocated_Sector_Ct","value":90,"raw":{"value":4295032840,"string":"8 (0 1)"}},{"id":197,"name":"Current_Pending_Sector","value":100,"raw":{"value":1,"string":"1"}},{"id":177,"name":"Wear_Leveling_Count","value":91,"raw":{"value":7,"string":"7"}}]}}'; exit 8 ;;
-              *"-n standby"*/dev/sdb) echo '{"device":{"type":"sat"},"smartctl":{"exit_status":2}}'; exit 2 ;;
+              *"-n standby,3 "*/dev/sdb) echo '{"smartctl":{"messages":[{"string":"Device is in STANDBY (OS) mode, exit(3)"}],"exit_status":3}}'; exit 3 ;;
               *"-d megaraid,8 /dev/bus/0") echo '{"device":{"type":"megaraid,8"},"smart_status":{"passed":true},"scsi_grown_defect_list":260}' ;;
               *"-n standby"*/dev/nvme0) echo '{"smart_status":{"passed":false},"nvme_smart_health_information_log":{"critical_warning":2,"percentage_used":104,"media_errors":0}}'; exit 8 ;;
             esac
@@ -23,6 +23,50 @@ public sealed class MachineTasksTests : IDisposable
         Assert.Equal(
             [new("sda", false, 91, 9), new("sdb", null, null, null), new("0 megaraid,8", true, null, 260), new("nvme0", true, 0, 0)],
             (await Run(DisksTask.RunAsync)).Select(DiskFacts.Parse));
+    }
+
+    [Fact]
+    public async Task A_disk_that_does_not_respond_has_failed_unless_only_its_power_mode_check_fails()
+    {
+        Tool("smartctl", """
+            case "$*" in
+              *--scan*) echo '{"devices":[{"name":"/dev/sda","type":"scsi"},{"name":"/dev/sdb","type":"scsi"},{"name":"/dev/nvme0","type":"nvme"}]}' ;;
+              *"-n standby,3 "*/dev/sda) echo '{"smartctl":{"messages":[{"string":"Device is in SLEEP mode, exit(3)"}],"exit_status":3}}'; exit 3 ;;
+              *"-l devstat /dev/sda") echo '{"smart_status":{"passed":true}}' ;;
+              */dev/sdb) exit 139 ;;
+              */dev/nvme0) echo '{"smartctl":{"exit_status":2},"device":{"type":"nvme","protocol":"NVMe"}}'; exit 2 ;;
+            esac
+            """);
+        Assert.Equal(
+            [new("sda", true, null, null), DiskFacts.Unresponsive("nvme0")], (await Run(DisksTask.RunAsync)).Select(DiskFacts.Parse));
+    }
+
+    /// <summary>Ids and names are those of drivedb.h.</summary>
+    [Theory]
+    [InlineData(230, "Media_Wearout_Indicator", 1, 256, null, null)] // WD Blue
+    [InlineData(233, "Media_Wearout_Indicator", 7, 0, 7L, null)] // Intel
+    [InlineData(169, "Remaining_Lifetime_Perc", 2, 2, 2L, null)]
+    [InlineData(169, "Remaining_Lifetime_Perc", 100, 8, 8L, null)]
+    [InlineData(245, "Percent_Life_Remaining", 98, 98, 98L, null)] // Dell
+    [InlineData(197, "Current_Pending_ECC_Cnt", 100, 1, null, null)] // Crucial MX500
+    [InlineData(198, "Host_Reads_GiB", 100, 5000, null, null)] // OCZ
+    [InlineData(198, "Offline_Uncorrectable", 100, 3, null, 3L)]
+    [InlineData(5, "Reallocate_NAND_Blk_Cnt", 100, 4, null, 4L)]
+    public void SMART_attributes_are_read_by_id_and_name(int id, string name, int value, int raw, long? left, long? errors)
+    {
+        var attribute = $$$"""{"id":{{{id}}},"name":"{{{name}}}","value":{{{value}}},"raw":{"string":"{{{raw}}}"}}""";
+        var facts = DisksTask.Parse("sda", $$$"""{"smart_status":{"passed":true},"ata_smart_attributes":{"table":[{{{attribute}}}]}}""")!;
+        Assert.Equal((left, errors), (facts.PercentLeft, facts.Errors));
+    }
+
+    [Theory]
+    [InlineData(""" "ata_device_statistics":{"pages":[{"number":7,"table":[{"offset":8,"value":12}]}]} """, 88L)]
+    [InlineData(""" "in_smartctl_database":false """, null)]
+    public void The_standard_wear_indicator_wins_and_the_default_name_of_an_unknown_model_is_ignored(string more, long? left)
+    {
+        const string Attributes = """{"table":[{"id":233,"name":"Media_Wearout_Indicator","value":1}]}""";
+        var answer = $$"""{"smart_status":{"passed":true},"ata_smart_attributes":{{Attributes}},{{more}}}""";
+        Assert.Equal(left, DisksTask.Parse("sda", answer)!.PercentLeft);
     }
 
     /// <summary>Some SSDs warn from the day on which their warranty ends (smartmontools #537), or are hot for a while (#637).</summary>
