@@ -147,7 +147,7 @@ public sealed class MeasurementsTests : IDisposable
         {
             ("containers", CgroupCollector.DescriptorsOf("x")),
             ("units", CgroupCollector.DescriptorsOf("x", isUnit: true)),
-            ("systemd", UnitCollector.DescriptorsOf(["x"], ["x"])),
+            ("systemd", UnitCollector.DescriptorsOf(["x"], ["x"], ["x"])),
             ("jobs", JobCollector.DescriptorsOf("x")),
         })
         {
