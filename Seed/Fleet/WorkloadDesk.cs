@@ -98,6 +98,9 @@ internal sealed class WorkloadDesk : ReceiveActor
         foreach (var workload in list.Workloads)
         {
             workload.Node = NameOf(node);
+
+            // Older agents send the output of jobs unfiltered.
+            workload.Output = Hocon.HiddenLogin.In(workload.Output);
         }
 
         return list;
