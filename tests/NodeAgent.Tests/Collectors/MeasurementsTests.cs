@@ -145,7 +145,7 @@ public sealed class MeasurementsTests : IDisposable
 
         foreach (var (source, columns) in new (string, IEnumerable<MetricDescriptor>)[]
         {
-            ("containers", CgroupCollector.DescriptorsOf("x")),
+            ("containers", CgroupCollector.DescriptorsOf("x").Append(CgroupCollector.HealthDescriptorOf("x"))),
             ("units", CgroupCollector.DescriptorsOf("x", isUnit: true)),
             ("systemd", UnitCollector.DescriptorsOf(["x"], ["x"], ["x"])),
             ("jobs", JobCollector.DescriptorsOf("x")),
