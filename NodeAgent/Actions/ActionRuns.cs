@@ -154,7 +154,7 @@ internal sealed class ActionRuns(HelperClient helper, TimeProvider time)
         }
     }
 
-    /// <summary>Drops abandoned output first, then the older half of the largest buffer, so that a flood doesn't evict other runs.</summary>
+    /// <summary>Drops abandoned output first, then half of the largest buffer, so that a flood doesn't evict other runs.</summary>
     private void EnforceBufferLimit()
     {
         lock (_runs)
