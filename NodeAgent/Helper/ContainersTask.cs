@@ -56,9 +56,6 @@ internal sealed record ContainerFacts(string Engine, string Id, string Name, str
         ["restarts"] = RestartCount,
     }.ToJsonString();
 
-    /// <exception cref="System.Text.Json.JsonException">It is malformed.</exception>
-    public static ContainerFacts Parse(string json) => From(JsonNode.Parse(json));
-
     public static ContainerFacts From(JsonNode? fields)
     {
         return new ContainerFacts(Text("engine"), Text("id"), Text("name"), Text("image"), Text("state"), Text("health"))

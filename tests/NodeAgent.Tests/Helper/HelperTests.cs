@@ -155,6 +155,6 @@ public sealed class HelperTests : IDisposable
             await Door(allowed).AnswerAsync(helper, CancellationToken.None);
         }
 
-        return [.. (await asking).Select(ContainerFacts.Parse)];
+        return [.. EngineReport.Parse(await asking).Containers];
     }
 }
