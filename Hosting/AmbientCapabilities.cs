@@ -3,24 +3,25 @@ using System.Runtime.InteropServices;
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// Keeps the capabilities of a Linux service from its child processes. The packaged services have CAP_NET_RAW for pings as an ambient
-/// capability, which every program that they start would inherit (capabilities(7)).
+/// Keeps CAP_NET_RAW from child processes. The packaged Linux services have it for pings as an ambient capability, which every program
+/// that they start would inherit (capabilities(7)).
 /// </summary>
 public static class AmbientCapabilities
 {
     private const int PrCapAmbient = 47;
-    private const nuint PrCapAmbientClearAll = 4;
+    private const nuint PrCapAmbientLower = 3;
+    private const nuint CapNetRaw = 13;
 
     /// <summary>
-    /// Clears the ambient set of the calling thread, which keeps its own privileges. Capabilities are per thread, so call this directly
-    /// before starting a process, with no <c>await</c> in between.
+    /// Removes CAP_NET_RAW from the ambient set of the calling thread, which can still use it. Capabilities are per thread, so call this
+    /// directly before starting a process, with no <c>await</c> in between.
     /// </summary>
-    public static void Clear()
+    public static void DropNetRaw()
     {
         if (OperatingSystem.IsLinux())
         {
             // Fails only on kernels before 4.3, which have no ambient capabilities.
-            _ = Prctl(PrCapAmbient, PrCapAmbientClearAll, 0, 0, 0);
+            _ = Prctl(PrCapAmbient, PrCapAmbientLower, CapNetRaw, 0, 0);
         }
     }
 

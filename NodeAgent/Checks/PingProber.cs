@@ -3,9 +3,9 @@ using System.Buffers.Binary;
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>
-/// A machine that answers an ICMP echo request (RFC 792, RFC 4443). On Linux by a datagram socket, icmp(7), which needs no privilege
-/// where the kernel allows it to the agent's group; it writes the identifier and the checksum, and passes on only what answers this socket.
-/// Where the kernel does not, another agent is knocked at instead.
+/// Checks that a host answers an ICMP echo request (RFC 792, RFC 4443). On Linux it uses a datagram socket if
+/// <c>net.ipv4.ping_group_range</c> allows that (icmp(7)), and otherwise a raw socket, which needs CAP_NET_RAW. Without either, the round
+/// trip to another agent is measured with a TCP connection.
 /// </summary>
 /// <param name="ping">See <see cref="Collectors.IMachine.Ping"/>.</param>
 internal sealed class PingProber(Dialler dialler, Func<IPAddress, TimeSpan, Task<bool>>? ping) : IProber
@@ -14,9 +14,12 @@ internal sealed class PingProber(Dialler dialler, Func<IPAddress, TimeSpan, Task
     private const int Tries = 3;
     private const int PacketBytes = 64;
     private const int HeaderBytes = 8;
+    private const int MaxIPv4HeaderBytes = 60;
 
     /// <summary>The echo service (RFC 862), which hardly a machine has.</summary>
     private const int EchoPort = 7;
+
+    private int _lastIdentifier = Environment.ProcessId;
 
     public async Task LookAsync(Look look)
     {
@@ -30,7 +33,7 @@ internal sealed class PingProber(Dialler dialler, Func<IPAddress, TimeSpan, Task
             return;
         }
 
-        using var socket = Open(address);
+        using var socket = Open(address, SocketType.Dgram) ?? Open(address, SocketType.Raw);
         if (socket is null)
         {
             await KnockAsync(address, look).ConfigureAwait(false);
@@ -38,12 +41,13 @@ internal sealed class PingProber(Dialler dialler, Func<IPAddress, TimeSpan, Task
         }
 
         await socket.ConnectAsync(new IPEndPoint(address, 0), look.Stop).ConfigureAwait(false);
+        var identifier = (ushort)Interlocked.Increment(ref _lastIdentifier);
         var sent = new long[Tries];
         for (var i = 0; i < Tries; i++)
         {
             sent[i] = look.Begin("ping");
-            await socket.SendAsync(Request(address.AddressFamily, i), look.Stop).ConfigureAwait(false);
-            if (await AnswerAsync(socket, address.AddressFamily, look).ConfigureAwait(false) is { } answered)
+            await socket.SendAsync(Request(address.AddressFamily, i, identifier), look.Stop).ConfigureAwait(false);
+            if (await AnswerAsync(socket, identifier, look).ConfigureAwait(false) is { } answered)
             {
                 look.Result.Phases.AllUs = look.Since(sent[answered]);
                 return;
@@ -53,11 +57,16 @@ internal sealed class PingProber(Dialler dialler, Func<IPAddress, TimeSpan, Task
         throw NoAnswer();
     }
 
-    public static byte[] Request(AddressFamily family, int number)
+    public static byte[] Request(AddressFamily family, int number, ushort identifier = 0)
     {
         var packet = new byte[PacketBytes];
         packet[0] = (byte)(family == AddressFamily.InterNetwork ? 8 : 128);
+        BinaryPrimitives.WriteUInt16BigEndian(packet.AsSpan(4), identifier);
         BinaryPrimitives.WriteUInt16BigEndian(packet.AsSpan(6), (ushort)number);
+
+        // RFC 1071; all other words are zero. The kernel overwrites the checksum, except on a raw IPv4 socket.
+        var sum = (packet[0] << 8) + identifier + number;
+        BinaryPrimitives.WriteUInt16BigEndian(packet.AsSpan(2), (ushort)~(sum + (sum >> 16)));
         return packet;
     }
 
@@ -67,6 +76,15 @@ internal sealed class PingProber(Dialler dialler, Func<IPAddress, TimeSpan, Task
             && BinaryPrimitives.ReadUInt16BigEndian(packet[6..]) is < Tries and var number
             ? number
             : null;
+
+    /// <summary>Like <see cref="Answered"/>, for a raw socket: it receives replies to other pings too, and the IPv4 header.</summary>
+    public static int? AnsweredRaw(AddressFamily family, ReadOnlySpan<byte> packet, ushort identifier)
+    {
+        var start = family == AddressFamily.InterNetwork && packet.Length > 0 ? (packet[0] & 0x0f) * 4 : 0;
+        return packet.Length >= start + HeaderBytes && BinaryPrimitives.ReadUInt16BigEndian(packet[(start + 4)..]) == identifier
+            ? Answered(family, packet[start..])
+            : null;
+    }
 
     private static async Task AskSystemAsync(Func<IPAddress, TimeSpan, Task<bool>> ping, IPAddress address, Look look)
     {
@@ -91,8 +109,8 @@ internal sealed class PingProber(Dialler dialler, Func<IPAddress, TimeSpan, Task
         if (look.Task.Peer.Length == 0)
         {
             throw CheckException.NotDone(
-                "the kernel of this machine lets its agent send no pings: sysctl -w net.ipv4.ping_group_range=\"0 2147483647\" allows it "
-                    + "to everybody");
+                "the agent is not permitted to send pings: give it CAP_NET_RAW, or allow pings for all users with "
+                    + "sysctl -w net.ipv4.ping_group_range=\"0 2147483647\"");
         }
 
         using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -110,13 +128,13 @@ internal sealed class PingProber(Dialler dialler, Func<IPAddress, TimeSpan, Task
     }
 
     /// <summary>Null: the kernel does not allow it.</summary>
-    private static Socket? Open(IPAddress address)
+    private static Socket? Open(IPAddress address, SocketType type)
     {
         try
         {
             return new Socket(
                 address.AddressFamily,
-                SocketType.Dgram,
+                type,
                 address.AddressFamily == AddressFamily.InterNetwork ? ProtocolType.Icmp : ProtocolType.IcmpV6);
         }
         catch (SocketException e) when (e.SocketErrorCode is SocketError.AccessDenied or SocketError.ProtocolNotSupported)
@@ -125,17 +143,20 @@ internal sealed class PingProber(Dialler dialler, Func<IPAddress, TimeSpan, Task
         }
     }
 
-    private static async Task<int?> AnswerAsync(Socket socket, AddressFamily family, Look look)
+    private static async Task<int?> AnswerAsync(Socket socket, ushort identifier, Look look)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(look.Stop);
         patience.CancelAfter(look.Task.TimeoutMs / Tries);
-        var buffer = new byte[PacketBytes];
+        var buffer = new byte[MaxIPv4HeaderBytes + PacketBytes];
         try
         {
             while (true)
             {
                 var read = await socket.ReceiveAsync(buffer, patience.Token).ConfigureAwait(false);
-                if (Answered(family, buffer.AsSpan(0, read)) is { } number)
+                var number = socket.SocketType == SocketType.Raw
+                    ? AnsweredRaw(socket.AddressFamily, buffer.AsSpan(0, read), identifier)
+                    : Answered(socket.AddressFamily, buffer.AsSpan(0, read));
+                if (number is not null)
                 {
                     return number;
                 }

@@ -96,6 +96,11 @@ internal sealed unsafe partial class ChildProcess : IDisposable
     {
         try
         {
+            if (!start.InheritNetRaw)
+            {
+                AmbientCapabilities.DropNetRaw();
+            }
+
             Id = Spawn(start);
         }
 #pragma warning disable CA1031 // Start rethrows it on the caller's thread.

@@ -47,6 +47,9 @@ internal sealed record ChildStartInfo(IReadOnlyList<byte[]> Command, IReadOnlyLi
     /// </summary>
     public bool InheritSignals { get; init; }
 
+    /// <summary>Passes an ambient CAP_NET_RAW on to the child. See <see cref="AmbientCapabilities"/>.</summary>
+    public bool InheritNetRaw { get; init; }
+
     /// <summary>Encodes a command and its environment as UTF-8.</summary>
     public static ChildStartInfo Create(IEnumerable<string> command, IEnumerable<KeyValuePair<string, string>> environment) =>
         new([.. command.Select(Encoding.UTF8.GetBytes)], [.. environment.Select(v => Encoding.UTF8.GetBytes($"{v.Key}={v.Value}"))]);

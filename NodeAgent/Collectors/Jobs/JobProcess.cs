@@ -76,6 +76,7 @@ internal sealed unsafe partial class JobProcess : IDisposable
             Error = ChildStream.Pipe,
             ShellFallback = true,
             InheritSignals = true,
+            InheritNetRaw = true,
         };
         using var child = ChildProcess.Start(start);
         lock (_lock)

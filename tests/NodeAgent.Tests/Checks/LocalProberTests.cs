@@ -72,20 +72,39 @@ public sealed class LocalProberTests
     [Fact]
     public async Task A_ping_is_answered_where_the_kernel_lets_it_out()
     {
+        const int NetRaw = 13;
         var groups = File.ReadAllText("/proc/sys/net/ipv4/ping_group_range").Split();
+        var capabilities = File.ReadLines("/proc/self/status").Single(l => l.StartsWith("CapEff:", StringComparison.Ordinal)).Split()[^1];
+        var hasRawSockets = (Convert.ToUInt64(capabilities, 16) & (1UL << NetRaw)) != 0;
         var result = await Looks.LookAsync(Looks.Task(CheckKind.Ping, "127.0.0.1"));
         Assert.True(
-            result.Outcome == CheckOutcome.Good || (result.Outcome == CheckOutcome.NotDone && groups[..2] is not ["0", "2147483647"]),
+            result.Outcome == CheckOutcome.Good
+                || (result.Outcome == CheckOutcome.NotDone && !hasRawSockets && groups[..2] is not ["0", "2147483647"]),
             result.Reason);
         if (result.Outcome == CheckOutcome.Good)
         {
-            Assert.NotEqual(["1", "0"], groups[..2]);
+            Assert.True(hasRawSockets || groups[..2] is not ["1", "0"]);
             Assert.InRange(result.Phases.AllUs, 1, 10_000_000);
         }
         else
         {
             Assert.Contains("net.ipv4.ping_group_range", result.Reason, StringComparison.Ordinal);
         }
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(0xf7ff)]
+    [InlineData(0xffff)]
+    public void A_raw_ping_has_a_valid_checksum_and_ignores_replies_to_others(ushort identifier)
+    {
+        var packet = PingProber.Request(AddressFamily.InterNetwork, 2, identifier);
+        Assert.Equal(0, packet.Chunk(2).Sum(word => (word[0] << 8) | word[1]) % 0xffff);
+
+        byte[] reply = [0x45, .. new byte[19], 0, .. packet[1..]];
+        Assert.Equal(2, PingProber.AnsweredRaw(AddressFamily.InterNetwork, reply, identifier));
+        Assert.Null(PingProber.AnsweredRaw(AddressFamily.InterNetwork, reply, (ushort)(identifier ^ 1)));
+        Assert.Null(PingProber.AnsweredRaw(AddressFamily.InterNetwork, reply.AsSpan(0, 24), identifier));
     }
 
     [Fact]

@@ -60,7 +60,7 @@ public sealed class UpdatesCollectorTests
     {
         var unit = File.ReadAllLines(Path.Combine(Clone.Root, $"packaging/clustermonitor-{program}.service"));
         Assert.DoesNotContain(unit, line => line.Split('=')[0] is "ProtectKernelModules" or "PrivateDevices");
-        Assert.Contains("CapabilityBoundingSet=", unit);
+        Assert.Contains("CapabilityBoundingSet=CAP_NET_RAW", unit);
         Assert.Contains("DevicePolicy=closed", unit);
         Assert.Contains("DeviceAllow=char-nvidia* rw", unit);
     }

@@ -37,6 +37,7 @@ internal sealed record CommandChannel(
     public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
     {
         using var process = new SystemProcess { StartInfo = Start(notification, vault) };
+        AmbientCapabilities.DropNetRaw();
         process.Start();
         try
         {
