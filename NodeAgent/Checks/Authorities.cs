@@ -79,6 +79,46 @@ internal sealed class Authorities(params string[] files)
         }
     }
 
+    /// <summary>
+    /// Returns the certificate that expires first on the longest-lasting path to a trusted root. Cross-signed authorities have several
+    /// paths, and the one from the handshake depends on which roots <see cref="Policy"/> has cached.
+    /// </summary>
+    public X509Certificate2 FirstToExpire(X509Chain chain, X509Certificate2 certificate)
+    {
+        var first = Earliest(chain, certificate);
+        if (first.Equals(certificate))
+        {
+            return first;
+        }
+
+        using var other = new X509Chain { ChainPolicy = chain.ChainPolicy.Clone() };
+        lock (_gate)
+        {
+            other.ChainPolicy.CustomTrustStore.AddRange(_all);
+        }
+
+        // A path that lasts longer contains no certificate that expires as early.
+        while (!first.Equals(certificate))
+        {
+            RemoveExpiringBy(other.ChainPolicy.CustomTrustStore, first.NotAfter);
+            RemoveExpiringBy(other.ChainPolicy.ExtraStore, first.NotAfter);
+            if (!other.Build(certificate) || Earliest(other, certificate) is var next && next.NotAfter <= first.NotAfter)
+            {
+                break;
+            }
+
+            first = next;
+        }
+
+        return first;
+    }
+
+    private static X509Certificate2 Earliest(X509Chain chain, X509Certificate2 certificate) =>
+        chain.ChainElements.Select(e => e.Certificate).Prepend(certificate).MinBy(c => c.NotAfter)!;
+
+    private static void RemoveExpiringBy(X509Certificate2Collection store, DateTime time) =>
+        store.RemoveRange(store.Where(c => c.NotAfter <= time).ToArray());
+
     private X509ChainPolicy PolicyOf(X509Certificate2[] trusted)
     {
         var policy = new X509ChainPolicy

@@ -46,6 +46,7 @@ internal sealed class Handshake(Authorities authorities, TimeProvider time)
         var name = (expected.Name.Length > 0 ? expected.Name : host).TrimEnd('.');
         var begun = look.Begin("TLS handshake");
         var problem = (string?)"it shows no certificate";
+        string? warning = null;
         var heard = new FirstBytes(connection);
         var stream = new SslStream(heard);
         try
@@ -64,6 +65,7 @@ internal sealed class Handshake(Authorities authorities, TimeProvider time)
                     if (certificate is X509Certificate2 shown)
                     {
                         problem = Judge(shown, chain, errors, expected, name, look);
+                        warning = problem is null ? CheckExpiry(shown, chain, expected, look) : null;
                     }
 
                     return true;
@@ -71,6 +73,11 @@ internal sealed class Handshake(Authorities authorities, TimeProvider time)
             };
             await stream.AuthenticateAsClientAsync(options, look.Stop).ConfigureAwait(false);
             look.Result.Phases.TlsUs += look.Since(begun);
+            if (warning is not null)
+            {
+                look.Warn(CheckWarningKind.Certificate, warning);
+            }
+
             return problem is null ? stream : throw CheckException.Bad(problem);
         }
         catch (Exception e)
@@ -136,8 +143,14 @@ internal sealed class Handshake(Authorities authorities, TimeProvider time)
             return $"the certificate is not trusted here: {Why(certificate, chain)}";
         }
 
-        // Visitors are refused as soon as one certificate of the chain has ended.
-        var first = (chain?.ChainElements.Select(e => e.Certificate) ?? []).Append(certificate).MinBy(End)!;
+        return null;
+    }
+
+    /// <summary>Returns a warning if the certificate, or one above it, expires within the expected number of days.</summary>
+    private string? CheckExpiry(X509Certificate2 certificate, X509Chain? chain, TlsExpected expected, Look look)
+    {
+        var now = time.GetUtcNow();
+        var first = chain is null ? certificate : authorities.FirstToExpire(chain, certificate);
         look.Result.CertificateUntilMs = End(first).ToUnixTimeMilliseconds();
         return Math.Floor((End(first) - now).TotalDays) < expected.Days
             ? $"the certificate {(first.Equals(certificate) ? "" : $"of its authority {Name(first)} ")}ends in {Days(End(first) - now)}, "

@@ -32,6 +32,12 @@ internal sealed class Look(CheckTask task, TimeProvider time, CancellationToken 
         return time.GetTimestamp();
     }
 
+    /// <summary>Records a warning, after which the check continues.</summary>
+    /// <exception cref="CheckException">The seed is of an older release, which alerts only on failures.</exception>
+    public void Warn(CheckWarningKind kind, string text) => Result.Warning ??= Task.AllowWarnings
+        ? new CheckWarning { Kind = kind, Text = Reason.Line(text) }
+        : throw CheckException.Bad(text);
+
     /// <summary>Microseconds, at least 1: 0 means a phase that did not happen.</summary>
     public long Since(long begun) => Math.Max(1, time.GetElapsedTime(begun).Ticks / TimeSpan.TicksPerMicrosecond);
 }

@@ -44,6 +44,7 @@ internal sealed class Prober
         {
             await Of(task.Kind).LookAsync(look).ConfigureAwait(false);
             result.Outcome = CheckOutcome.Good;
+            result.Reason = result.Warning?.Text ?? result.Reason;
         }
         catch (Exception e)
         {
@@ -56,7 +57,7 @@ internal sealed class Prober
             result.Phases.AllUs = look.Since(begun);
         }
 
-        result.Reason = Reason.Line(result.Reason);
+        result.Reason = Reason.Line(HeaderSecrets.Redact(result.Reason, task.Http));
 
         // A connection that was given up may still write into the look.
         return result.Clone();

@@ -18,9 +18,18 @@ internal sealed partial class VersionProber(Dialler dialler) : IProber
         var (text, hint) = page.JsonValue is { } value ? (value, "") : (page.Beginning, look.Task.Http?.Text ?? "");
         var from = Math.Max(0, text.IndexOf(hint, StringComparison.Ordinal)) + hint.Length;
         var newest = Find(text[from..], isFinal: !IsEarly(runs)) ?? throw CheckException.Bad("the page names no version");
-        look.Result.Reason = Compare(newest, runs) <= 0 ? $"{runs} is the newest"
-            : IsEarly(newest) && !IsEarly(runs) ? $"{runs} is the newest except for {newest}"
-            : throw CheckException.Bad($"{newest} is out; {runs} runs here");
+        if (Compare(newest, runs) <= 0)
+        {
+            look.Result.Reason = $"{runs} is the newest";
+        }
+        else if (IsEarly(newest) && !IsEarly(runs))
+        {
+            look.Result.Reason = $"{runs} is the newest except for {newest}";
+        }
+        else
+        {
+            look.Warn(CheckWarningKind.Version, $"{newest} is out; {runs} runs here");
+        }
     }
 
     /// <summary>The first version in a text: numbers with dots between them, or a text that is one number.</summary>

@@ -102,10 +102,16 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
         _isPlanDue |= mesh?.Take(seen, now) ?? false;
         foreach (var result in seen.Results)
         {
-            if (_services.TryGetValue(result.Check, out var service)
-                && service.Check.Task.Revision == result.Revision
-                && service.Views.Find(v => v.Place.NodeId == seen.NodeId) is { } view
-                && view.Take(result, service.Check, now))
+            if (!_services.TryGetValue(result.Check, out var service) || service.Check.Task.Revision != result.Revision)
+            {
+                continue;
+            }
+
+            if (service.Views.Find(v => v.Place.NodeId == seen.NodeId) is not { } view)
+            {
+                _isPlanDue |= result.Outcome != CheckOutcome.NotDone && _places.ClearRefusal(service.Check, seen.NodeId);
+            }
+            else if (view.Take(result, service.Check, now))
             {
                 if (view.Says == PlaceSays.NotDone)
                 {
@@ -181,7 +187,7 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
     public IReadOnlyDictionary<string, ChecksAssigned> Assigned(IEnumerable<(CheckTask Task, IReadOnlyList<Place> Places)> trials)
     {
         var tasks = _checks
-            .SelectMany(check => CheckPlan.TasksOf(check, _plan[check.Name]))
+            .SelectMany(check => CheckPlan.TasksOf(check, _plan[check.Name]).Concat(CheckPlan.TasksOf(check, Retrying(check))))
             .Concat(trials.SelectMany(trial => trial.Places.Select(place => (place.NodeId, trial.Task))))
             .ToLookup(t => t.NodeId, t => t.Task, StringComparer.Ordinal);
         return _places.All.ToDictionary(
@@ -190,7 +196,8 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
             StringComparer.Ordinal);
     }
 
-    public IReadOnlyList<Place> PlacesOf(string check) => _plan.GetValueOrDefault(check, []);
+    /// <summary>The agents that are assigned a check.</summary>
+    public IReadOnlyList<Place> PlacesOf(Check check) => [.. _plan.GetValueOrDefault(check.Name, []), .. Retrying(check)];
 
     /// <summary>Events since this was last called, to be journalled in this order.</summary>
     public IReadOnlyList<IMessage> TakeEvents()
@@ -245,6 +252,15 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
         Touch(service);
     }
 
+    /// <summary>
+    /// Agents that could not run a check and that no other agent replaces. They keep the check, so that it starts to work as soon as the
+    /// cause is fixed.
+    /// </summary>
+    private ImmutableArray<Place> Retrying(Check check) =>
+        _plan.TryGetValue(check.Name, out var planned) && planned.Length < check.Places
+            ? [.. _places.Refusing(check).ExceptBy(planned.Select(p => p.NodeId), p => p.NodeId).Take(check.Places - planned.Length)]
+            : [];
+
     private List<Place> Looking() => [.. _places.All.Where(p => p.CanLook).OrderBy(p => p.NodeId, StringComparer.Ordinal)];
 
     private bool PlanMesh(Moment now)
@@ -283,18 +299,20 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
     private void Judge(Service service, Moment now)
     {
         var verdict = ServiceVerdict.Of(service, _places, now.WallMs);
+        var warning = ServiceVerdict.WarningOf(service);
         if (verdict.State != service.Ledger.State)
         {
             var evidence = string.Join(
                 "; ", service.Views.Select(v => $"{v.Place.Name}: {(v.IsAgainst ? v.Why(service.Check) : v.Says.Word())}"));
             Change(service.Check.Name, verdict.State, verdict.Reason, evidence, now.WallMs);
         }
-        else if (verdict.Reason == service.Reason)
+        else if (verdict.Reason == service.Reason && Equals(warning, service.Warning))
         {
             return;
         }
 
         service.Reason = verdict.Reason;
+        service.Warning = warning;
         _changed.Add(service);
         Touch(service);
     }

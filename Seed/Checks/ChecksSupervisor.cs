@@ -240,7 +240,8 @@ internal sealed class ChecksSupervisor : BookSupervisor<ChecksBook>
         foreach (var service in services)
         {
             var standing = service.ToStanding(Now.WallMs);
-            _needs.Alerts.Tell(new ServiceStands(service.Check.Name, service.Check.Labels, service.Machine?.NodeId ?? "", standing), Self);
+            var stands = new ServiceStands(service.Check.Name, service.Check.Labels, service.Machine?.NodeId ?? "", standing);
+            _needs.Alerts.Tell(stands with { Warning = service.Warning }, Self);
         }
     }
 
@@ -256,7 +257,7 @@ internal sealed class ChecksSupervisor : BookSupervisor<ChecksBook>
 
     private void Try(Service service, IActorRef asker)
     {
-        var places = _engine.PlacesOf(service.Check.Name);
+        var places = _engine.PlacesOf(service.Check);
         if (places.Count == 0)
         {
             asker.Tell(new QueryRefused { Text = $"nobody can look at {service.Check.Name}: {service.Reason}" });

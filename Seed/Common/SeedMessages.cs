@@ -175,7 +175,11 @@ internal sealed record ServicesKnown(IReadOnlyCollection<string> Names);
 
 /// <summary>checks -> alerts: a service's state, whenever it changes.</summary>
 /// <param name="MachineId">Id of the node it runs on; empty: unknown.</param>
-internal sealed record ServiceStands(string Name, IReadOnlyDictionary<string, string> Labels, string MachineId, NodeStanding Standing);
+internal sealed record ServiceStands(string Name, IReadOnlyDictionary<string, string> Labels, string MachineId, NodeStanding Standing)
+{
+    /// <summary>The warning of its check: one without a kind if there is none, null if that is not known.</summary>
+    public CheckWarning? Warning { get; init; }
+}
 
 /// <summary>alerts -> dashboards: a rule acts on a machine. It is written down already, unlike what operators ask for.</summary>
 internal sealed record RepairBegun(MachineAction Action);

@@ -12,6 +12,7 @@ internal static class ConditionCatalog
         ("metric", ReadMetric),
         ("process", ProcessCondition.Read),
         ("unit", UnitCondition.Read),
+        (ServiceWarningCondition.Key, ServiceWarningCondition.Read),
     ];
 
     private static readonly (string Key, Func<ConfigBlock, Condition> Read)[] OfMetric =

@@ -97,6 +97,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
     {
         var (id, labels) = (NodeFace.ServicePrefix + service.Name, service.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal));
         Introduce(new NodeFace(id, service.Name, labels) { MachineId = service.MachineId }, now);
+        NodeOf(id).Warning = service.Warning;
         return Standing(id, service.Standing, now);
     }
 
@@ -216,6 +217,12 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
 
         foreach (var progress in node.States)
         {
+            if (progress.Rule.Condition is ServiceWarningCondition warning)
+            {
+                Note(node, null, progress, progress.Observe(warning.Test(node.Warning), now.MonoMs));
+                continue;
+            }
+
             var isTrue = ((StateCondition)progress.Rule.Condition).Test(node.State, progress.IsFiring);
             var sinceMs = stateSinceMs;
             if (node.State is AvailabilityLeft && !progress.IsFiring)

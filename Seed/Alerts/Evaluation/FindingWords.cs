@@ -15,6 +15,7 @@ internal static class FindingWords
         "instance" => progress.Key.Instance,
         "state" => node.State.Word(),
         "reason" => node.Reason,
+        "warning" when node.Warning is { Text.Length: > 0 } warning => warning.Text,
         "standing" => node.State is AvailabilityState.AvailabilityUp || node.Reason.Length == 0
             ? node.State.Word()
             : $"{node.State.Word()}: {node.Reason}",

@@ -24,6 +24,9 @@ internal sealed class NodeConditions(string nodeId)
     /// <summary>Until when an operator expects it to be away; 0 = not announced.</summary>
     public long MaintenanceUntilMs { get; set; }
 
+    /// <summary>See <see cref="ServiceStands.Warning"/>.</summary>
+    public CheckWarning? Warning { get; set; }
+
     public IReadOnlyList<string> Collectors { get; set; } = [];
     public Source Measured { get; } = new(isFacts: false);
 

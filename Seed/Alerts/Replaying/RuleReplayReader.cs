@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Evaluation;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Nodes.Archive;
@@ -20,6 +21,7 @@ internal sealed class RuleReplayReader(INodeHistory history)
                 ?? throw Refused($"{query.Name} is switched off");
             return rule.Metric.StartsWith("monitor.", StringComparison.Ordinal)
                 ? throw Refused($"{rule.Metric} is only measured live: the history does not have it")
+                : rule.Condition is ServiceWarningCondition ? throw Refused("warnings of checks are not stored, so they can't be replayed")
                 : rule;
         }
         catch (HoconException e)

@@ -22,6 +22,9 @@ internal sealed class Service(Check check, Ledger ledger)
     /// <summary>The newest reason, which may change while the state does not.</summary>
     public string Reason { get; set; } = "";
 
+    /// <summary>The current warning: one without a kind if there is none, null if that is not known.</summary>
+    public CheckWarning? Warning { get; set; }
+
     /// <summary>Version of the newest change for dashboards.</summary>
     public long Version { get; set; }
 

@@ -8,6 +8,8 @@ internal readonly record struct ServiceVerdict(AvailabilityState State, string R
 {
     private const int MostNamed = 3;
 
+    private static readonly CheckWarning NoWarning = new();
+
     /// <summary>
     /// Down when enough places agree; up when they no longer could, whatever the undecided ones find; else unchanged.
     /// So a place that comes or goes neither ends nor starts an outage. Pure.
@@ -50,6 +52,17 @@ internal readonly record struct ServiceVerdict(AvailabilityState State, string R
         };
     }
 
+    /// <summary>
+    /// Returns the value for <see cref="Service.Warning"/>. One location is enough to raise a warning, because each may reach another
+    /// backend. A failed check may not have got far enough to find one, so it clears none.
+    /// </summary>
+    public static CheckWarning? WarningOf(Service service) => FirstWarning(service.Views)
+        ?? (service.Views.TrueForAll(v => v.Last is not null) && service.Views.Exists(v => v.Last!.Outcome == CheckOutcome.Good)
+            ? NoWarning
+            : null);
+
+    private static CheckWarning? FirstWarning(List<PlaceView> views) => views.Find(v => v.Last?.Warning is not null)?.Last!.Warning;
+
     private static ServiceVerdict Down(Service service, List<PlaceView> against, long nowMs)
     {
         var why = Reasons(service.Check, against);
@@ -72,7 +85,7 @@ internal readonly record struct ServiceVerdict(AvailabilityState State, string R
         var well = telling.Count(v => v.Says == PlaceSays.Good);
         if (against.Count == 0)
         {
-            return well == 0 ? "" : $"fine from {Places(well)}";
+            return well == 0 ? "" : $"fine from {Places(well)}{(FirstWarning(telling) is { } warning ? $"; {warning.Text}" : "")}";
         }
 
         var verb = against.Exists(v => v.Says == PlaceSays.Slow) ? "slow"

@@ -110,6 +110,14 @@ internal sealed class PlaceList(string ownNode)
     public void Refuse(Check check, Place place, PlaceSeen seen, Moment now) =>
         _refusals[(check.Name, place.NodeId)] = new Refusal(check.Task.Revision, place.Incarnation, now.MonoMs + AskAgainMs, seen);
 
+    /// <summary>The agent has run the check after all. Returns whether it had refused it.</summary>
+    public bool ClearRefusal(Check check, string nodeId) => _refusals.Remove((check.Name, nodeId));
+
+    /// <summary>The agents that are up and selected for a check, but could not run it.</summary>
+    public IEnumerable<Place> Refusing(Check check) => _places.Values
+        .Where(p => p.CanLook && RefusalOf(check, p) is not null && check.From.Fit(p.Name, p.Labels))
+        .OrderBy(p => p.NodeId, StringComparer.Ordinal);
+
     public bool MayLook(Check check, Place place, Moment now) =>
         RefusalOf(check, place) is not { } refusal || now.MonoMs >= refusal.UntilMonoMs;
 

@@ -82,6 +82,9 @@ internal static class CheckReader
     private static Check Whole(Check check)
     {
         check.Task.Revision = StableHash.Of(check.Task.ToByteArray());
+
+        // Not part of the revision, which seeds of different releases compare.
+        check.Task.AllowWarnings = check.Task.Kind == CheckKind.Version || check.Task.Tls is { Days: > 0 };
         return check;
     }
 

@@ -45,6 +45,57 @@ public sealed class TlsTests : IDisposable
             .IsBadAsync($"the certificate ends in 30 days, on {DateTime.UtcNow.AddDays(30.5):yyyy-MM-dd}; expected at least 31");
     }
 
+    [Theory]
+    [InlineData("200 OK", CheckOutcome.Good)]
+    [InlineData("500 Broken", CheckOutcome.Bad)]
+    public async Task A_certificate_that_expires_soon_is_a_warning_and_the_page_is_still_checked(string status, CheckOutcome outcome)
+    {
+        await using var server = Serve(Certificate(10.5), async (stream, stop) =>
+        {
+            await LoopbackServer.ReadRequestAsync(stream, stop);
+            await stream.WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nContent-Length: 0\r\n\r\n"), stop);
+        });
+        var page = Looks.Http($"https://web.test:{server.Port}/");
+        (page.Tls, page.AllowWarnings) = (new TlsExpected { Days = 14 }, true);
+
+        var result = await Looks.LookAsync(page, authorities: Trusted);
+
+        Assert.Equal((outcome, CheckWarningKind.Certificate), (result.Outcome, result.Warning.Kind));
+        Assert.StartsWith("the certificate ends in 10 days", result.Warning.Text, StringComparison.Ordinal);
+        Assert.Equal(outcome == CheckOutcome.Good ? result.Warning.Text : "status 500 Broken", result.Reason);
+    }
+
+    [Theory]
+    [InlineData(5, 100)]
+    [InlineData(100, 5)]
+    public async Task The_longest_lasting_path_of_a_cross_signed_chain_counts_whichever_root_was_seen_before(int crossDays, int rootDays)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=new CA", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
+        var now = DateTimeOffset.UtcNow;
+        using var root = request.CreateSelfSigned(now.AddDays(-9), now.AddDays(rootDays));
+        using var cross = request.Create(
+            _authority.SubjectName, X509SignatureGenerator.CreateForECDsa(_key), now.AddDays(-9), now.AddDays(crossDays), [4]);
+        await File.AppendAllTextAsync(Trusted, "\n" + root.ExportCertificatePem());
+        using var leaf = Certificate(30, issuer: (root.SubjectName, key));
+        var options = new SslServerAuthenticationOptions
+        {
+            ServerCertificateContext = SslStreamCertificateContext.Create(leaf, [cross], offline: true),
+        };
+        await using var crossSigned = new LoopbackServer(async (stream, stop) =>
+        {
+            await using var tls = new SslStream(stream);
+            await tls.AuthenticateAsServerAsync(options, stop);
+        });
+        await using var other = Serve(Certificate(30));
+
+        await Look(crossSigned, t => t.Days = 14).IsGoodAsync();
+        var prober = Looks.Prober(authorities: Trusted);
+        await prober.LookAsync(Task(other)).IsGoodAsync();
+        await prober.LookAsync(Task(crossSigned, t => t.Days = 14)).IsGoodAsync();
+    }
+
     [Fact]
     public async Task Each_flaw_of_a_certificate_has_a_reason()
     {
@@ -252,7 +303,8 @@ public sealed class TlsTests : IDisposable
     private Task<CheckResult> Look(LoopbackServer server, Action<TlsExpected>? expected = null) =>
         Looks.LookAsync(Task(server, expected), authorities: Trusted);
 
-    private X509Certificate2 Certificate(double days, string name = "web.test", bool isWritten = true)
+    private X509Certificate2 Certificate(
+        double days, string name = "web.test", bool isWritten = true, (X500DistinguishedName Name, ECDsa Key)? issuer = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var subject = new X500DistinguishedNameBuilder();
@@ -266,8 +318,8 @@ public sealed class TlsTests : IDisposable
         }
 
         using var signed = request.Create(
-            _authority.SubjectName,
-            X509SignatureGenerator.CreateForECDsa(_key),
+            issuer?.Name ?? _authority.SubjectName,
+            X509SignatureGenerator.CreateForECDsa(issuer?.Key ?? _key),
             DateTimeOffset.UtcNow.AddDays(Math.Min(days, 0) - 1),
             DateTimeOffset.UtcNow.AddDays(days),
             [1, 2, 3]);

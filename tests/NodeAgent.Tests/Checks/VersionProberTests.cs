@@ -24,6 +24,17 @@ public sealed class VersionProberTests
         await Looks.LookAsync(task).IsAsync(outcome, reason);
     }
 
+    [Fact]
+    public async Task A_newer_version_is_a_warning_for_seeds_that_understand_warnings()
+    {
+        await using var server = LoopbackServer.Pages(_ => "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\n2.5");
+        var task = Looks.Task(CheckKind.Version, server.Url, t => (t.Version, t.AllowWarnings) = ("2.4", true));
+
+        var result = await Looks.LookAsync(task).IsGoodAsync("2.5 is out; 2.4 runs here");
+
+        Assert.Equal(CheckWarningKind.Version, result.Warning.Kind);
+    }
+
     [Theory]
     [InlineData("1.2.3", "1.2.3", 0)]
     [InlineData("1.2", "1.2.0", 0)]

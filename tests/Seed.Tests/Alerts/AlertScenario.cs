@@ -33,8 +33,13 @@ internal sealed class AlertScenario
     private AlertEngine _engine;
 
     public AlertScenario(string rules)
+        : this(Read(rules))
     {
-        Rules = Read(rules);
+    }
+
+    public AlertScenario(RuleSet rules)
+    {
+        Rules = rules;
         _engine = Begin(new AlertBook());
     }
 
@@ -80,10 +85,10 @@ internal sealed class AlertScenario
         return this;
     }
 
-    public AlertScenario Service(string name, AvailabilityState state, string machine = "")
+    public AlertScenario Service(string name, AvailabilityState state, string machine = "", CheckWarning? warning = null)
     {
         var standing = new NodeStanding { State = state, SinceMs = WallMs, Reason = "refused" };
-        _engine.Take(new ServiceStands(name, new Dictionary<string, string>(), machine, standing), Now);
+        _engine.Take(new ServiceStands(name, new Dictionary<string, string>(), machine, standing) { Warning = warning }, Now);
         return this;
     }
 

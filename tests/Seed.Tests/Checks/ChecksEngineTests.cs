@@ -100,6 +100,37 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void An_agent_that_could_not_run_a_check_keeps_it_and_counts_as_soon_as_it_can()
+    {
+        var seen = new ChecksScenario(Shop, "a").Look(_ => "may not ping");
+        Assert.Equal(AvailabilityUnknown, seen.State);
+        var task = Assert.Single(seen.Engine.Assigned([])["id-a"].Tasks);
+        Assert.Equal("a", Assert.Single(seen.Engine.PlacesOf(seen.Shop.Check)).Name);
+
+        seen.Engine.Take(ChecksScenario.Seen("id-a", task, seen.Now.WallMs + 1, CheckOutcome.Good, "", 1, 50), seen.Now);
+
+        Assert.Equal(AvailabilityUp, seen.Pass().AllWell().State);
+    }
+
+    [Fact]
+    public void A_warning_from_one_location_leaves_the_service_up_and_only_good_results_clear_it()
+    {
+        var seen = new ChecksScenario("shop { http = \"https://shop.example/\", days = 14 }", "a", "b");
+        Assert.Null(seen.Shop.Warning);
+        var task = Assert.Single(seen.AllWell().Engine.Assigned([])["id-a"].Tasks);
+        Assert.True(task.AllowWarnings);
+        var warned = ChecksScenario.Seen("id-a", task, seen.Now.WallMs + 1, CheckOutcome.Good, "", 2, 50);
+        warned.Results[0].Warning = new CheckWarning { Kind = CheckWarningKind.Certificate, Text = "expires soon" };
+
+        seen.Engine.Take(warned, seen.Now);
+
+        Assert.Equal((AvailabilityUp, "fine from 2 places; expires soon"), (seen.State, seen.Shop.Reason));
+        Assert.Equal(warned.Results[0].Warning, seen.Shop.Warning);
+        Assert.Null(seen.Look(_ => "connection refused").Shop.Warning);
+        Assert.Equal(new CheckWarning(), seen.AllWell().Shop.Warning);
+    }
+
+    [Fact]
     public void An_agent_that_says_nothing_is_passed_over()
     {
         var seen = new ChecksScenario(Shop, "a", "b", "c", "d");
