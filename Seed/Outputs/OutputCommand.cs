@@ -48,7 +48,9 @@ internal static class OutputCommand
         {
             // All exceptions: whatever goes wrong is the answer.
             var why = patience.IsCancellationRequested ? $"no answer within {s_patience.TotalSeconds:0} s" : OutputException.Reason(e);
-            throw new UserError($"{name}, {output.Kind.Where}: {vault.Scrub(why)}", e);
+
+            // No inner exception: it may contain a secret, and is printed at log level debug.
+            throw new UserError($"{name}, {output.Kind.Where}: {vault.Scrub(why)}");
         }
 
         var took = time.GetElapsedTime(began).TotalSeconds;

@@ -19,6 +19,8 @@ internal sealed record OutputNeeds(
 /// <summary>One attempt of an output, with its data.</summary>
 internal sealed class OutputRun(OutputRunner runner, Vault vault)
 {
+    private volatile string _degraded = "";
+
     public Vault Vault => vault;
     public SampleFeed Samples => runner.Samples;
     public EventFeed Events => runner.Events;
@@ -28,7 +30,10 @@ internal sealed class OutputRun(OutputRunner runner, Vault vault)
     public Task<object> AskAsync(object question, CancellationToken token) => runner.AskAsync(question, token);
 
     /// <summary>The other side has taken something.</summary>
-    public void Works() => runner.Report("", vault);
+    public void Works() => runner.Report(_degraded, vault);
+
+    /// <summary>Reports an error that remains while sending works. An empty one clears it.</summary>
+    public void SetDegraded(string error) => runner.Report(_degraded = error, vault);
 
     /// <summary>Reports trouble that does not end this attempt.</summary>
     public void Warn(string trouble) => runner.Report(trouble, vault);
@@ -42,11 +47,14 @@ internal sealed class OutputRunner
 {
     private const int LongestReason = 300;
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_droppedSaveInterval = TimeSpan.FromSeconds(2);
+    private readonly Lock _gate = new();
     private readonly Output _output;
     private readonly OutputNeeds _needs;
     private string _trouble = "";
     private long _troubleMs;
     private int _failures;
+    private long _savedDropped;
 
     public OutputRunner(Output output, OutputNeeds needs)
     {
@@ -67,7 +75,9 @@ internal sealed class OutputRunner
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        var collecting = _output.Kind.SampleEvery is null ? Task.CompletedTask : Samples.CollectAsync(stop);
+        var collecting = _output.Kind.SampleEvery is null
+            ? Task.CompletedTask
+            : Task.WhenAll(Samples.CollectAsync(stop), SaveDroppedAsync(stop));
         while (!stop.IsCancellationRequested)
         {
             await TryAsync(stop).ConfigureAwait(false);
@@ -102,14 +112,31 @@ internal sealed class OutputRunner
     /// <summary>Stores the progress. On a full disk sending goes on, and a restart repeats the events since.</summary>
     public void Save()
     {
-        var progress = Events.Progress with { Trouble = _trouble, TroubleMs = _troubleMs, Dropped = Samples.Dropped };
-        try
+        lock (_gate)
         {
-            _needs.Book.Update(book => (book with { Outputs = book.Outputs.SetItem(_output.Name, progress) }, true));
+            _savedDropped = Samples.Dropped;
+            var progress = Events.Progress with { Trouble = _trouble, TroubleMs = _troubleMs, Dropped = _savedDropped };
+            try
+            {
+                _needs.Book.Update(book => (book with { Outputs = book.Outputs.SetItem(_output.Name, progress) }, true));
+            }
+            catch (UserError e)
+            {
+                _needs.Log(true, $"{_output.Name}: its progress can't be stored: {e.Message}");
+            }
         }
-        catch (UserError e)
+    }
+
+    /// <summary>Keeps the count that <c>Seed output list</c> reads up to date during an outage.</summary>
+    private async Task SaveDroppedAsync(CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(s_droppedSaveInterval, Time);
+        while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
         {
-            _needs.Log(true, $"{_output.Name}: its progress can't be stored: {e.Message}");
+            if (Samples.Dropped != Interlocked.Read(ref _savedDropped))
+            {
+                Save();
+            }
         }
     }
 

@@ -78,6 +78,11 @@ internal static class OtlpMetrics
 
             var points = metric.Sum?.DataPoints ?? metric.Gauge.DataPoints;
             points.Add(Point(sample, column, values[i], hasStart: metric.Sum is not null));
+            if (OtlpNames.LegacyGaugeOf(column.Name) is { } legacy)
+            {
+                metrics.TryAdd(legacy, new Metric { Name = legacy, Unit = column.Unit, Gauge = new Gauge() });
+                metrics[legacy].Gauge.DataPoints.Add(Point(sample, column, values[i], hasStart: false));
+            }
         }
 
         return metrics.Values;
@@ -91,9 +96,7 @@ internal static class OtlpMetrics
     {
         var metric = new Metric { Name = OtlpNames.OfMetric(column.Name), Unit = column.Unit };
         var isCounter = column.Kind == MetricKind.Counter;
-
-        // OpenTelemetry calls a metric a sum if its series may be added up, also when it can fall.
-        if (isCounter || metric.Name.Split('.')[^1] is "usage" or "limit" or "count")
+        if (isCounter || OtlpNames.IsUpDownCounter(metric.Name))
         {
             metric.Sum = new Sum { AggregationTemporality = Cumulative, IsMonotonic = isCounter };
         }
@@ -124,6 +127,10 @@ internal static class OtlpMetrics
             point.Attributes.Add(name == "cpu.logical_number" && long.TryParse(text, CultureInfo.InvariantCulture, out var number)
                 ? new KeyValue { Key = name, Value = new AnyValue { IntValue = number } }
                 : Text(name, OtlpNames.OfValue(name, text)));
+            if (OtlpNames.AliasOfAttribute(column.Name, key) is { } alias && column.Attribute(alias) is null)
+            {
+                point.Attributes.Add(Text(alias, text));
+            }
         }
 
         return point;

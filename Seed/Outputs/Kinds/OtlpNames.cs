@@ -9,7 +9,7 @@ internal static class OtlpNames
     private static readonly Dictionary<string, string> s_metrics = new(StringComparer.Ordinal)
     {
         ["system.linux.memory.available"] = "system.memory.linux.available",
-        ["system.linux.memory.shared"] = "system.memory.shared",
+        ["system.linux.memory.shared"] = "system.memory.linux.shared",
         ["system.linux.memory.slab.usage"] = "system.memory.linux.slab.usage",
         ["system.network.dropped"] = "system.network.packet.dropped",
         ["system.network.packets"] = "system.network.packet.count",
@@ -41,11 +41,46 @@ internal static class OtlpNames
         ("hw.", "state", "hw.state"),
     ];
 
+    /// <summary>Attributes that are sent under a second name too. The first name stays, because existing queries use it.</summary>
+    private static readonly (string Metrics, string Key, string Name)[] s_attributeAliases =
+    [
+        ("container.disk.io", "direction", "disk.io.direction"),
+        ("hw.physical_disk.endurance_utilization", "state", "hw.physical_disk.state"),
+        ("system.network.packets", "device", "system.device"),
+
+        // Prometheus overwrites job and instance with service.name and service.instance.id. exported_ is its own prefix for scrapes.
+        ("job.", "job", "job.name"),
+        ("", "job", "exported_job"),
+        ("", "instance", "exported_instance"),
+    ];
+
     public static string OfMetric(string name) => s_metrics.GetValueOrDefault(name, name);
 
-    public static string OfAttribute(string metric, string key)
+    /// <summary>A second name under which a metric is sent as a gauge, for existing queries; null: none.</summary>
+    public static string? LegacyGaugeOf(string name) => name switch
     {
-        foreach (var (metrics, ours, name) in s_attributes)
+        "system.linux.memory.shared" => "system.memory.shared",
+
+        // Prometheus appends _ratio to a gauge with the unit 1, but not to a sum: this keeps hw_status_ratio.
+        "hw.status" => "hw.status.ratio",
+        _ => null,
+    };
+
+    /// <summary>Whether the conventions define a metric that can fall as a sum, because its series may be added up.</summary>
+    public static bool IsUpDownCounter(string name) => name.Split('.')[^1] is "usage" or "limit" or "count"
+        || name is "hw.status" or "container.memory.working_set" or "system.memory.linux.available" or "system.memory.linux.shared";
+
+    /// <summary>The second name of an attribute; null: none.</summary>
+    public static string? AliasOfAttribute(string metric, string key) => Find(s_attributeAliases, metric, key);
+
+    public static string OfAttribute(string metric, string key) => Find(s_attributes, metric, key) ?? key;
+
+    /// <summary>One mode of a processor has another name.</summary>
+    public static string OfValue(string attribute, string value) => (attribute, value) == ("cpu.mode", "irq") ? "interrupt" : value;
+
+    private static string? Find((string Metrics, string Key, string Name)[] table, string metric, string key)
+    {
+        foreach (var (metrics, ours, name) in table)
         {
             if (ours == key && metric.StartsWith(metrics, StringComparison.Ordinal))
             {
@@ -53,9 +88,6 @@ internal static class OtlpNames
             }
         }
 
-        return key;
+        return null;
     }
-
-    /// <summary>One mode of a processor has another name.</summary>
-    public static string OfValue(string attribute, string value) => (attribute, value) == ("cpu.mode", "irq") ? "interrupt" : value;
 }

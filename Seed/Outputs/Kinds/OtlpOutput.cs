@@ -15,8 +15,19 @@ internal sealed record OtlpOutput(
     ChannelDependencies Needs) : IOutput
 {
     private const string Path = "v1/metrics";
+
+    /// <summary>Header values in the config may be credentials. Shorter ones, such as a tenant's number, are not redacted.</summary>
+    private const int MinSecretLength = 8;
+
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_longestPause = TimeSpan.FromMinutes(10);
+
+    private enum GzipSupport
+    {
+        Unknown,
+        Supported,
+        Unsupported,
+    }
 
     public string Where => $"OTLP to {Address.Shown}";
 
@@ -39,14 +50,14 @@ internal sealed record OtlpOutput(
     public async Task RunAsync(OutputRun run, CancellationToken token)
     {
         using var http = Client(run.Vault);
-        var compress = true;
+        var gzip = GzipSupport.Unknown;
         while (true)
         {
             var round = await run.Samples.NextAsync(token).ConfigureAwait(false);
             var doubts = new List<string>();
             foreach (var request in OtlpMetrics.Requests(round))
             {
-                (var doubt, compress) = await SendAsync(http, request, compress, run, token).ConfigureAwait(false);
+                (var doubt, gzip) = await SendAsync(http, request, gzip, run, token).ConfigureAwait(false);
                 doubts.Add(doubt);
             }
 
@@ -75,14 +86,15 @@ internal sealed record OtlpOutput(
 
     /// <returns>The reason why some or all of it was refused for good, or empty; and whether the receiver can decompress.</returns>
     /// <exception cref="OutputException">A temporary failure.</exception>
-    private async Task<(string Doubt, bool Compress)> SendAsync(
-        HttpClient http, ExportMetricsServiceRequest request, bool compress, OutputRun run, CancellationToken token)
+    private async Task<(string Doubt, GzipSupport Gzip)> SendAsync(
+        HttpClient http, ExportMetricsServiceRequest request, GzipSupport gzip, OutputRun run, CancellationToken token)
     {
+        var compress = gzip != GzipSupport.Unsupported;
         var body = request.ToByteArray();
         using var answer = await PostAsync(http, body, compress, run.Vault, token).ConfigureAwait(false);
         if (answer.IsSuccessStatusCode)
         {
-            return (await PartOfAsync(answer, token).ConfigureAwait(false), compress);
+            return (await PartOfAsync(answer, token).ConfigureAwait(false), compress ? GzipSupport.Supported : gzip);
         }
 
         var refusal = await RefusalAsync(answer, token).ConfigureAwait(false);
@@ -98,17 +110,17 @@ internal sealed record OtlpOutput(
             throw new OutputException(refusal);
         }
 
-        if (compress)
+        if (gzip == GzipSupport.Unknown)
         {
-            // Some receivers can't decompress, and answer with various errors.
+            // Some receivers can't decompress, and answer with various errors. Otherwise OTLP forbids retrying after these.
             using var plain = await PostAsync(http, body, compress: false, run.Vault, token).ConfigureAwait(false);
             if (plain.IsSuccessStatusCode)
             {
-                return (await PartOfAsync(plain, token).ConfigureAwait(false), false);
+                return (await PartOfAsync(plain, token).ConfigureAwait(false), GzipSupport.Unsupported);
             }
         }
 
-        return ($"{Where}: {refusal}", compress);
+        return ($"{Where}: {refusal}", gzip);
     }
 
     private async Task<HttpResponseMessage> PostAsync(HttpClient http, byte[] body, bool compress, Vault vault, CancellationToken token)
@@ -130,6 +142,11 @@ internal sealed record OtlpOutput(
         foreach (var (name, value) in Headers)
         {
             var text = Secret.TryParse(value) is { } secret ? vault.Reveal(secret) : value;
+            if (text.Length >= MinSecretLength || name.Equals("Authorization", StringComparison.OrdinalIgnoreCase))
+            {
+                vault.Hide(text);
+            }
+
             if (!request.Headers.TryAddWithoutValidation(name, text))
             {
                 throw new OutputException($"headers.{name} can't be sent");
@@ -171,7 +188,8 @@ internal sealed record OtlpOutput(
         var body = await answer.Content.ReadAsByteArrayAsync(token).ConfigureAwait(false);
         var said = Parse(Otlp.Status.Parser, body)?.Message is { Length: > 0 } message ? message : Encoding.UTF8.GetString(body);
         return answer.Headers.Location is { } location
-            ? $"the server answered {(int)answer.StatusCode}, a redirect to {location}: write the new address into url"
+            ? $"the server answered {(int)answer.StatusCode}, a redirect to {location.OriginalString.Split('?')[0]}: "
+                + "write the new address into url"
             : $"the server answered {(int)answer.StatusCode}: {(said.Length > 0 ? said : answer.ReasonPhrase)}";
     }
 

@@ -23,6 +23,8 @@ internal sealed record RabbitMqOutput(
     /// <summary>Interval of readings of the ledgers.</summary>
     private static readonly TimeSpan s_pace = TimeSpan.FromSeconds(0.5);
 
+    private static readonly TimeSpan s_queueRetryDelay = TimeSpan.FromSeconds(30);
+
     public string Where => $"RabbitMQ at {string.Join(", ", Servers)}";
 
     public static IOutput Read(ReceiverFields fields, ChannelDependencies needs)
@@ -46,24 +48,24 @@ internal sealed record RabbitMqOutput(
     {
         await using var session = await RabbitMqSession.OpenAsync(this, run.Vault, token).ConfigureAwait(false);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(token);
-        if (Answers)
-        {
-            await session.AnswerAsync(question => NodeQuestion.AnswerAsync(question, run, end.Token), end.Token).ConfigureAwait(false);
-        }
 
         // A server that is short of memory or disk accepts connections but no messages.
         session.Blocked = why => run.Warn($"{Where}: it takes nothing: {why}");
         await SendTestAsync(session, token).ConfigureAwait(false);
         run.Works();
         Task[] loops = [session.EndAsync(end.Token), SendEventsAsync(run, session, end.Token), SendSamplesAsync(run, session, end.Token)];
+        var answering = Answers ? StartAnsweringAsync(run, session, end.Token) : Task.CompletedTask;
         try
         {
-            await (await Task.WhenAny(loops).ConfigureAwait(false)).ConfigureAwait(false);
+            await foreach (var ended in Task.WhenEach([.. loops, answering]).ConfigureAwait(false))
+            {
+                await ended.ConfigureAwait(false);
+            }
         }
         finally
         {
             await end.CancelAsync().ConfigureAwait(false);
-            await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll([.. loops, answering]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -71,6 +73,30 @@ internal sealed record RabbitMqOutput(
     {
         await using var session = await RabbitMqSession.OpenAsync(this, vault, token).ConfigureAwait(false);
         await SendTestAsync(session, token).ConfigureAwait(false);
+        if (Answers)
+        {
+            await session.DeclareQuestionsAsync(token).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Retries until the queue can be consumed. Events and samples are sent in the meantime.</summary>
+    private async Task StartAnsweringAsync(OutputRun run, RabbitMqSession session, CancellationToken token)
+    {
+        while (true)
+        {
+            try
+            {
+                await session.AnswerAsync(question => NodeQuestion.AnswerAsync(question, run, token), token).ConfigureAwait(false);
+                run.SetDegraded("");
+                return;
+            }
+            catch (OutputException e)
+            {
+                run.SetDegraded($"{Where}: questions are not answered: {e.Message}");
+            }
+
+            await Task.Delay(s_queueRetryDelay, run.Time, token).ConfigureAwait(false);
+        }
     }
 
     private static Task SendTestAsync(RabbitMqSession session, CancellationToken token) =>

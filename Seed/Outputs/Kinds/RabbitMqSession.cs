@@ -155,15 +155,36 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         }
     }
 
+    /// <summary>Creates the queue of questions. An existing one is kept: an older seed may have declared it with other arguments.</summary>
+    /// <exception cref="OutputException">The server refuses it.</exception>
+    public async Task DeclareQuestionsAsync(CancellationToken token)
+    {
+        try
+        {
+            if (await ExistsAsync(c => c.QueueDeclarePassiveAsync(Questions, token), token).ConfigureAwait(false))
+            {
+                return;
+            }
+
+            // RabbitMQ 4.3 refuses queues that are neither durable nor exclusive. x-expires removes one that never gets a consumer.
+            var limits = new Dictionary<string, object?> { ["x-message-ttl"] = 5_000, ["x-max-length"] = 1_000, ["x-expires"] = 60_000 };
+            await using var channel = await _connection.CreateChannelAsync(cancellationToken: token).ConfigureAwait(false);
+            await channel.QueueDeclareAsync(
+                Questions, durable: true, exclusive: false, autoDelete: true, limits, cancellationToken: token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (Reason(e) is { } why)
+        {
+            throw new OutputException($"the queue {Questions}: {why}", e);
+        }
+    }
+
     /// <summary>Answers questions until the session ends.</summary>
     public async Task AnswerAsync(Func<ReadOnlyMemory<byte>, Task<byte[]>> answer, CancellationToken token)
     {
+        await DeclareQuestionsAsync(token).ConfigureAwait(false);
         var channel = await _connection.CreateChannelAsync(cancellationToken: token).ConfigureAwait(false);
-        var limits = new Dictionary<string, object?> { ["x-message-ttl"] = 5_000, ["x-max-length"] = 1_000 };
         try
         {
-            await channel.QueueDeclareAsync(
-                Questions, durable: false, exclusive: false, autoDelete: true, limits, cancellationToken: token).ConfigureAwait(false);
             await channel.BasicQosAsync(0, prefetchCount: 10, global: false, token).ConfigureAwait(false);
             var consumer = new AsyncEventingBasicConsumer(channel);
             consumer.ReceivedAsync += async (_, question) =>
@@ -214,7 +235,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
     private async Task BeginAsync(CancellationToken token)
     {
         // A user who may not make exchanges may use one that an administrator has made.
-        if (!await HasExchangeAsync(token).ConfigureAwait(false))
+        if (!await ExistsAsync(c => c.ExchangeDeclarePassiveAsync(_exchange, token), token).ConfigureAwait(false))
         {
             await using var maker = await _connection.CreateChannelAsync(cancellationToken: token).ConfigureAwait(false);
             await maker.ExchangeDeclareAsync(_exchange, ExchangeType.Topic, durable: true, cancellationToken: token).ConfigureAwait(false);
@@ -225,12 +246,12 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         _fleeting = await _connection.CreateChannelAsync(confirmed, token).ConfigureAwait(false);
     }
 
-    private async Task<bool> HasExchangeAsync(CancellationToken token)
+    private async Task<bool> ExistsAsync(Func<IChannel, Task> declarePassive, CancellationToken token)
     {
         await using var channel = await _connection.CreateChannelAsync(cancellationToken: token).ConfigureAwait(false);
         try
         {
-            await channel.ExchangeDeclarePassiveAsync(_exchange, token).ConfigureAwait(false);
+            await declarePassive(channel).ConfigureAwait(false);
             return true;
         }
         catch (OperationInterruptedException e) when (e.ShutdownReason?.ReplyCode == Constants.NotFound)

@@ -51,13 +51,58 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
                 "system.cpu.utilization{cpu.logical_number=0,cpu.mode=user} 0.25 1 gauge from 0",
                 "system.cpu.utilization{cpu.logical_number=1,cpu.mode=interrupt} 0.01 1 gauge from 0",
                 "system.memory.usage{system.memory.state=used} 4096 By sum from 1000",
-                "system.network.packet.count{network.interface.name=eth0,network.io.direction=receive} 77 {packet} counter from 1000",
+                "system.network.packet.count{network.interface.name=eth0,system.device=eth0,network.io.direction=receive} 77 {packet} "
+                    + "counter from 1000",
                 "hw.temperature{hw.id=cpu} 45.5 Cel gauge from 0",
                 "actor.remote.io{direction=receive} 9 By counter from 5000",
             ],
             lines);
 
         static string Text(AnyValue value) => value.ValueCase == AnyValue.ValueOneofCase.IntValue ? $"{value.IntValue}" : value.StringValue;
+    }
+
+    [Theory]
+    [InlineData("job.exit_code", "job", "gauge job.exit_code{job,job.name}")]
+    [InlineData("backup_bytes", "job", "gauge backup_bytes{job,exported_job}")]
+    [InlineData("backup_bytes", "instance", "gauge backup_bytes{instance,exported_instance}")]
+    [InlineData("container.disk.io", "direction", "gauge container.disk.io{direction,disk.io.direction}")]
+    [InlineData("container.memory.working_set", "container", "sum container.memory.working_set{container.name}")]
+    [InlineData("system.linux.memory.available", "x", "sum system.memory.linux.available{x}")]
+    [InlineData("system.linux.memory.shared", "x", "sum system.memory.linux.shared{x}; gauge system.memory.shared{x}")]
+    [InlineData("hw.status", "state", "sum hw.status{hw.state}; gauge hw.status.ratio{hw.state}")]
+    [InlineData(
+        "hw.physical_disk.endurance_utilization", "state", "gauge hw.physical_disk.endurance_utilization{hw.state,hw.physical_disk.state}")]
+    public void Conventional_and_unreserved_names_are_sent_beside_the_earlier_ones(string name, string attribute, string expected)
+    {
+        var schema = new MetricSchema([Gauge(name, "1", 0, (attribute, "value"))]);
+        var sampled = new NodeSampled("n-1", 1, schema, new Sample(60_000, [1], []), new NodeVitals());
+
+        var request = Assert.Single(OtlpMetrics.Requests([new OutputSample(new NodeIdentity(), sampled, null)]));
+
+        var sent = request.ResourceMetrics[0].ScopeMetrics[0].Metrics
+            .Select(m => (Metric: m, Assert.Single(m.Sum?.DataPoints ?? m.Gauge.DataPoints).Attributes))
+            .ToList();
+        Assert.All(sent.SelectMany(s => s.Attributes), a => Assert.Equal("value", a.Value.StringValue));
+        Assert.Equal(expected, string.Join("; ", sent.Select(s =>
+            $"{(s.Metric.Sum is null ? "gauge" : "sum")} {s.Metric.Name}{{{string.Join(",", s.Attributes.Select(a => a.Key))}}}")));
+    }
+
+    [Fact]
+    public async Task A_refused_request_is_not_repeated_uncompressed_once_gzip_has_worked()
+    {
+        await using var server = new OtlpDouble((number, _) => (number == 2 ? 500 : 200, []));
+        await RunAsync(server, "", () => server.Seen.Count >= 3);
+        Assert.All(server.Seen, request => Assert.Equal("gzip", request.Encoding));
+        Assert.NotEqual(server.Seen[1].Metrics, server.Seen[2].Metrics);
+    }
+
+    [Fact]
+    public async Task A_header_value_from_the_config_is_redacted_and_dropped_samples_are_stored_while_the_error_lasts()
+    {
+        await using var server = new OtlpDouble((_, _) => (401, "unknown key plain-api-key"u8.ToArray()));
+        var log = await RunAsync(
+            server, "headers { X-Api-Key = plain-api-key }", () => OutputBook.In(_folder).Read().Outputs["a"].Dropped > 1);
+        Assert.EndsWith("unknown key ***", Assert.Single(log), StringComparison.Ordinal);
     }
 
     /// <summary>Found with a real receiver, which refuses a point without one.</summary>
@@ -78,7 +123,7 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
             http.Response.Headers.RetryAfter = "1";
             return (number == 1 ? 503 : 200, []);
         });
-        var seen = await RunAsync(server, "headers { Authorization = \"env:TOKEN\" }", () => server.Seen.Count >= 2);
+        var seen = await RunAsync(server, "headers { Authorization = \"env:TOKEN\" }", () => server.Seen.Count >= 3);
         Assert.Equal(server.Seen[0].Metrics, server.Seen[1].Metrics);
         var first = server.Seen[0];
         Assert.Equal(("/v1/metrics", "gzip", "Bearer s3cret"), (first.Path, first.Encoding, first.Authorization));
