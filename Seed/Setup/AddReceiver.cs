@@ -25,7 +25,7 @@ internal sealed class AddReceiver
         _name = name;
 
         // Until the test message has arrived, typed secrets are in no file.
-        _needs = new ChannelDependencies(run.Context.Time, key => _secrets.GetValueOrDefault(key) ?? Variable(key)).With(run.Settings);
+        _needs = new ChannelDependencies(run.Context.Time, Resolve).With(run.Settings);
     }
 
     public static void AddTo(ProgramCommand notify)
@@ -68,7 +68,7 @@ internal sealed class AddReceiver
             if (question.IsSecret && Secret.TryParse(answer) is null)
             {
                 _secrets.Add(question.Key, answer);
-                answer = $"env:{question.Key}";
+                answer = LabelOf(question.Key);
             }
 
             _answers.Add((question, answer));
@@ -80,8 +80,9 @@ internal sealed class AddReceiver
             throw new UserError($"{taken} exists already, perhaps of a former receiver: delete it, or take another --name");
         }
 
-        var receivers = new HoconObject([new(_name, Block(key => $"env:{key}"))], Origin("type"));
-        await NotifyCommand.SendAsync(_run, ReceiverSet.Read(receivers, _needs).ByName[_name], _needs).ConfigureAwait(false);
+        var receivers = new HoconObject([new(_name, Block(LabelOf))], Origin("type"));
+        var receiver = ReceiverSet.Read(receivers, _needs with { UnsavedSecrets = [.. _secrets.Keys.Select(LabelOf)] }).ByName[_name];
+        await NotifyCommand.SendAsync(_run, receiver, _needs).ConfigureAwait(false);
         var rules = Write(file);
         var isUsed = rules.Routes.Any(route => route.Steps.Any(step => step.Receivers.Contains(_name)));
         var line = $"{_name} is in {_run.RulesFile()}, {(isUsed ? "and gets alerts from now on" : "but no route leads to it yet")}";
@@ -128,21 +129,32 @@ internal sealed class AddReceiver
         var answers = _answers.ToDictionary(a => a.Question.Key, a => a.Answer, StringComparer.Ordinal);
         var server = WebAddress.TryParse(answers.GetValueOrDefault("url", TelegramChannel.PublicServer))
             ?? throw new UsageError($"--url must be {WebAddress.Hint}");
-        var token = Secret.TryParse(answers["token"])!.Read(_needs.Environment);
-        await _run.Context.Error.WriteLineAsync("Write /start to the bot now, in the chat that is to get alerts.").ConfigureAwait(false);
-        var chats = await TelegramChat.FindAsync(server, token, Variable).ConfigureAwait(false);
+        var vault = new Vault(_needs.Environment);
+        var bot = new WebAddress(server, null).Reveal(vault, $"bot{vault.Reveal(new Secret(answers["token"]))}/");
+        var error = _run.Context.Error;
+        var chats = await TelegramChat
+            .FindAsync(bot, vault, Variable, () => error.WriteLineAsync("Write /start to the bot now, in the chat that is to get alerts."))
+            .ConfigureAwait(false);
         if (chats is [var only])
         {
+            await error.WriteLineAsync(Printable.Escape($"Using the chat \"{only.Name}\" ({only.Id}).")).ConfigureAwait(false);
             return only.Id;
         }
 
+        await error.WriteLineAsync(chats.Count == 0 ? "The bot received no message." : "The bot received messages in several chats:")
+            .ConfigureAwait(false);
         foreach (var chat in chats)
         {
-            await _run.Context.Error.WriteLineAsync(Printable.Escape($"{chat.Id}  {chat.Name}")).ConfigureAwait(false);
+            await error.WriteLineAsync(Printable.Escape($"{chat.Id}  {chat.Name}")).ConfigureAwait(false);
         }
 
         return Ask(question);
     }
+
+    /// <summary>How messages refer to a secret that was entered and is not saved yet.</summary>
+    private static string LabelOf(string key) => $"the given {key}";
+
+    private string? Resolve(string name) => _secrets.FirstOrDefault(s => LabelOf(s.Key) == name).Value ?? Variable(name);
 
     private string? Variable(string key) => _run.Context.Environment.GetValueOrDefault(key);
 

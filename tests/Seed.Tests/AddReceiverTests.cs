@@ -54,6 +54,52 @@ public sealed class AddReceiverTests : FolderTest
     }
 
     [Fact]
+    public async Task Messages_from_before_the_prompt_are_ignored_and_the_chat_is_named()
+    {
+        await using var telegram = new TelegramDouble
+        {
+            Queued = """[{"update_id":7,"message":{"message_id":1,"chat":{"id":77,"first_name":"Stranger"}}}]""",
+            Updates = """[{"update_id":8,"message":{"message_id":3,"chat":{"id":-1001234567890,"title":"ops"}}}]""",
+        };
+
+        var (code, _, error) = await RunAsync("telegram", "--url", telegram.Url, "--token", TelegramDouble.Token);
+
+        Assert.Equal(ExitCodes.Done, code);
+        Assert.Contains($"Using the chat \"ops\" ({TelegramDouble.Chat})", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Slack_is_a_type_and_its_typed_url_is_not_called_a_variable()
+    {
+        await using var slack = HttpDouble.Always("200 OK", "ok");
+
+        var (code, output, _) = await RunAsync("slack", "--url", slack.Url);
+
+        Assert.Equal(ExitCodes.Done, code);
+        Assert.StartsWith("delivered: slack to the given url, ", output, StringComparison.Ordinal);
+        Assert.StartsWith("*TEST: ", slack.Seen.Single().Json.GetProperty("text").GetString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_mail_relay_without_tls_is_added_with_the_option_that_the_error_names()
+    {
+        await using var relay = new ScriptedServer(async talk =>
+        {
+            await talk.SayAsync("220 relay\r\n");
+            for (var inData = false; ;)
+            {
+                var line = await talk.HearAsync();
+                inData = inData ? line != "." : line == "DATA";
+                await talk.SayAsync(line == "DATA" ? "354 go on\r\n" : inData ? "" : "250 ok\r\n");
+            }
+        });
+        string[] line = ["email", "--server", $"127.0.0.1:{relay.Port}", "--from", "monitor@example.org", "--to", "ops@example.org"];
+
+        Assert.Contains("--tls none", (await RunAsync(line)).Error, StringComparison.Ordinal);
+        Assert.Equal(ExitCodes.Done, (await RunAsync([.. line, "--tls", "none"])).Code);
+    }
+
+    [Fact]
     public async Task Of_several_chats_the_person_takes_one()
     {
         await using var telegram = new TelegramDouble
@@ -98,6 +144,7 @@ public sealed class AddReceiverTests : FolderTest
     [Theory]
     [InlineData("webhook --format slack --url URL")]
     [InlineData("twilio --account ACaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa --token t --from +15005550006 --to +4930123456 --url URL")]
+    [InlineData("mattermost --url URL")]
     [InlineData("ntfy --topic ops --url URL")]
     [InlineData("discord --url URL")]
     [InlineData("teams --url URL")]

@@ -34,6 +34,7 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
 
     /// <summary>
     /// When quiet hours are over, a receiver is told of each incident that lasts, and in one message of all that came and went.
+    /// On-call services get no such summary: they have no open alert to show it on.
     /// </summary>
     private void TellHeld(string receiver, Situation situation, Moment now)
     {
@@ -44,7 +45,7 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
         }
 
         var over = book.Held[receiver].Select(book.Find).OfType<AlertInfo>().Where(a => a.State == AlertState.Resolved).ToList();
-        if (over.Count > 0 && situation.Rules.Receivers.ContainsKey(receiver))
+        if (over.Count > 0 && situation.Rules.Receivers.ContainsKey(receiver) && !TracksIncidents(receiver, situation))
         {
             var severity = over.Max(a => a.Severity);
             life.Do(
@@ -188,7 +189,9 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
             }
             else
             {
-                Plan(incident, receiver, NotificationKind.Firing, step, news, situation, now);
+                // An on-call service replaces the text of its alert, so it needs the earlier alerts too.
+                var alerts = TracksIncidents(receiver, situation) ? speaking : news;
+                Plan(incident, receiver, NotificationKind.Firing, step, alerts, situation, now);
             }
         }
         else if (repeatMs > 0)
@@ -230,7 +233,10 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
         AlertIncident incident, string receiver, NotificationKind kind, int step, List<AlertInfo> alerts, Situation situation, Moment now)
     {
         var severity = alerts.Count == 0 ? Severity.Info : alerts.Max(a => a.Severity);
-        if (situation.Rules.Quiet.TryGetValue(receiver, out var quiet) && quiet.Hold(severity, now.WallMs))
+
+        // An alert that stays open in an on-call service would go on escalating during quiet hours.
+        var closesAlert = kind == NotificationKind.Resolved && TracksIncidents(receiver, situation);
+        if (!closesAlert && situation.Rules.Quiet.TryGetValue(receiver, out var quiet) && quiet.Hold(severity, now.WallMs))
         {
             Wake(now.MonoMs + LookAgainMs);
             var told = incident.Receivers.GetValueOrDefault(receiver)?.Alerts ?? ImmutableHashSet<string>.Empty;
@@ -254,10 +260,14 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
             Severity = severity,
             Title = NotificationWords.Title(kind, severity, alerts),
             FirstMessage = incident.Receivers.GetValueOrDefault(receiver)?.FirstMessage ?? "",
+            EarlierSeverities = { incident.Receivers.GetValueOrDefault(receiver)?.Severities ?? [] },
         };
         notification.Alerts.Add(alerts.Select(a => a.Id));
         life.Do(notification, now);
     }
+
+    private static bool TracksIncidents(string receiver, Situation situation) =>
+        situation.Rules.Channels.ByName.GetValueOrDefault(receiver) is { Channel.TracksIncidents: true };
 
     private void Wake(long monoMs) => NextMs = Math.Min(NextMs, monoMs);
 }

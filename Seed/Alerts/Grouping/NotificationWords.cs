@@ -62,6 +62,7 @@ internal static class NotificationWords
             LeftOut = Math.Max(0, alerts.Count - Notification.MostAlerts),
             Incident = planned.Incident,
             FirstMessage = planned.FirstMessage,
+            EarlierSeverities = [.. planned.EarlierSeverities],
         };
         return pages.Length == 0
             ? notification

@@ -24,7 +24,8 @@ internal sealed class AlertIncident
                 mark.Alerts.ToHashSet(StringComparer.Ordinal),
                 mark.Count,
                 mark.Step,
-                mark.FirstMessage);
+                mark.FirstMessage,
+                [.. mark.Severities]);
         }
     }
 
@@ -68,6 +69,7 @@ internal sealed class AlertIncident
 
         HashSet<string> known = before is null ? [] : [.. before.Alerts];
         known.UnionWith(notification.Alerts);
+        var severities = before?.Severities ?? [];
         _told[notification.Receiver] = new Told(
             notification.TimeMs,
             Mono(notification.TimeMs, now),
@@ -75,7 +77,8 @@ internal sealed class AlertIncident
             known,
             (before?.Count ?? 0) + 1,
             notification.Step,
-            before?.FirstMessage ?? "");
+            before?.FirstMessage ?? "",
+            severities.All(s => s < notification.Severity) ? severities.Add(notification.Severity) : severities);
     }
 
     /// <summary>A receiver's service has taken a message under this id.</summary>
@@ -106,6 +109,7 @@ internal sealed class AlertIncident
                 FirstMessage = told.FirstMessage,
             };
             mark.Alerts.Add(told.Alerts);
+            mark.Severities.Add(told.Severities);
             info.Pages.Add(mark);
         }
 
@@ -122,5 +126,13 @@ internal sealed class AlertIncident
 
 /// <param name="Alerts">All alerts that the receiver got so far.</param>
 /// <param name="FirstMessage">What the receiver's service calls the first message; may be empty.</param>
+/// <param name="Severities">Of the first notification, and of each later one that raised the severity.</param>
 internal sealed record Told(
-    long TimeMs, long MonoMs, NotificationKind Kind, IReadOnlySet<string> Alerts, int Count, int Step, string FirstMessage);
+    long TimeMs,
+    long MonoMs,
+    NotificationKind Kind,
+    IReadOnlySet<string> Alerts,
+    int Count,
+    int Step,
+    string FirstMessage,
+    ImmutableArray<Severity> Severities);

@@ -25,12 +25,16 @@ internal static class ChannelCatalog
             Text("from", "Address of the sender"),
             Text("to", "Address of the recipient"),
             Optional("user", "User that logs in"),
-            Secret("password", "Password of the user", isOptional: true)),
+            Secret("password", "Password of the user", isOptional: true),
+            Optional("tls", "Encryption: starttls (default), implicit (port 465) or none (local relay)"),
+            Option("tls-ca", "PEM file with the certificate authority of your own server")),
         ["webhook"] = new(
             "A POST to a web address",
             WebhookChannel.Read,
             Secret("url", "Address of the webhook"),
             Optional("format", "json, slack or mattermost")),
+        [WebhookChannel.Slack] = ChatWebhook("A Slack channel", WebhookChannel.Slack),
+        [WebhookChannel.Mattermost] = ChatWebhook("A Mattermost channel", WebhookChannel.Mattermost),
         ["twilio"] = new(
             "SMS by Twilio",
             TwilioChannel.Read,
@@ -87,10 +91,14 @@ internal static class ChannelCatalog
             Text("server", "Server, HOST or HOST:PORT"),
             Text("to", "Channel or nickname"),
             Option("nick", "Nickname of the monitor"),
+            Option("tls", "off for a server without TLS"),
             Secret("sasl-password", "Password of the nickname", isOptional: true)),
         ["atom"] = new("A feed in a file", AtomChannel.Read, Text("file", "Absolute path of the file")),
         ["command"] = new("A program of your own", CommandChannel.Read, Text("command", "Absolute path of the program")),
     }.ToFrozenDictionary(StringComparer.Ordinal);
+
+    private static ChannelType ChatWebhook(string description, string format) =>
+        new(description, (fields, needs) => WebhookChannel.Read(fields, needs, format), Secret("url", "URL of the incoming webhook"));
 
     private static ChannelQuestion Text(string key, string text) => new(key, text);
 

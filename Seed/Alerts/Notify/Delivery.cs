@@ -12,6 +12,9 @@ internal sealed record Delivery(DeliveryOutcome Outcome, string Why)
     /// <summary>The service's id of the message, so that later ones can answer it; empty: it has none.</summary>
     public string MessageId { get; init; } = "";
 
+    /// <summary>Retrying is unlikely to help, so the receiver is reported as broken at once.</summary>
+    public bool IsConfigError { get; init; }
+
     public static Delivery Delivered(string remark = "") => new(DeliveryOutcome.Delivered, remark);
 
     /// <summary>It may pass later: nobody answers, the server is busy, or the operator's settings are wrong and will be mended.</summary>

@@ -14,6 +14,9 @@ internal interface IChannel
     /// <summary>It limits its steps itself, by <c>timeout</c>, and an attempt as a whole takes as long as they do.</summary>
     bool KeepsTime => false;
 
+    /// <summary>The service keeps an alert open, and escalates it, until it gets the resolved notification.</summary>
+    bool TracksIncidents => false;
+
     Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token);
 
     /// <summary>Nothing more will be sent for now: what was kept open between notifications is closed. Most keep nothing.</summary>
@@ -28,6 +31,12 @@ internal sealed record ChannelDependencies(TimeProvider Clock, Func<string, stri
 
     /// <summary>Limits the receiver that is read or sent to; null: it may go anywhere.</summary>
     public Reach? Limit { get; init; }
+
+    /// <summary>
+    /// Labels of secrets that a user has entered and that are in no file yet. A receiver may use one as a secret reference, and
+    /// <see cref="Environment"/> resolves it.
+    /// </summary>
+    public IReadOnlyCollection<string> UnsavedSecrets { get; init; } = [];
 
     /// <exception cref="UserError">They are wrong.</exception>
     public ChannelDependencies With(MonitorSettings settings) => this with { Reach = CheckRights.From(settings).Reach ?? Reach.Any };

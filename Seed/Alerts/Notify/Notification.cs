@@ -45,6 +45,9 @@ internal sealed record Notification(
     /// <summary>The service's id of the first message about the incident, which this one answers; may be empty.</summary>
     public string FirstMessage { get; init; } = "";
 
+    /// <summary>The severities of earlier notifications in this thread: of the first one, and of each one that raised it.</summary>
+    public ImmutableArray<Severity> EarlierSeverities { get; init; } = [];
+
     /// <summary>Address of the page that shows its alerts; empty: the seed doesn't know how people reach its pages.</summary>
     public string Link { get; init; } = "";
 

@@ -8,6 +8,9 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
 
     public string Name => name;
 
+    /// <summary>See <see cref="ChannelDependencies.UnsavedSecrets"/>.</summary>
+    public IReadOnlyCollection<string> UnsavedSecrets { get; init; } = [];
+
     public ImmutableArray<string> SecretFiles => [.. _secretFiles];
 
     /// <param name="check">Returns the fault of a text, to follow "it"; null = none.</param>
@@ -45,7 +48,8 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
         var text = OptionalText(key) ?? ifAbsent ?? throw Missing(key);
         return Placed(text) is { } secret ? new WebAddress(null, secret)
             : WebAddress.TryParse(text) is { } uri ? new WebAddress(uri, null)
-            : throw Wrong(key, $"{WebAddress.Hint}; one that holds a secret: env:NAME or file:/PATH");
+            : throw Problem(
+                key, $"is \"{WithoutPath(text)}\"; it must be {WebAddress.Hint}; one that holds a secret: env:NAME or file:/PATH");
     }
 
     public string? OptionalPath(string key) => OptionalText(key) is not { } path ? null
@@ -57,9 +61,17 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
             ? scalar.Text
             : throw Problem(key, value, $"holds {value.Kind}; it must be a text in one line");
 
+    /// <summary>The path and query of a mistyped URL may contain a token.</summary>
+    private static string WithoutPath(string url)
+    {
+        url = HiddenLogin.In(url);
+        var start = url.IndexOfAny(['/', '?'], url.IndexOf("//", StringComparison.Ordinal) is >= 0 and var slashes ? slashes + 2 : 0);
+        return start < 0 ? url : url[..(start + 1)] + "…";
+    }
+
     private Secret? Placed(string text)
     {
-        var secret = Notify.Secret.TryParse(text);
+        var secret = UnsavedSecrets.Contains(text) ? new Secret(text) : Notify.Secret.TryParse(text);
         if (secret?.InFile is { } file)
         {
             _secretFiles.Add(file);
@@ -92,9 +104,11 @@ internal sealed record WebAddress(Uri? Plain, Secret? Hidden)
             ?? throw new SecretException($"{Hidden!.Place} does not hold {Hint}");
 
         // Servers repeat the part that is the key: in errors, and in redirects.
-        foreach (var part in uri.PathAndQuery.Split('/', '?', '&').Where(p => p.Length >= (Hidden is null ? LeastKey : 4)))
+        var parts = uri.PathAndQuery.Split('/', '?', '&').SelectMany(part => new[] { part, part.Split('=', 2)[^1] });
+        foreach (var part in parts.Where(p => p.Length >= (Hidden is null ? LeastKey : 4)))
         {
             vault.Hide(part);
+            vault.Hide(Uri.UnescapeDataString(part));
         }
 
         return uri;

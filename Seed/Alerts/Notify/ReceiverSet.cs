@@ -39,7 +39,7 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
             throw new HoconException(block.Origin, $"\"{name}\" can't name a receiver: a name is {NodeName.Hint}");
         }
 
-        var fields = new ReceiverFields(name, block);
+        var fields = new ReceiverFields(name, block) { UnsavedSecrets = needs.UnsavedSecrets };
         var type = fields.Text(TypeKey);
         if (!ChannelCatalog.Types.TryGetValue(type, out var channelType))
         {

@@ -24,9 +24,8 @@ internal sealed record Secret(string Place)
     /// <exception cref="SecretException">It is not there; the message names the place.</exception>
     public string Read(Func<string, string?> environment)
     {
-        var value = Place.StartsWith(Variable, StringComparison.Ordinal)
-            ? environment(Place[Variable.Length..])
-            : ReadFile(Place[File.Length..]);
+        var value = InFile is { } path ? ReadFile(path)
+            : environment(Place.StartsWith(Variable, StringComparison.Ordinal) ? Place[Variable.Length..] : Place);
         value = value?.TrimEnd('\r', '\n');
         return string.IsNullOrEmpty(value)
             ? throw new SecretException($"{Place} holds no secret: set it where the seed runs")
@@ -50,34 +49,3 @@ internal sealed record Secret(string Place)
 }
 
 internal sealed class SecretException(string message) : Exception(message);
-
-/// <summary>The secrets of one attempt: what was revealed is cut out of every text that leaves it.</summary>
-internal sealed class Vault(Func<string, string?> environment)
-{
-    private const string Hidden = "***";
-
-    private readonly List<string> _revealed = [];
-
-    /// <exception cref="SecretException">It is not there.</exception>
-    public string Reveal(Secret secret)
-    {
-        var value = secret.Read(environment);
-        Hide(value);
-        return value;
-    }
-
-    /// <summary>Another form of a secret, such as its Base64, that a server may repeat.</summary>
-    public void Hide(string form)
-    {
-        if (form.Length > 0)
-        {
-            _revealed.Add(form);
-        }
-    }
-
-    /// <summary>The text without secrets, and without the login in a proxy's address.</summary>
-    public string Scrub(string text) =>
-        HiddenLogin.In(_revealed
-            .OrderByDescending(s => s.Length)
-            .Aggregate(text, (t, s) => t.Replace(s, Hidden, StringComparison.Ordinal)));
-}

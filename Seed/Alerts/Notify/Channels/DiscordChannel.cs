@@ -19,6 +19,7 @@ internal sealed record DiscordChannel(WebAddress Address, TlsTrust Tls, ChannelD
         || (status == HttpStatusCode.BadRequest && HttpService.Says(said, "code", code => code is "50035" or "50006")))
     {
         MessageId = "id",
+        PausesAfterNotFound = true,
     };
 
     public string Where => $"Discord by {Address.Shown}";
@@ -57,6 +58,10 @@ internal sealed record DiscordChannel(WebAddress Address, TlsTrust Tls, ChannelD
             using var content = HttpPost.Json(body);
             using var request = HttpPost.Request(to, notification, content);
             request.Method = method;
+
+            // Discord may block other formats (developers/reference, "User Agent").
+            request.Headers.UserAgent.Clear();
+            request.Headers.TryAddWithoutValidation("User-Agent", $"DiscordBot (ClusterMonitor, {ProgramContext.Version})");
             return await HttpPost.SendAsync(request, Service, Tls, Needs, vault, token).ConfigureAwait(false);
         }
     }

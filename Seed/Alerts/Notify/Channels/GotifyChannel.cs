@@ -8,8 +8,8 @@ internal sealed record GotifyChannel(WebAddress Server, Secret Token, TlsTrust T
 {
     private const int Longest = 4_000;
 
-    private static readonly HttpService Service = new("Gotify", (status, _) =>
-        status is HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge)
+    /// <summary>400 means a wrong setting, such as a client token (CreateMessage in api/message.go): the body is always valid.</summary>
+    private static readonly HttpService Service = new("Gotify", (status, _) => status is HttpStatusCode.RequestEntityTooLarge)
     {
         Reason = "errorDescription",
     };

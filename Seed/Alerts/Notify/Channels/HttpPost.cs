@@ -72,11 +72,11 @@ internal static class HttpPost
         }
 
         var body = await ReadSomeAsync(response, token).ConfigureAwait(false);
-        var said = vault.Scrub(body.Length == 0 ? response.ReasonPhrase ?? "" : body);
+        var said = body.Length == 0 ? response.ReasonPhrase ?? "" : body;
         var delivery = (int)response.StatusCode is >= 300 and < 400
-            ? Delivery.Retry(Redirect(response, request.RequestUri, vault))
+            ? Delivery.Retry(Redirect(response, request.RequestUri))
             : Meaning(response.StatusCode, Pause(response.Headers, needs.Clock) ?? Pause(said), said, service);
-        return delivery with { Status = $"the server answered {(int)response.StatusCode}" };
+        return delivery with { Why = vault.Scrub(delivery.Why), Status = $"the server answered {(int)response.StatusCode}" };
     }
 
     /// <summary>
@@ -111,6 +111,11 @@ internal static class HttpPost
         service ??= HttpService.Any;
         var why = $"the server answered {(int)status}: {HttpService.Find(said, service.Reason) ?? said}";
 
+        if (status == HttpStatusCode.NotFound && service.PausesAfterNotFound)
+        {
+            return Delivery.Retry(why, LongestWait) with { IsConfigError = true };
+        }
+
         // With a Retry-After the trouble is temporary, also with 413 (RFC 9110, 15.5.14).
         return retryAfter is null && service.Rejects(status, said)
             ? Delivery.Rejected(why)
@@ -134,10 +139,10 @@ internal static class HttpPost
         return to.Append('"').ToString();
     }
 
-    private static string Redirect(HttpResponseMessage response, Uri from, Vault vault)
+    private static string Redirect(HttpResponseMessage response, Uri from)
     {
         var to = response.Headers.Location is { } location
-            ? $" to {vault.Scrub(new Uri(from, location).GetLeftPart(UriPartial.Path))}"
+            ? $" to {new Uri(from, location).GetLeftPart(UriPartial.Path)}"
             : "";
         return $"the server answered {(int)response.StatusCode}, a redirect{to}; redirects are not followed: "
             + "write the new address into url";

@@ -15,6 +15,9 @@ internal sealed record HttpService(string Name, Func<HttpStatusCode, string, boo
     /// <summary>Whether it may answer with a web page when it has taken a message.</summary>
     public bool AnswersPages { get; init; }
 
+    /// <summary>The service blocks clients that keep calling a URL after it has answered 404.</summary>
+    public bool PausesAfterNotFound { get; init; }
+
     /// <summary>A program of the operator's own, which goes by the meaning of HTTP's statuses.</summary>
     public static HttpService Any { get; } = new("the server", (status, said) =>
         status is HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnsupportedMediaType

@@ -92,7 +92,8 @@ internal sealed partial class MailVisit : SmtpClient
         catch (NotSupportedException) when (by.Tls == MailTls.StartTls && !IsSecure)
         {
             // Never without: somebody in between could have taken the offer out.
-            return Delivery.Retry("the server offers no STARTTLS; tls = implicit is for those that start with it (port 465)");
+            return Delivery.Retry(
+                "the server offers no STARTTLS; for a local relay without encryption, set tls = none (Seed notify add: --tls none)");
         }
 
         return Outcome();

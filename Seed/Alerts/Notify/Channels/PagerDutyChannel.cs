@@ -4,8 +4,8 @@ using ClusterMonitor.Seed.Alerts.Notify.Words;
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 /// <summary>
-/// Events for PagerDuty (developer.pagerduty.com, Events API v2). All messages about an incident have the same <c>dedup_key</c>, so that
-/// the last one resolves what the first one triggered.
+/// Events for PagerDuty (developer.pagerduty.com, Events API v2). A trigger with a known <c>dedup_key</c> only adds a log entry, so an
+/// incident gets another key each time its severity rises. All of its keys are resolved at the end.
 /// </summary>
 internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust Tls, ChannelDependencies Needs) : IChannel
 {
@@ -19,17 +19,40 @@ internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust 
 
     public string Where => $"PagerDuty by {Server.Shown}";
 
+    public bool TracksIncidents => true;
+
     public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) => new PagerDutyChannel(
         fields.Address("url", "https://events.pagerduty.com"), fields.Secret("key"), TlsTrust.Read(fields), needs);
 
     public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
     {
-        using var content = HttpPost.Json(Body(notification, vault.Reveal(Key)));
-        using var request = HttpPost.Request(Server.Reveal(vault, "v2/enqueue"), notification, content);
-        return await HttpPost.SendAsync(request, Service, Tls, Needs, vault, token).ConfigureAwait(false);
+        var delivery = Delivery.Delivered();
+        foreach (var dedupKey in DedupKeys(notification))
+        {
+            using var content = HttpPost.Json(Body(notification, vault.Reveal(Key), dedupKey));
+            using var request = HttpPost.Request(Server.Reveal(vault, "v2/enqueue"), notification, content);
+            delivery = await HttpPost.SendAsync(request, Service, Tls, Needs, vault, token).ConfigureAwait(false);
+            if (delivery.Outcome != DeliveryOutcome.Delivered)
+            {
+                break;
+            }
+        }
+
+        return delivery;
     }
 
-    private static JsonObject Body(Notification notification, string key)
+    private static string[] DedupKeys(Notification notification)
+    {
+        var earlier = notification.EarlierSeverities;
+        string[] open = [notification.Thread, .. earlier.Skip(1).Select(KeyOf)];
+        return notification.Kind == NotificationKind.Resolved ? open
+            : earlier is [.., var highest] && notification.Severity > highest ? [KeyOf(notification.Severity)]
+            : [open[^1]];
+
+        string KeyOf(Severity severity) => $"{notification.Thread}-{severity.Word()}";
+    }
+
+    private static JsonObject Body(Notification notification, string key, string dedupKey)
     {
         var isOver = notification.Kind == NotificationKind.Resolved;
         var node = notification.Alerts is [var cause, ..] ? NotificationText.Node(cause) : "";
@@ -37,7 +60,7 @@ internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust 
         {
             ["routing_key"] = key,
             ["event_action"] = isOver ? "resolve" : "trigger",
-            ["dedup_key"] = notification.Thread,
+            ["dedup_key"] = dedupKey,
             ["payload"] = new JsonObject
             {
                 ["summary"] = Clean.Short(NotificationText.Title(notification), LongestSummary),

@@ -13,9 +13,9 @@ internal sealed record WebhookChannel(
     TlsTrust Tls,
     ChannelDependencies Needs) : IChannel
 {
+    public const string Slack = "slack";
+    public const string Mattermost = "mattermost";
     private const string OwnFormat = "json";
-    private const string Slack = "slack";
-    private const string Mattermost = "mattermost";
 
     /// <summary>Chats cut longer messages, or refuse them.</summary>
     private const int LongestChat = 3_500;
@@ -40,9 +40,12 @@ internal sealed record WebhookChannel(
 
     public string Where => $"{Format} to {Address.Shown}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) => new WebhookChannel(
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) =>
+        Read(fields, needs, fields.Word("format", OwnFormat, OwnFormat, Slack, Mattermost));
+
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs, string format) => new WebhookChannel(
         fields.Address("url"),
-        fields.Word("format", OwnFormat, OwnFormat, Slack, Mattermost),
+        format,
         fields.OptionalSecret("authorization"),
         TlsTrust.Read(fields),
         needs);
@@ -61,19 +64,10 @@ internal sealed record WebhookChannel(
 
     public byte[] Body(Notification notification) => Format switch
     {
-        Slack => Chat(ChatText.Of(notification, LongestChat, ForSlack, bold: "*")),
+        Slack => Chat(ChatText.Of(notification, LongestChat, SlackText.Escape, bold: "*")),
         Mattermost => Chat(ChatText.Of(notification, LongestChat, Markdown.Escape, bold: "**")),
         _ => NotificationJson.Of(notification),
     };
 
     private static byte[] Chat(string text) => NotificationJson.Write(json => json.WriteString("text", text));
-
-    /// <summary>
-    /// Slack asks for these three to be encoded; then no <c>&lt;!channel&gt;</c> or link can be smuggled in. Its bold and the like only
-    /// change looks.
-    /// </summary>
-    private static string ForSlack(string text) => text
-        .Replace("&", "&amp;", StringComparison.Ordinal)
-        .Replace("<", "&lt;", StringComparison.Ordinal)
-        .Replace(">", "&gt;", StringComparison.Ordinal);
 }

@@ -84,7 +84,7 @@ internal sealed class ReceiverLane(RetryPlan plan)
 
         var pause = plan.Pause(_failures, die);
         _notBefore = isOutdated ? TimeSpan.MinValue : now + (delivery.NotBefore is { } wanted && wanted > pause ? wanted : pause);
-        return new LaneVerdict(null, false, delivery.Why, Break(waiting.Notification.Receiver, delivery.Why, now: false));
+        return new LaneVerdict(null, false, delivery.Why, Break(waiting.Notification.Receiver, delivery.Why, now: delivery.IsConfigError));
     }
 
     /// <summary>The receiver was removed, so it is not broken either.</summary>

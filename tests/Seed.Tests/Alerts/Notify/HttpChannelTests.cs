@@ -45,6 +45,15 @@ public sealed class HttpChannelTests
         Assert.StartsWith("*CRITICAL: ", text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(":smile: :+1:", ":\u200bsmile: :\u200b+1:")]
+    [InlineData("*b* ~s~ `c`", "\u00ad*\u00adb\u00ad*\u00ad \u00ad~\u00ads\u00ad~\u00ad \u00ad`\u00adc\u00ad`\u00ad")]
+    [InlineData("_i_", "\u00ad_\u00adi\u00ad_\u00ad")]
+    [InlineData("http://x.example", "http:\u200b//x.example")]
+    [InlineData("snake_case at 20:15:00 on db:5432", "snake_case at 20:15:00 on db:5432")]
+    public void Slack_shows_markup_in_labels_literally(string title, string sent) =>
+        Assert.StartsWith($"*CRITICAL: {sent}*\n", Text("slack", Pages.Of(title: title)), StringComparison.Ordinal);
+
     [Fact]
     public void Mattermost_gets_a_text_in_which_nothing_is_a_mention_or_a_link()
     {

@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Alerts.Notify.Sending;
+
 namespace ClusterMonitor.Seed.Tests.Alerts.Notify;
 
 /// <summary>Requests to chats, push services and on-call services, checked against what these document.</summary>
@@ -80,6 +82,21 @@ public sealed class ServiceChannelTests
         Assert.DoesNotContain("@everyone", text, StringComparison.Ordinal);
         Assert.DoesNotContain("http://", text, StringComparison.Ordinal);
         Assert.Contains(@"\[x\]\(", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_deleted_Discord_webhook_is_reported_at_once_and_not_called_for_an_hour()
+    {
+        await using var discord = HttpDouble.Always("404 Not Found", """{"message":"Unknown Webhook","code":10015}""");
+        var lane = new ReceiverLane(RetryPlan.Default);
+        lane.Add(Pages.Of(), TimeSpan.Zero);
+
+        var delivery = await Pages.TryAsync($"type = discord, url = \"{discord.Url}\"", notification: lane.Next(TimeSpan.Zero));
+
+        Assert.IsType<ReceiverBroken>(lane.Ended(delivery, TimeSpan.Zero, Pages.At, 0.5).News);
+        Assert.Null(lane.Next(TimeSpan.FromMinutes(59)));
+        Assert.NotNull(lane.Next(TimeSpan.FromMinutes(60)));
+        Assert.Matches(@"^DiscordBot \(.+, .+\)$", discord.Seen.Single().Headers["User-Agent"]);
     }
 
     [Fact]

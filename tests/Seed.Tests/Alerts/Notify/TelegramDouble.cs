@@ -25,7 +25,10 @@ internal sealed class TelegramDouble : IAsyncDisposable
     /// <summary>Seconds until it takes messages again.</summary>
     public int Busy { get; set; }
 
-    /// <summary>What people wrote to the bot: the answer to getUpdates.</summary>
+    /// <summary>Updates that were queued before the first request.</summary>
+    public string Queued { get; set; } = "[]";
+
+    /// <summary>Updates that arrive while a request waits. It waits only if it has a timeout and nothing is queued.</summary>
     public string Updates { get; set; } = "[]";
 
     public ValueTask DisposeAsync() => _http.DisposeAsync();
@@ -36,9 +39,19 @@ internal sealed class TelegramDouble : IAsyncDisposable
     private (string Status, string Body)? Answer(SeenRequest request, int visit) => request.Target.Split('?')[0] switch
     {
         $"/bot{Token}/sendMessage" => Send(JsonDocument.Parse(request.Body).RootElement),
-        $"/bot{Token}/getUpdates" => ("200 OK", $$"""{"ok":true,"result":{{Updates}}}"""),
+        $"/bot{Token}/getUpdates" => ("200 OK", $$"""{"ok":true,"result":{{GetUpdates(request.Target)}}}"""),
         _ => Refuse(401, "Unauthorized"),
     };
+
+    private string GetUpdates(string target)
+    {
+        var query = System.Web.HttpUtility.ParseQueryString(new Uri(Url + target).Query);
+        var offset = int.Parse(query["offset"] ?? "0", CultureInfo.InvariantCulture);
+        var queued = JsonElement.Parse(Queued).EnumerateArray();
+        var left = offset < 0 ? queued.TakeLast(-offset) : queued.Where(u => u.GetProperty("update_id").GetInt32() >= offset);
+        Queued = $"[{string.Join(",", left)}]";
+        return Queued == "[]" && query["timeout"] is not (null or "0") ? Updates : Queued;
+    }
 
     private (string Status, string Body) Send(JsonElement body)
     {
