@@ -305,16 +305,10 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
             throw new LinkException("this system ends");
         }
 
-        // A revocation during the handshake did not see this link.
-        if (_guard?.Refuse(peer) is { } revoked)
-        {
-            await link.CloseAsync(GoodbyeCode.Refused, revoked).ConfigureAwait(false);
-            throw new LinkException($"{seed} is rejected: {revoked}");
-        }
-
         BeatIn(Settings.HeartbeatEvery);
         _ = link.RunAsync(reader);
         _system.EventStream.Publish(new LinkMade(link.Address, peer));
+        Recheck(); // a revocation during the handshake did not see this link
         return link;
     }
 
