@@ -62,7 +62,9 @@ internal sealed class JobCommand(ProgramContext context)
         var agent = await FindAgentAsync(config).ConfigureAwait(false);
         return agent is var (reports, _) && reports.Forget(name)
             ? ExitCodes.Done
-            : throw new UserError($"cannot remove the job {name}: no agent listens at {agent?.Socket ?? JobReports.PlaceKey}");
+            : throw new UserError(agent is null
+                ? $"cannot remove the job {name}: {JobReports.PlaceKey} is empty"
+                : $"cannot remove the job {name}: no agent listens at {agent.Value.Socket}");
     }
 
     private async Task<int> RunAsync(string name, string[] command, string? config)

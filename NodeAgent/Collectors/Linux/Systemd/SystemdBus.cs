@@ -24,7 +24,20 @@ internal sealed class SystemdBus(string root, TimeProvider time) : ISystemd
     /// <summary>See sd_booted(3).</summary>
     public bool IsThere => Directory.Exists($"{root}/run/systemd/system") && File.Exists(_socket);
 
-    public Task<List<SystemdUnit>> ListUnitsAsync() => CallAsync(ManagerPath, Manager, "ListUnits", null, ReadUnits);
+    public async Task<List<SystemdUnit>> ListUnitsAsync()
+    {
+        try
+        {
+            return await ListAsync().ConfigureAwait(false);
+        }
+        catch (DBusConnectionClosedException)
+        {
+            // The bus was restarted since the last call. The retry opens a new connection.
+            return await ListAsync().ConfigureAwait(false);
+        }
+
+        Task<List<SystemdUnit>> ListAsync() => CallAsync(ManagerPath, Manager, "ListUnits", null, ReadUnits);
+    }
 
     public async Task<string?> ResolveAsync(string name)
     {
