@@ -136,7 +136,7 @@ internal sealed partial class FolderRestore
                 .Where(f => original.EndsWith(Path.DirectorySeparatorChar + f.Value.Path, StringComparison.Ordinal))
                 .OrderByDescending(f => f.Key.Length)
                 .FirstOrDefault();
-            if (restored.Key is null || restored.Key == original || IsUnrelated(original, restored.Value))
+            if (restored.Key is null || restored.Key == original || IsStillValid(original, restored.Key, config))
             {
                 return match.Value;
             }
@@ -151,12 +151,15 @@ internal sealed partial class FolderRestore
         return relocated == text ? data : Encoding.UTF8.GetBytes(relocated);
     }
 
-    // A backup doesn't record its folder. A file that exists with other content merely has the same name.
-    private static bool IsUnrelated(string path, KeptFile file)
+    // A path that still exists is left as the user wrote it. Only the secrets that `Seed notify add` stores next to the rules always move
+    // with them. A backup doesn't record its folder, so those are recognized by their content.
+    private bool IsStillValid(string original, string restored, string config)
     {
         try
         {
-            return File.Exists(path) && !FolderFiles.ReadBytes(path).AsSpan().SequenceEqual(file.Data);
+            return File.Exists(original)
+                && (Path.GetDirectoryName(restored) != Path.GetDirectoryName(config)
+                    || !FolderFiles.ReadBytes(original).AsSpan().SequenceEqual(_files[restored].Data));
         }
         catch (UnauthorizedAccessException)
         {

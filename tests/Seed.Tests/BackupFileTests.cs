@@ -99,20 +99,26 @@ public sealed class BackupFileTests : FolderTest
         Assert.Equal(("revoked", "old"), (Read(Seed, "seed/enrolment.json"), Read(Seed, "ca/ca.key")));
     }
 
-    [Fact]
-    public void A_restore_into_another_folder_updates_references_to_its_secrets()
+    [Theory]
+    [InlineData("ops.url", true)]
+    [InlineData("ops.url", false)]
+    [InlineData("secrets/mail", false)]
+    public void A_restore_into_another_folder_updates_references_to_its_secrets(string secret, bool originalExists)
     {
         MakeDatabase();
-        Write(Seed, "ops.url", "https://example.org/hook");
+        Write(Seed, secret, "https://example.org/hook");
         Write(Seed, "rules.conf", Rules(Seed));
         BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context);
-        Directory.Delete(Seed.Path, recursive: true);
+        if (!originalExists)
+        {
+            Directory.Delete(Seed.Path, recursive: true);
+        }
 
         BackupFile.Restore(Other, Other.SeedDatabase, Backup, Context);
 
         Assert.Equal(Rules(Other), Read(Other, "rules.conf"));
 
-        static string Rules(DataFolder folder) => $"a = \"file:{folder.Path}/ops.url\"\nb = \"file:/run/secrets/token\"\n";
+        string Rules(DataFolder folder) => $"a = \"file:{folder.Path}/{secret}\"\nb = \"file:/run/secrets/token\"\n";
     }
 
     [Fact]
