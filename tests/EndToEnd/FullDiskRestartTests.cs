@@ -1,0 +1,48 @@
+using ClusterMonitor.Tests;
+
+namespace ClusterMonitor.EndToEnd;
+
+public sealed class FullDiskRestartTests
+{
+    // Runs in its own mount namespace. The arguments are the seed's command line, and the working directory is not on the small disk.
+    private const string Script = """
+        set -e
+        export MONITOR_SEED_WEB_PORT=0
+        mkdir disk && mount -t tmpfs -o size=8m tmpfs disk
+        fill() { cat /dev/zero >> disk/filler 2> /dev/null || true; }
+        await() { until grep -qs "$1" "$2"; do kill -0 $seed; sleep 0.1; done; }
+
+        "$@" --headless --no-agent 2> first.log & seed=$!
+        await Listens first.log
+        "$@" web token ann > /dev/null
+        kill $seed; wait $seed
+        cp rules.conf disk/data/
+
+        # SQLite deletes these files when the last connection closes.
+        rm -f disk/data/seed/journal.db-wal disk/data/seed/journal.db-shm
+        fill
+        "$@" --headless --no-agent & seed=$!
+        await seed-disk notifications
+        fill
+        "$@" web revoke ann
+        kill $seed; wait $seed
+        """;
+
+    [FactWith("own-mounts")]
+    public async Task A_seed_that_is_restarted_on_a_full_disk_sends_alerts_and_can_revoke_access()
+    {
+        await using var fleet = new MonitoredFleet();
+        await File.WriteAllTextAsync(
+            Path.Combine(fleet.Folder, "rules.conf"),
+            $$"""
+            receivers.ops { type = command, command = ["/usr/bin/tee", "{{fleet.Folder}}/notifications"] }
+            rules.seed-disk.for = 0s
+            """);
+        string[] seed = [.. Programs.Command(Programs.Seed), "--data", Path.Combine(fleet.Folder, "disk/data"), "--port", $"{fleet.Port}"];
+
+        var ended = await RunningProgram.RunAsync("unshare", fleet.Folder, ["--mount", "sh", "-c", Script, "sh", .. seed]);
+
+        Assert.Contains("ann is signed out", ended.Answer(), StringComparison.Ordinal);
+        Assert.Contains("no space is left for the database", ended.Error, StringComparison.Ordinal);
+    }
+}

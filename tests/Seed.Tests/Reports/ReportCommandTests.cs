@@ -1,0 +1,52 @@
+using ClusterMonitor.Seed.Tests.Alerts.Notify;
+
+namespace ClusterMonitor.Seed.Tests.Reports;
+
+public sealed class ReportCommandTests : FolderTest
+{
+    [Fact]
+    public async Task The_settings_of_the_receiver_apply_unless_options_override_them()
+    {
+        await using var smtp = new ScriptedServer(AcceptMailAsync);
+        Folder.Create(Folder.Seed);
+        await File.WriteAllTextAsync(
+            Folder.Rules,
+            $$"""
+            receivers.boss {
+              type = email, server = "127.0.0.1:{{smtp.Port}}", tls = none, from = "monitor@example.org", to = ["boss@example.org"]
+              zone = Europe/Berlin, report { decimal-comma = on }
+            }
+            """);
+        var settings = SettingsLoader.Load(new Dictionary<string, string> { ["MONITOR_SEED_PORT"] = "0" }, HoconObject.Empty);
+        var seed = await SeedHost.StartAsync(
+            new SeedOptions(settings, Folder, "seed-1", TimeProvider.System, new Random(1)),
+            ProgramLog.ToStandardError(Quiet.Context(), settings));
+        using var running = SeedLock.TryTake(Folder, out _)!;
+        running.Tell(seed.Address);
+
+        string[] command = ["report", "--data", Folder.Path, "--to", "boss", "--csv", "outages"];
+        var byDefault = await Quiet.SeedAsync(command);
+        var overridden = await Quiet.SeedAsync([.. command, "--zone", "Asia/Tokyo", "--decimal-comma", "false"]);
+        await seed.StopAsync();
+
+        Assert.True(byDefault.Code == 0, byDefault.Error);
+        Assert.Contains("\uFEFFname;kind;from (Europe/Berlin);", byDefault.Output, StringComparison.Ordinal);
+        Assert.Contains("\uFEFFname,kind,from (Asia/Tokyo),", overridden.Output, StringComparison.Ordinal);
+    }
+
+    private static async Task AcceptMailAsync(ScriptedServer.Talk talk)
+    {
+        await talk.SayAsync("220 ready\r\n");
+        var isData = false;
+        while (await talk.HearAsync() is var line and not "QUIT")
+        {
+            if (!isData || line == ".")
+            {
+                isData = line == "DATA";
+                await talk.SayAsync(isData ? "354 continue\r\n" : "250 ok\r\n");
+            }
+        }
+
+        await talk.SayAsync("221 bye\r\n");
+    }
+}
