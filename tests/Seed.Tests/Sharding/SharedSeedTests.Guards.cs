@@ -70,14 +70,14 @@ public sealed partial class SharedSeedTests
         using var server = new PostgresSchema();
         var a = await StartAsync("a", (Store, server.Address));
         await JoinAsync("b", a);
-        var b = await StartAsync("b");
+        var config = Path.Combine(Folder.Path, "b.conf");
+        await File.WriteAllTextAsync(config, "monitor.seed { port = 0, agent = off, web.enabled = off }");
+        var b = SeedCommand.Build(Context(TextWriter.Null)).RunAsync(["--config", config, "--data", FolderOf("b").Path]);
+        await UntilAsync("b runs", () => Task.FromResult(Log().Contains("Listens on", StringComparison.Ordinal)));
 
         Assert.Contains("database password", await RunAsync(SeedCommand.Build, "a", "cert", "revoke", "b"), StringComparison.Ordinal);
 
-        await UntilAsync("b stops", () => Task.FromResult(ProgramShutdown.Get(b.System).Reason is not null));
-        var dial = await Assert.ThrowsAsync<LinkException>(() => PeerLinks.Of(a.System).ConnectAsync(b.Address, CancellationToken.None));
-        Assert.Contains("revoked", dial.Message, StringComparison.Ordinal);
-        await b.StopAsync();
+        Assert.Equal(ExitCodes.Failed, await b.WaitAsync(Patience));
         await RefusedAsync("revoked", "b");
         await UntilAsync("a goes on alone", () => Task.FromResult(Cluster.Get(a.System).State.Members.Count == 1));
         Assert.Null(ProgramShutdown.Get(a.System).Reason);
@@ -87,6 +87,21 @@ public sealed partial class SharedSeedTests
         Assert.True(await lease.Acquire());
         Assert.False(lease.CheckLease());
         await a.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_seed_does_not_connect_to_a_revoked_seed()
+    {
+        var a = await StartAsync("a");
+        await JoinAsync("b", a);
+        await RunAsync(SeedCommand.Build, "a", "cert", "revoke", "b");
+        await UntilAsync("a reads the revocation", () => Task.FromResult(a.Trust.RevokedSeeds().Count > 0));
+        var b = await StartAsync("b");
+
+        var dial = await Assert.ThrowsAsync<LinkException>(() => PeerLinks.Of(a.System).ConnectAsync(b.Address, CancellationToken.None));
+
+        Assert.Contains("revoked", dial.Message, StringComparison.Ordinal);
+        await Task.WhenAll(a.StopAsync(), b.StopAsync());
     }
 
     [FactWith(PostgresSchema.Variable)]
