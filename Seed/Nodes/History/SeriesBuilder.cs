@@ -20,10 +20,11 @@ internal sealed class SeriesBuilder : IDisposable
     private readonly Dictionary<ulong, Reading> _before = [];
 
     /// <summary>Starts an empty series.</summary>
-    /// <param name="metric">A matching metric, for the unit.</param>
+    /// <param name="metric">A matching metric, for the unit. Columns of another kind are left out: levels and rates do not mix.</param>
     /// <param name="range">Time and step of the series.</param>
     public SeriesBuilder(MetricSelector selector, MetricDescriptor metric, HistoryRange range)
-        : this(schema => SeriesPlan.Columns(schema, selector), metric, range) => Selector = selector;
+        : this(schema => [.. SeriesPlan.Columns(schema, selector).Where(c => schema.Descriptors[c].Kind == metric.Kind)], metric, range) =>
+        Selector = selector;
 
     /// <summary>The same for columns that somebody else chooses.</summary>
     /// <param name="columns">Those of a schema, ascending; their sum is the series.</param>

@@ -33,7 +33,9 @@ internal static class SeriesPlan
     /// <exception cref="QueryRefusedException">More than one set of attributes fits, and their sum would mean nothing.</exception>
     public static int[] Columns(MetricSchema schema, MetricSelector selector)
     {
-        var fitting = Enumerable.Range(0, schema.Count).Where(i => Fits(schema.Descriptors[i], selector)).ToList();
+        var fitting = Enumerable.Range(0, schema.Count)
+            .Where(i => Fits(schema.Descriptors[i], selector) && !IsReplaced(schema, i))
+            .ToList();
         return TryNarrow(schema, key => !selector.Attributes.ContainsKey(key), ref fitting)
             ? [.. fitting]
             : throw Ambiguous(schema, selector, fitting);
@@ -95,7 +97,7 @@ internal static class SeriesPlan
     /// <exception cref="QueryRefusedException">The metric, or a metric with these attributes, is unknown.</exception>
     public static MetricDescriptor FirstFitting(IReadOnlyCollection<MetricSchema> schemas, MetricSelector selector)
     {
-        var all = schemas.SelectMany(s => s.Descriptors).ToList();
+        var all = schemas.SelectMany(s => s.Descriptors.Where((_, column) => !IsReplaced(s, column))).ToList();
         if (all.FirstOrDefault(d => Fits(d, selector)) is { } found)
         {
             return found;
@@ -138,6 +140,11 @@ internal static class SeriesPlan
 
         return refusal;
     }
+
+    // When a custom metric gets another type or unit, older agents keep its old column for an hour, directly before the new one.
+    private static bool IsReplaced(MetricSchema schema, int column) => column + 1 < schema.Count
+        && schema.Descriptors[column].Name == schema.Descriptors[column + 1].Name
+        && schema.Descriptors[column].Attributes.AsSpan().SequenceEqual(schema.Descriptors[column + 1].Attributes.AsSpan());
 
     // The root of Windows is its system drive, so that a question about "/" has an answer from every machine.
     private static bool IsRoot(string key, string wanted, string? mountpoint) =>

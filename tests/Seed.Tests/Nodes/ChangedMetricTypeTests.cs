@@ -1,0 +1,34 @@
+namespace ClusterMonitor.Seed.Tests.Nodes;
+
+/// <summary>The custom metric <c>orders</c> is a gauge for 10 s, and then a counter that grows by 2 per second.</summary>
+public sealed class ChangedMetricTypeTests : ArchiveTestBase
+{
+    private static readonly MetricDescriptor s_gauge = MetricDescriptor.Of("orders", "", MetricKind.Gauge, 0);
+    private static readonly MetricDescriptor s_counter = s_gauge with { Kind = MetricKind.Counter };
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task History_has_the_values_of_the_current_type(bool agentKeepsOldColumn)
+    {
+        var aggregate = Bench.SayHello();
+        Send(1, new MetricSchema([s_gauge]), second => [second * 100]);
+        Send(
+            2,
+            new MetricSchema(agentKeepsOldColumn ? [s_gauge, s_counter] : [s_counter]),
+            second => agentKeepsOldColumn ? [MetricValue.Missing, second * 2] : [second * 2]);
+
+        var query = NodeData.Query(NodeData.T0, NodeData.T0 + 20_000, 1_000, NodeData.Selector("orders"));
+        var series = Assert.Single(Assert.IsType<HistoryAnswer>(await Bench.Ask<object>(query)).Series);
+        Assert.Equal("/s", series.Unit);
+        Assert.Equal(Enumerable.Repeat(2.0, 9), series.Avg);
+
+        void Send(int block, MetricSchema schema, Func<int, long[]> values)
+        {
+            var samples = Enumerable.Range((block - 1) * 10, 10).Select(s => new Sample(NodeData.T0 + (s * 1000), values(s), []));
+            aggregate.Tell(schema.ToProto(), Bench.Agent.Ref);
+            aggregate.Tell(NodeData.Block(7, block, [.. samples], schema), Bench.Agent.Ref);
+            Bench.AwaitAck(block);
+        }
+    }
+}
