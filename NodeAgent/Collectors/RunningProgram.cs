@@ -4,15 +4,16 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 /// <param name="exited">The exit code.</param>
 /// <param name="kill">Kills the program and its descendants.</param>
 /// <param name="process">Owned from now on.</param>
-internal sealed class RunningProgram(Stream output, Stream errors, Task<int> exited, Action kill, IDisposable process) : IDisposable
+internal sealed class RunningProgram(ProgramOutput output, ProgramOutput errors, Task<int> exited, Action kill, IDisposable process)
+    : IDisposable
 {
     private CancellationToken _stop;
     private CancellationTokenRegistration _registration;
     private int _killed;
 
-    public ProgramOutput Output { get; } = new(output, exited);
+    public ProgramOutput Output => output;
 
-    public ProgramOutput Errors { get; } = new(errors, exited);
+    public ProgramOutput Errors => errors;
 
     public Task<int> Exited => exited;
 
@@ -46,7 +47,8 @@ internal sealed class RunningProgram(Stream output, Stream errors, Task<int> exi
 }
 
 /// <summary>A pipe from a program. It ends shortly after the program exits, even if a background process keeps it open.</summary>
-internal sealed class ProgramOutput(Stream pipe, Task exited) : IDisposable
+/// <param name="isReadable">Whether the pipe holds data or is closed; null if the system can't tell.</param>
+internal sealed class ProgramOutput(Stream pipe, Task exited, Func<bool>? isReadable = null) : IDisposable
 {
     private static readonly TimeSpan GracePeriod = TimeSpan.FromMilliseconds(500);
 
@@ -70,7 +72,8 @@ internal sealed class ProgramOutput(Stream pipe, Task exited) : IDisposable
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            return 0;
+            // On a busy thread pool, the timer can fire before a read that has data completes.
+            return isReadable?.Invoke() is true || read.IsCompleted ? await read.ConfigureAwait(false) : 0;
         }
     }
 

@@ -1,12 +1,14 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.IO.Pipes;
+using System.Runtime.InteropServices;
 using ClusterMonitor.NodeAgent.Helper;
 using Microsoft.Win32.SafeHandles;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
-internal sealed class LinuxPrograms(string root) : ILocalPrograms
+internal sealed partial class LinuxPrograms(string root) : ILocalPrograms
 {
     private const UnixFileMode Executable = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
@@ -54,8 +56,20 @@ internal sealed class LinuxPrograms(string root) : ILocalPrograms
             NewProcessGroup = true,
         });
         RaiseOomScore(child.Id);
-        return new RunningProgram(child.StandardOutput, child.StandardError, ExitCodeAsync(child), () => Kill(child), child);
+        return new RunningProgram(Read(child.StandardOutput), Read(child.StandardError), ExitCodeAsync(child), () => Kill(child), child);
+
+        ProgramOutput Read(PipeStream pipe) => new(pipe, child.Exited, () => IsReadable(pipe));
     }
+
+    private static unsafe bool IsReadable(PipeStream pipe)
+    {
+        // struct pollfd: the descriptor, then the short POLLIN. A closed pipe is always reported.
+        var request = stackalloc int[] { (int)pipe.SafePipeHandle.DangerousGetHandle(), 1 };
+        return poll(request, 1, 0) > 0;
+    }
+
+    [LibraryImport("libc")]
+    private static unsafe partial int poll(int* requests, nuint count, int timeoutMs);
 
     private static async Task<int> ExitCodeAsync(ChildProcess child) => (await child.Exited.ConfigureAwait(false)).Code;
 

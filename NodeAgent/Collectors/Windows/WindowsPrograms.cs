@@ -63,8 +63,10 @@ internal sealed class WindowsPrograms : ILocalPrograms
 
         var process = Process.Start(start)!;
         process.StandardInput.Close();
-        return new RunningProgram(
-            process.StandardOutput.BaseStream, process.StandardError.BaseStream, ExitCodeAsync(process), () => Kill(process), process);
+        var exited = ExitCodeAsync(process);
+        return new RunningProgram(Read(process.StandardOutput), Read(process.StandardError), exited, () => Kill(process), process);
+
+        ProgramOutput Read(StreamReader pipe) => new(pipe.BaseStream, exited);
     }
 
     private static async Task<int> ExitCodeAsync(Process process)
