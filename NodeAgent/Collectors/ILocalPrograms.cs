@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Microsoft.Win32.SafeHandles;
 
 namespace ClusterMonitor.NodeAgent.Collectors;
@@ -22,9 +21,6 @@ internal interface ILocalPrograms
 
     /// <summary>Starts a command line in the same way. Its errors come with its output.</summary>
     RunningProgram StartShell(string command);
-
-    /// <summary>Asks a program that shares its terminal with this one to end.</summary>
-    void End(Process program);
 
     /// <summary>Takes the messages that any user of this machine sends, until it is disposed of.</summary>
     /// <param name="mostBytes">Of a longer message the beginning is taken, which is longer by a byte.</param>

@@ -38,8 +38,6 @@ internal sealed partial class LinuxPrograms(string root) : ILocalPrograms
 
     public RunningProgram StartShell(string command) => Start(["/bin/sh", "-c", $"exec 2>&1\n{command}"], null);
 
-    public void End(Process program) => Native.Terminate(program.Id);
-
     /// <summary>An agent that runs without a service has no folder for its sockets.</summary>
     public IDisposable? Listen(string place, int mostBytes, Action<ReadOnlyMemory<byte>, uint?> take) =>
         Directory.Exists(Path.GetDirectoryName(place)) ? new MessageSocket(place, mostBytes, take) : null;

@@ -40,7 +40,6 @@ internal static unsafe partial class Native
 
     // O_NONBLOCK.
     private const int NeverWait = 0x800;
-    private const int EndSignal = 15; // SIGTERM
 
     /// <summary>Opens a file for reading; the path ends with a zero byte. -1 when it cannot be.</summary>
     public static int Open(ReadOnlySpan<byte> path, bool neverWait = false)
@@ -84,9 +83,6 @@ internal static unsafe partial class Native
         }
     }
 
-    /// <summary>Asks a process to end, as kill(1) does.</summary>
-    public static void Terminate(int process) => _ = kill(process, EndSignal);
-
     public static void Close(int file) => _ = close(file);
 
     /// <summary>Entries of a folder, as <c>linux_dirent64</c> records; 0 at the end.</summary>
@@ -126,9 +122,6 @@ internal static unsafe partial class Native
 
     [LibraryImport("libc")]
     private static partial int close(int file);
-
-    [LibraryImport("libc")]
-    private static partial int kill(int process, int signal);
 
     [LibraryImport("libc")]
     private static partial nint getdents64(int folder, byte* buffer, nint count);

@@ -31,11 +31,6 @@ internal sealed class WindowsPrograms : ILocalPrograms
 
     public RunningProgram StartShell(string command) => Start(Cmd($"{command} 2>&1"));
 
-    /// <summary>Windows tells all programs of a terminal by itself.</summary>
-    public void End(Process program)
-    {
-    }
-
     public IDisposable? Listen(string place, int mostBytes, Action<ReadOnlyMemory<byte>, uint?> take) =>
         new MessagePipe(place, mostBytes, message => take(message, null));
 

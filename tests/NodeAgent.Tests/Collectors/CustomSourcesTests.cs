@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ClusterMonitor.NodeAgent.Collectors.Own;
 using Microsoft.Win32.SafeHandles;
 using static ClusterMonitor.NodeAgent.Tests.Collectors.CustomMetricsRig;
@@ -207,8 +206,6 @@ public sealed class CustomSourcesTests : IDisposable
         public RunningProgram Start(string path) => inner.Start(path);
 
         public RunningProgram StartShell(string command) => inner.StartShell(command);
-
-        public void End(Process program) => inner.End(program);
 
         public IDisposable? Listen(string place, int mostBytes, Action<ReadOnlyMemory<byte>, uint?> take) =>
             inner.Listen(place, mostBytes, take);
