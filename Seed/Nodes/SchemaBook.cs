@@ -11,8 +11,9 @@ internal sealed class SchemaBook
 
     private readonly Dictionary<ulong, Entry> _entries = [];
 
-    /// <summary>All of them, by hash.</summary>
-    public IReadOnlyDictionary<ulong, MetricSchema> All => _entries.ToDictionary(e => e.Key, e => e.Value.Schema);
+    /// <summary>All of them, by hash. The most recently used comes first.</summary>
+    public IReadOnlyDictionary<ulong, MetricSchema> All => new OrderedDictionary<ulong, MetricSchema>(
+        _entries.Reverse().OrderByDescending(e => e.Value.UsedMs).Select(e => KeyValuePair.Create(e.Key, e.Value.Schema)));
 
     public MetricSchema? Find(ulong hash) => _entries.GetValueOrDefault(hash)?.Schema;
 
