@@ -43,7 +43,7 @@ internal sealed class JobCommand(ProgramContext context)
         {
             if (result.GetValue(forget) == result.GetResult(command) is { Tokens.Count: > 0 })
             {
-                result.AddError("give either a command, as in job NAME -- COMMAND, or --forget");
+                result.AddError("either a command, as in job NAME -- COMMAND, or --forget is required");
             }
         });
 
