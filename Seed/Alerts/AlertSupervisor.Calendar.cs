@@ -16,9 +16,6 @@ internal sealed partial class AlertSupervisor
         }
     }
 
-    private PlannedMaintenances PlannedMaintenance() =>
-        new() { Plans = { _engine.Evaluator.Rules.Maintenance.Select(m => m.ToProto(Now.WallMs)) } };
-
     private IActorRef StartSignOfLife(AlertDependencies needs)
     {
         var (self, membership, fleet) = (Self, needs.Membership, needs.Fleet);

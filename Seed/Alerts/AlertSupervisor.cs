@@ -175,7 +175,7 @@ internal sealed partial class AlertSupervisor : BookSupervisor<AlertBook>
         Receive<SpeakerChosen>(Hear);
         Receive<AlertsPull>(pull => _viewers.Pull(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _table.Version));
         Receive<PatienceEnded>(ended => _viewers.Answer(ended.Viewer));
-        Receive<MaintenanceQuery>(_ => Sender.Tell(PlannedMaintenance()));
+        Receive<MaintenanceQuery>(_ => Sender.Tell(_engine.Evaluator.Rules.ListMaintenance(Now.WallMs)));
         Receive<AlertsQuery>(query => Sender.Tell(PastAlerts.Answer(query, _engine.Situation)));
     }
 

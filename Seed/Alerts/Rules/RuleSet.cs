@@ -35,6 +35,8 @@ internal sealed record RuleSet(
     public IEnumerable<MaintenanceDue> DueMaintenance(long wallMs) =>
         Maintenance.Select(m => m.Due(wallMs)).Concat(Maintenance.Select(m => m.Upcoming(wallMs))).OfType<MaintenanceDue>();
 
+    public PlannedMaintenances ListMaintenance(long wallMs) => new() { Plans = { Maintenance.Select(m => m.ToProto(wallMs)) } };
+
     /// <summary>The processes and units of a node that rules name.</summary>
     public WatchProcesses WatchedOn(string name, IReadOnlyDictionary<string, string> labels)
     {
