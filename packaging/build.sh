@@ -91,6 +91,9 @@ compiler() {
             return 0
         fi
     fi
+    # conda's gcc adds its own folder as the RPATH of every program. That path differs between clones, and an installed program would
+    # load libraries from it.
+    find "$to/lib/gcc" -name specs -exec sed -i 's/%{!static:-rpath [^}]*}//' {} +
     echo "$to/bin/$target-"
 }
 
@@ -108,6 +111,10 @@ publish() {
         # As in continuous integration, paths of this machine do not get into the programs.
         dotnet publish "$here/$program" -c Release -r $runtime --self-contained true --artifacts-path "$build" -p:ContinuousIntegrationBuild=true \
             -o "$to" -v q --nologo "${machine_code[@]}" "${options[@]}"
+        if [[ -n $compiler && $part != seed && $("${compiler}readelf" --dynamic "$to/$program") =~ \((RPATH|RUNPATH)\) ]]; then
+            rm "$to/$program"
+            fail "$program was linked with a library search path of this machine; remove -rpath from the specs file of ${compiler}gcc"
+        fi
     done
 }
 
