@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using ClusterMonitor.Seed.Nodes.Archive;
 using Microsoft.Data.Sqlite;
 
@@ -193,7 +194,14 @@ internal static class BackupFile
                 throw new UserError($"{file} is damaged ({problem}): restore another backup");
             }
 
-            HistoryDatabase.Sqlite($"Data Source={file}").VersionOf(connection);
+            // SQLite reads the missing end of a page as zeros.
+            if (Text(connection, "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size") is { } size
+                && FileStamp.Of(file).Length < long.Parse(size, CultureInfo.InvariantCulture))
+            {
+                throw new UserError($"{file} is damaged (it is truncated): copy it again, or restore another backup");
+            }
+
+            HistoryDatabase.Sqlite(connection.ConnectionString).VersionOf(connection);
             return hasHistory;
         }
         catch (Exception e) when (e is SqliteException or InvalidDataException)
@@ -210,14 +218,15 @@ internal static class BackupFile
         HistoryDatabase.Execute(connection, "PRAGMA journal_mode = DELETE");
         using var transaction = connection.BeginTransaction();
         HistoryDatabase.Execute(
-            connection, $"CREATE TABLE {Table}(path TEXT NOT NULL PRIMARY KEY, mode INTEGER NOT NULL, data BLOB NOT NULL)");
+            connection, $"CREATE TABLE {Table}(path TEXT NOT NULL PRIMARY KEY, mode INTEGER NOT NULL, data BLOB NOT NULL, sha256 BLOB)");
         foreach (var file in files)
         {
             using var insert = connection.CreateCommand();
-            insert.CommandText = $"INSERT INTO {Table}(path, mode, data) VALUES (@path, @mode, @data)";
+            insert.CommandText = $"INSERT INTO {Table}(path, mode, data, sha256) VALUES (@path, @mode, @data, @sha256)";
             insert.Parameters.AddWithValue("@path", file.Path);
             insert.Parameters.AddWithValue("@mode", file.Mode);
             insert.Parameters.AddWithValue("@data", file.Data);
+            insert.Parameters.AddWithValue("@sha256", SHA256.HashData(file.Data));
             insert.ExecuteNonQuery();
         }
 
@@ -228,12 +237,20 @@ internal static class BackupFile
     {
         using var connection = Open(file, SqliteOpenMode.ReadOnly);
         using var command = connection.CreateCommand();
-        command.CommandText = $"SELECT path, mode, data FROM {Table} ORDER BY path";
+        command.CommandText = $"SELECT * FROM {Table} ORDER BY path";
         using var reader = command.ExecuteReader();
         var files = new List<KeptFile>();
         while (reader.Read())
         {
-            files.Add(new KeptFile(reader.GetString(0), reader.GetInt32(1), (byte[])reader.GetValue(2)));
+            var kept = new KeptFile(reader.GetString(0), reader.GetInt32(1), (byte[])reader.GetValue(2));
+
+            // Older backups have no checksums. Without one, a damaged key would replace the intact key in the folder.
+            if (reader.FieldCount > 3 && reader.GetValue(3) is byte[] checksum && !checksum.SequenceEqual(SHA256.HashData(kept.Data)))
+            {
+                throw new UserError($"{file} is damaged (wrong checksum of {kept.Path}): restore another backup");
+            }
+
+            files.Add(kept);
         }
 
         return files;
@@ -245,11 +262,17 @@ internal static class BackupFile
         using (var progress = new ProgressLine(context, "Restore"))
         {
             progress.Watch(() => Progress(part, file));
-            File.Copy(file, part);
+
+            // File.Copy would keep the backup's mode, which may be read-only or readable by everyone.
+            FileModes.WriteAtomically(part, [], FileModes.OwnerFile);
+            using var source = File.OpenRead(file);
+            using var copy = File.OpenWrite(part);
+            source.CopyTo(copy);
+            copy.Flush(flushToDisk: true);
         }
 
-        FileModes.InheritOwner(part);
         using var connection = Open(part, SqliteOpenMode.ReadWrite);
+        HistoryDatabase.Execute(connection, "PRAGMA secure_delete = ON"); // the keys must not stay in free pages
         HistoryDatabase.Execute(connection, $"DROP TABLE {Table}");
     }
 

@@ -39,7 +39,8 @@ internal static class CareCommand
 
     private static Task<int> Backup(ProgramRun run, string file)
     {
-        var database = Database(run);
+        // Without --config the store is unknown, but the marker shows that the history is there.
+        var database = File.Exists(run.Folder().StoreMarker) ? null : Database(run);
         var leftOut = BackupFile.Write(run.Folder(), database, Path.GetFullPath(file), run.Context).ToList();
         if (Path.GetFullPath(run.RulesFile()) is var rules && !FolderFiles.IsInside(run.Folder().Path, rules))
         {

@@ -31,13 +31,8 @@ internal sealed record FolderFiles(IReadOnlyList<KeptFile> Files, IReadOnlyList<
     private const int LargestFile = 1 << 20;
     private const int MostBytes = 16 << 20;
 
-    private static readonly EnumerationOptions s_all = new()
-    {
-        RecurseSubdirectories = true,
-        MaxRecursionDepth = 5, // a link may lead back to its own folder
-        AttributesToSkip = 0,
-        IgnoreInaccessible = true, // such as lost+found
-    };
+    /// <summary>Levels of subfolders. It also ends cycles of links.</summary>
+    private const int MaxDepth = 5;
 
     public static FolderFiles None { get; } = new([], []);
 
@@ -46,9 +41,7 @@ internal sealed record FolderFiles(IReadOnlyList<KeptFile> Files, IReadOnlyList<
     public static FolderFiles Read(DataFolder folder, string database)
     {
         var (files, leftOut, room) = (new List<KeptFile>(), new List<string>(), (long)MostBytes);
-        var aside = Path.Combine(folder.Path, AsidePrefix);
-        foreach (var path in Directory.EnumerateFiles(folder.Path, "*", s_all)
-            .Where(p => IsNeeded(p) && !IsPartOf(database, p) && !p.StartsWith(aside, StringComparison.Ordinal)))
+        foreach (var path in List(folder.Path, 0, leftOut).Where(p => IsNeeded(p) && !IsPartOf(database, p)))
         {
             if (IsOwn(folder, path))
             {
@@ -83,6 +76,39 @@ internal sealed record FolderFiles(IReadOnlyList<KeptFile> Files, IReadOnlyList<
 
     /// <summary>Reads a file, following links. A pipe or device has no length and counts as empty: reading it might not end.</summary>
     public static byte[] ReadBytes(string path) => FileStamp.Of(path) is { Ticks: not 0, Length: 0 } ? [] : File.ReadAllBytes(path);
+
+    private static List<string> List(string path, int depth, List<string> leftOut)
+    {
+        var files = Directory.GetFiles(path).ToList();
+        foreach (var child in Directory.GetDirectories(path))
+        {
+            var name = Path.GetFileName(child);
+            if (name == "lost+found" || (depth == 0 && name.StartsWith(AsidePrefix, StringComparison.Ordinal)) || IsLinkToParent(child))
+            {
+                continue;
+            }
+
+            if (depth == MaxDepth)
+            {
+                leftOut.Add($"{child}: more than {MaxDepth} folders deep");
+                continue;
+            }
+
+            try
+            {
+                files.AddRange(List(child, depth + 1, leftOut));
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                leftOut.Add($"{child}: {e.Message}");
+            }
+        }
+
+        return files;
+    }
+
+    private static bool IsLinkToParent(string path) => Directory.ResolveLinkTarget(path, returnFinalTarget: false) is { } target
+        && IsInside(target.FullName.TrimEnd(Path.DirectorySeparatorChar), path);
 
     /// <summary>Whether the monitor itself writes there, which is kept whatever its size.</summary>
     private static bool IsOwn(DataFolder folder, string path) => path == folder.Rules || path == folder.Checks

@@ -147,6 +147,67 @@ public sealed class BackupFileTests : FolderTest
         Assert.Contains("nothing to move", (await Quiet.SeedAsync(["move", "--data", Seed.Path])).Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_backup_without_the_config_recognizes_a_moved_history()
+    {
+        Install(Seed, "old");
+        await File.WriteAllTextAsync(Seed.StoreMarker, "fingerprint");
+
+        var backup = await Quiet.SeedAsync(["backup", Backup, "--data", Seed.Path]);
+
+        Assert.Equal(0, backup.Code);
+        Assert.Contains("pg_dump", backup.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_damaged_backup_does_not_replace_the_CA_key(bool truncate)
+    {
+        MakeDatabase();
+        Install(Seed, "old");
+        Write(Seed, "ca/ca.key", "the intact key");
+        BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context);
+        var bytes = File.ReadAllBytes(Backup);
+        bytes[bytes.AsSpan().IndexOf("the intact key"u8)] ^= (byte)(truncate ? 0 : 1);
+        File.WriteAllBytes(Backup, truncate ? bytes[..^1] : bytes);
+
+        var error = Assert.Throws<UserError>(() => BackupFile.Restore(Seed, Seed.SeedDatabase, Backup, Context));
+
+        Assert.Contains("is damaged", error.Message, StringComparison.Ordinal);
+        Assert.Equal("the intact key", Read(Seed, "ca/ca.key"));
+    }
+
+    [Fact]
+    public void A_read_only_backup_without_checksums_gives_a_private_writable_database_without_keys()
+    {
+        MakeDatabase();
+        Write(Seed, "ca/ca.key", "the private key");
+        BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context);
+        TestJournal.Execute(Backup, "ALTER TABLE backup_file DROP COLUMN sha256");
+        File.SetUnixFileMode(Backup, UnixFileMode.UserRead | UnixFileMode.OtherRead);
+        File.Move(Backup, Backup + ";a=b");
+
+        BackupFile.Restore(Other, Other.SeedDatabase, Backup + ";a=b", Context);
+
+        Assert.Equal(FileModes.OwnerFile, File.GetUnixFileMode(Other.SeedDatabase));
+        Assert.DoesNotContain("the private key", File.ReadAllText(Other.SeedDatabase), StringComparison.Ordinal);
+        Assert.Equal("the private key", Read(Other, "ca/ca.key"));
+    }
+
+    [Fact]
+    public void Folders_past_the_depth_limit_are_named_and_links_to_a_parent_are_skipped()
+    {
+        Add("1/2/3/4/5/kept", 1);
+        Add("1/2/3/4/5/6/lost", 1);
+        Directory.CreateSymbolicLink(Path.Combine(Seed.Path, "1/up"), "..");
+
+        var files = FolderFiles.Read(Seed, Seed.SeedDatabase);
+
+        Assert.Equal("1/2/3/4/5/kept", Assert.Single(files.Files).Path);
+        Assert.Equal([$"{Seed.Path}/1/2/3/4/5/6: more than 5 folders deep"], files.LeftOut);
+    }
+
     private static void Install(DataFolder folder, string content) => Array.ForEach(InstalledFiles, file => Write(folder, file, content));
 
     private static string Read(DataFolder folder, string file) => File.ReadAllText(Path.Combine(folder.Path, file));
