@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.ComponentModel;
 using System.Diagnostics;
 using ClusterMonitor.NodeAgent.Collectors;
@@ -18,6 +19,7 @@ internal sealed class JobCommand(ProgramContext context)
     private const int CannotExecute = 126;
     private const int NotFound = 127;
 
+    private const string Usage = "either a command, as in job NAME -- COMMAND, or --forget is required";
     private const string ConfigVariable = "MONITOR_CONFIG";
     private const string SocketVariable = "MONITOR_AGENT_JOBS_SOCKET";
 
@@ -41,9 +43,9 @@ internal sealed class JobCommand(ProgramContext context)
         verb.Add(name, command, forget);
         verb.Command.Validators.Add(result =>
         {
-            if (result.GetValue(forget) == result.GetResult(command) is { Tokens.Count: > 0 })
+            if (result.GetValue(forget) && result.GetResult(command) is { Tokens.Count: > 0 })
             {
-                result.AddError("either a command, as in job NAME -- COMMAND, or --forget is required");
+                result.AddError(Usage);
             }
         });
 
@@ -51,11 +53,17 @@ internal sealed class JobCommand(ProgramContext context)
         verb.Command.SetAction(arguments =>
         {
             var (job, config) = (new JobCommand(root.Context), arguments.GetValue<string>("--config"));
-            return arguments.GetValue(forget)
-                ? job.ForgetAsync(arguments.GetRequiredValue(name), config)
-                : job.RunAsync(arguments.GetRequiredValue(name), arguments.GetRequiredValue(command), config);
+            var (first, rest) = (arguments.GetRequiredValue(name), arguments.GetValue(command) ?? []);
+            return arguments.GetValue(forget) ? job.ForgetAsync(first, config)
+                : IsNameMissing(arguments, rest) ? job.RunAsync("", [first, .. rest], config)
+                : rest.Length > 0 ? job.RunAsync(first, rest, config)
+                : throw new UserError($"{Usage}; see NodeAgent --help") { ExitCode = ExitCodes.Usage };
         });
     }
+
+    // An empty variable in `job $NAME -- ssh host reboot` must not make "ssh" the name and run `host reboot`.
+    private static bool IsNameMissing(ParseResult arguments, string[] command) =>
+        arguments.Tokens.SkipWhile(t => t.Type != TokenType.DoubleDash).Skip(1).Count() > command.Length;
 
     private async Task<int> ForgetAsync(string name, string? config)
     {

@@ -61,6 +61,19 @@ public sealed class JobCommandTests : IDisposable
         Assert.Equal((1, new string('n', 100)), (LastRun().ExitCode, _jobs.All.Single().Name));
     }
 
+    [Theory]
+    [InlineData("echo uname", "uname\n")]
+    [InlineData("echo", "\n")]
+    public async Task Without_a_name_the_whole_command_runs(string command, string output)
+    {
+        Assert.EndsWith($"using \"echo\"\n{output}", await RunAsync($"./agent job $UNSET -- {command}"));
+        Assert.Equal((0, "echo"), (LastRun().ExitCode, _jobs.All.Single().Name));
+    }
+
+    [Fact]
+    public async Task A_missing_command_is_a_usage_error() =>
+        Assert.Matches("^NodeAgent: either a command.*\n2\n$", await RunAsync("./agent job test --; echo $?"));
+
     [Fact]
     public async Task A_background_process_outlives_the_job_and_can_still_write() => Assert.Equal(
         "3\nstill here\n",
