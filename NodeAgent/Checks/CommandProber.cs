@@ -28,7 +28,7 @@ internal sealed class CommandProber(IReadOnlyDictionary<string, string> commands
             program.Output.ReadStartAsync(MostKept, look.Stop), program.Errors.ReadStartAsync(MostKept, look.Stop)).ConfigureAwait(false);
         var exitCode = await program.Exited.WaitAsync(look.Stop).ConfigureAwait(false);
         look.Stop.ThrowIfCancellationRequested();
-        var firstLine = string.Join('\n', streams).Trim().Split('\n')[0].TrimEnd();
+        var firstLine = Credentials.Redact(string.Join('\n', streams).Trim().Split('\n')[0].TrimEnd());
         look.Result.Reason = firstLine;
         if (exitCode != 0)
         {

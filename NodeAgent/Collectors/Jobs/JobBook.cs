@@ -73,7 +73,7 @@ internal sealed class JobBook(string? file, TimeProvider time, Action<string> lo
             var begun = durationMs > 0 ? Math.Max(0, now - durationMs) : job.Last is { EndedMs: 0 } ? job.LastStartMs ?? now : now;
             _jobs = _jobs.SetItem(name, job.With(started
                 ? new JobRun(now, 0, 0)
-                : new JobRun(begun, now, exitCode, SafeName.Of(Encoding.UTF8.GetBytes(JobOutput.Redact(output))))));
+                : new JobRun(begun, now, exitCode, SafeName.Of(Encoding.UTF8.GetBytes(Credentials.Redact(output))))));
             JobFile.Write(file, _jobs.Values, log);
             return null;
         }

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Hocon;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 
@@ -7,9 +6,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 internal sealed partial class JobOutput
 {
     private const int MaxLength = 300;
-
-    // More than is reported, so that truncation does not split a password from what identifies it.
-    private const int MaxLineBytes = 8192;
+    private const int MaxLineBytes = Credentials.MaxLength;
 
     private readonly Lock _lock = new();
     private readonly byte[] _line = new byte[MaxLineBytes];
@@ -22,14 +19,10 @@ internal sealed partial class JobOutput
         {
             lock (_lock)
             {
-                return SafeName.Of(Redact(CurrentOrLast()), MaxLength);
+                return SafeName.Of(Credentials.Redact(CurrentOrLast()), MaxLength);
             }
         }
     }
-
-    /// <summary>Hides logins in URLs and values such as <c>password=...</c>. Viewers can read a job's output.</summary>
-    public static string Redact(string text) =>
-        Credential().Replace(HiddenLogin.In(text[..Math.Min(text.Length, MaxLineBytes)]), "${key}***");
 
     public void Append(ReadOnlySpan<byte> bytes)
     {
@@ -62,9 +55,4 @@ internal sealed partial class JobOutput
     // ECMA-48: control sequences such as colors, operating system commands such as links, and short sequences such as ESC ( B.
     [GeneratedRegex(@"\e(\[[0-?]*[ -/]*[@-~]|\][^\a\e]*(\a|\e\\)|[ -/]*[0-~])")]
     private static partial Regex EscapeSequence();
-
-    [GeneratedRegex(
-        """(?<key>(password|passwd|pwd|secret|token|api[_-]?key)(=|"\s*:\s*)|Authorization:\s*\w+\s+)("[^"]*"?|'[^']*'?|[^\s&;]+)""",
-        RegexOptions.IgnoreCase)]
-    private static partial Regex Credential();
 }

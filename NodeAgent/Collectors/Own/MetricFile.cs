@@ -24,7 +24,7 @@ internal sealed class MetricFile(string path, ILocalPrograms programs)
             var readAt = new ReadingTime(stamp.Written.Ticks / TimeSpan.TicksPerMillisecond, IsPushed: true);
             var source = stamp.Length > OpenMetricsText.MostBytes
                 ? new OwnSource(name, [], OpenMetricsText.TooLarge)
-                : OpenMetricsText.Read(name, ReadAll(file, stamp.Length), readAt);
+                : OpenMetricsText.Read(name, ReadAll(file, stamp.Length), readAt, quotesText: IsPublic(file));
             _stamp = stamp;
             return source with { WrittenAt = stamp.Written };
         }
@@ -38,6 +38,10 @@ internal sealed class MetricFile(string path, ILocalPrograms programs)
             return new OwnSource(name, [], error);
         }
     }
+
+    // Whoever can write to the folder can link to any file that the agent's user can read, such as a receiver's token.
+    private bool IsPublic(SafeFileHandle file) => new FileInfo(path).LinkTarget is null
+        && (OperatingSystem.IsWindows() || File.GetUnixFileMode(file).HasFlag(UnixFileMode.OtherRead));
 
     /// <summary>Stops past the size limit. The expected length is only a hint: devices have none, and a file may grow.</summary>
     private static ReadOnlySpan<byte> ReadAll(SafeFileHandle file, long expected)

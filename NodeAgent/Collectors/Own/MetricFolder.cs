@@ -16,6 +16,10 @@ internal sealed class MetricFolder(string path, bool runsPrograms, SourceStore s
 
     private static readonly TimeSpan ScanTimeout = TimeSpan.FromSeconds(30);
 
+    // Copies that package managers and administrators leave next to a program. They keep its execute permission.
+    private static readonly string[] BackupExtensions =
+        [".bak", ".old", ".orig", ".disabled", ".rpmnew", ".rpmsave", ".rpmorig", ".apk-new"];
+
     // Only the running scan uses these two.
     private readonly Dictionary<string, MetricFile> _files = new(StringComparer.Ordinal);
     private readonly Dictionary<string, MetricProgram> _programs = new(StringComparer.Ordinal);
@@ -59,6 +63,10 @@ internal sealed class MetricFolder(string path, bool runsPrograms, SourceStore s
     }
 
     private static bool IsTextfile(string name) => name.EndsWith(".prom", StringComparison.OrdinalIgnoreCase);
+
+    private static bool IsIgnored(string name) => name is ['.', ..] or [.., '~']
+        || (Path.GetExtension(name) is var extension
+            && (BackupExtensions.Contains(extension) || extension.StartsWith(".dpkg-", StringComparison.Ordinal)));
 
     private void StartScan(long tick, CancellationToken stop)
     {
@@ -109,7 +117,7 @@ internal sealed class MetricFolder(string path, bool runsPrograms, SourceStore s
             foreach (var file in Directory.EnumerateFiles(path))
             {
                 var name = Path.GetFileName(file);
-                if (name is not (['.', ..] or [.., '~']) && (IsTextfile(name) || (runsPrograms && programs.IsProgram(file))))
+                if (!IsIgnored(name) && (IsTextfile(name) || (runsPrograms && programs.IsProgram(file))))
                 {
                     names.Add(name);
                     skipped += names.Count > MaxSources && names.Remove(names.Max!) ? 1 : 0;

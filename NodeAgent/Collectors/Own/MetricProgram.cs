@@ -77,7 +77,7 @@ internal sealed class MetricProgram(string path, Action<OwnSource> publish, ILoc
         _removed.Dispose();
     }
 
-    private static string Clean(string text) => SafeName.Of(text, 120);
+    private static string Clean(string text) => SafeName.Of(Credentials.Redact(text), 120);
 
     private string Explain(Win32Exception e) => OperatingSystem.IsWindows() ? Clean(e.Message) : e.NativeErrorCode switch
     {

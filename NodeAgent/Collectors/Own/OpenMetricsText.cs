@@ -33,7 +33,8 @@ internal static partial class OpenMetricsText
     /// <summary>Parses up to <see cref="SeriesBudget.Max"/> series, and counts the rest.</summary>
     /// <param name="source">Its name, for people.</param>
     /// <param name="text">UTF-8, or the encoding of its byte-order mark.</param>
-    public static OwnSource Read(string source, ReadOnlySpan<byte> text, ReadingTime readAt = default)
+    /// <param name="quotesText">Whether an error may contain parts of the text.</param>
+    public static OwnSource Read(string source, ReadOnlySpan<byte> text, ReadingTime readAt = default, bool quotesText = true)
     {
         if (text.Length > MostBytes)
         {
@@ -62,7 +63,8 @@ internal static partial class OpenMetricsText
             }
 
             // A label in another encoding is damaged, but its value is still good.
-            var problem = ReadSample(line, families, out var value) ?? Add(value);
+            var invalid = ReadSample(line, families, out var value);
+            var problem = invalid is null ? Add(value) : quotesText ? invalid : "it is not like name{label=\"value\"} 1";
             problem = !Utf8.IsValid(raw) ? "it is not valid UTF-8; change the encoding"
                 : problem is not null && raw.Contains((byte)0) ? "it contains null bytes; UTF-16 needs a byte-order mark"
                 : problem;
@@ -311,7 +313,11 @@ internal static partial class OpenMetricsText
 
     private static string Clean(string text) => SafeName.Of(text);
 
-    private static string Start(string text) => Clean(text.Length > 40 ? text[..40] + "…" : text);
+    private static string Start(string text)
+    {
+        text = Credentials.Redact(text);
+        return Clean(text.Length > 40 ? text[..40] + "…" : text);
+    }
 
     [GeneratedRegex(@"\A#[ \t]*(?<keyword>TYPE|UNIT)[ \t]+", RegexOptions.CultureInvariant)]
     private static partial Regex Metadata();

@@ -19,6 +19,7 @@ public sealed class LocalProberTests
     [Theory]
     [InlineData("echo all well; echo more", CheckOutcome.Good, "all well")]
     [InlineData("echo 3 jobs hang >&2; exit 2", CheckOutcome.Bad, "exit code 2: 3 jobs hang")]
+    [InlineData("echo postgres://me:secret@db token=abc; exit 1", CheckOutcome.Bad, "exit code 1: postgres://***@db token=***")]
     [InlineData("exit 1", CheckOutcome.Bad, "exit code 1")]
     [InlineData("cat; printf '\\033[31mred'", CheckOutcome.Good, "\\u001b[31mred")]
     [InlineData("yes | head -c 3000000", CheckOutcome.Good, "y")]

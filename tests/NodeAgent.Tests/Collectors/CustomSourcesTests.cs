@@ -24,6 +24,31 @@ public sealed class CustomSourcesTests : IDisposable
         Assert.Empty(set.Failed);
     }
 
+    [Theory]
+    [InlineData("queue.sh.dpkg-old")]
+    [InlineData("queue.sh.rpmsave")]
+    [InlineData("queue.sh.bak")]
+    public async Task Backup_copies_of_programs_are_not_run(string name)
+    {
+        _rig.Program(name, Script);
+        using var set = await _rig.LoadAsync();
+        Assert.Equal(0, set.Schema.Count);
+    }
+
+    [Fact]
+    public async Task Errors_contain_no_secrets()
+    {
+        var url = $"postgres://monitor:hunter2{new string('x', 120)}@db/shop";
+        _rig.Program("fails.sh", $"#!/bin/sh\necho token=hunter2 {url} >&2; exit 1");
+        _rig.Program("prints.sh", $"#!/bin/sh\necho {url}");
+        _rig.Program("private.prom", "hunter2");
+        _rig.Tree.With("secrets/token", "hunter2");
+        File.CreateSymbolicLink(Path.Combine(_rig.Folder, "link.prom"), "../secrets/token");
+        using var set = await _rig.LoadAsync();
+        Assert.Equal(4, set.Failed.Count());
+        Assert.All(set.Failed.Concat(_rig.Log), error => Assert.DoesNotContain("hunter2", error, StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_program_that_another_user_can_replace_is_not_run()
     {
