@@ -147,27 +147,39 @@ internal static class DisksTask
 
     private static long? PercentLeft(JsonElement root, List<JsonElement> attributes)
     {
-        // Percentage Used Endurance Indicator of the ATA device statistics. Older releases of smartctl lack endurance_used.
+        // Percentage Used Endurance Indicator of the ATA device statistics.
         var statistic = Items(root, "ata_device_statistics", "pages")
             .Where(page => Number(page, "number") == 7)
             .SelectMany(page => Items(page, "table"))
             .Where(entry => Number(entry, "offset") == 8)
             .Select(entry => Number(entry, "value"))
             .FirstOrDefault();
+
+        // Without that statistic, smartctl 7.5 derives endurance_used from a normalized attribute, with none of the exceptions below.
         var used = Number(root, NvmeLog, "percentage_used") ?? statistic ?? Number(root, "scsi_percentage_used_endurance_indicator")
-            ?? Number(root, "endurance_used", "current_percent");
+            ?? (attributes.Count == 0 ? Number(root, "endurance_used", "current_percent") : null);
         if (used is { } share)
         {
             return Math.Max(0, 100 - share);
         }
 
         var isUnknownModel = Find(root, "in_smartctl_database")?.ValueKind == JsonValueKind.False;
+
+        // The Kingston A400 with firmware 03070009 is in this family too, but only its normalized value is the remaining life.
+        var isPhison = (Text(root, "model_family")?.StartsWith("Phison", StringComparison.Ordinal) ?? false)
+            && Text(root, "firmware_version") != "03070009";
         return LifeLeft
             .SelectMany(name => attributes.Where(a => Text(a, "name") == name))
             .Select(a => (Text(a, "name"), Number(a, "value")) switch
             {
                 // As id 230 (WD) it counts up. For a model that smartctl does not know, the name is only the default for id 233.
                 ("Media_Wearout_Indicator", _) when Number(a, "id") != 233 || isUnknownModel => null,
+
+                // Also a default name. SandForce controllers use id 177 for something else, and keep it at 0.
+                ("Wear_Leveling_Count", 0) when isUnknownModel => null,
+
+                // Depending on the firmware, the normalized value counts up or stays at 100.
+                ("SSD_Life_Left", _) when isPhison && RawValue(a) is > 0 and <= 100 and var raw => raw,
 
                 // Some firmware keeps this normalized value constant.
                 ("Remaining_Lifetime_Perc", 0 or 100) when RawValue(a) is > 0 and <= 100 and var raw => raw,

@@ -69,6 +69,25 @@ public sealed class MachineTasksTests : IDisposable
         Assert.Equal(left, DisksTask.Parse("sda", answer)!.PercentLeft);
     }
 
+    [Theory]
+    [InlineData("Phison Driven SSDs", "SBFK71E0", "SSD_Life_Left", 2, 98, 98L)] // Kingston A400
+    [InlineData("Phison Driven SSDs", "SBFK71E0", "SSD_Life_Left", 100, 6, 6L)]
+    [InlineData("Phison Driven SSDs", "03070009", "SSD_Life_Left", 98, 2, 98L)]
+    [InlineData("SandForce Driven SSDs", "1", "SSD_Life_Left", 96, 1, 96L)]
+    [InlineData(null, "1", "Wear_Leveling_Count", 0, 14, null)]
+    [InlineData(null, "1", "Wear_Leveling_Count", 5, 2900, 5L)]
+    public void Remaining_life_follows_the_controller_and_not_the_endurance_that_smartctl_derives(
+        string? family, string firmware, string name, int value, int raw, long? left)
+    {
+        var model = family is null ? "\"in_smartctl_database\":false" : $"\"model_family\":\"{family}\"";
+        var answer = $$$"""
+            {"smart_status":{"passed":true},{{{model}}},"firmware_version":"{{{firmware}}}",
+             "endurance_used":{"current_percent":{{{100 - value}}} },
+             "ata_smart_attributes":{"table":[{"name":"{{{name}}}","value":{{{value}}},"raw":{"string":"{{{raw}}}"}}]}}
+            """;
+        Assert.Equal(left, DisksTask.Parse("sda", answer)!.PercentLeft);
+    }
+
     /// <summary>Some SSDs warn from the day on which their warranty ends (smartmontools #537), or are hot for a while (#637).</summary>
     [Theory]
     [InlineData(4, 100, 0, true)]
