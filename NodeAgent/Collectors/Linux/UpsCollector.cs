@@ -107,11 +107,17 @@ internal sealed record Ups(string Name, IReadOnlyDictionary<string, string> Valu
     // In hundredths of a volt; far below any mains voltage.
     private const long MinInputVoltage = 5000;
 
+    // The spelling of ups.test.result depends on the driver.
+    private static readonly string[] TestInProgress = ["In progress", "InProgress", "TestInProgress", "Test in progress"];
+
+    // Newer drivers report these modes in experimental.ups.mode.buzzwords instead of ups.status, as in "vendor:mge-hid:ECO".
+    private static readonly string[] EcoModes = [":ECO", ":ESS", ":HE"];
+
     public string Device => SafeName.Of(Name, 60);
 
     /// <summary>Whether it reports a calibration or self-test, during which it runs on battery on purpose.</summary>
     public bool ReportsTest => (Status?.Any(word => word is "CAL" or "TEST") ?? false)
-        || "In progress".Equals(Values.GetValueOrDefault("ups.test.result"), StringComparison.OrdinalIgnoreCase);
+        || TestInProgress.Any(text => Text("ups.test.result").StartsWith(text, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Whether it has reported a test for longer than one takes. That must not hide an outage.</summary>
     public bool IsTestFlagStale { get; init; }
@@ -119,15 +125,26 @@ internal sealed record Ups(string Name, IReadOnlyDictionary<string, string> Valu
     private string[]? Status => Values.GetValueOrDefault("ups.status")?.Split(' ');
 
     /// <summary>
+    /// Whether the load is still protected during BYPASS. That holds in ECO mode, and for line-interactive units, which have no bypass:
+    /// the Megatec drivers infer it from equal input and output voltages.
+    /// </summary>
+    private bool IsBypassNormal => (Status?.Contains("ECO") ?? false)
+        || EcoModes.Any(mode => Text("experimental.ups.mode.buzzwords").Contains(mode, StringComparison.Ordinal))
+        || Text("ups.type") == "offline / line interactive";
+
+    /// <summary>
     /// Words of ups.status: OL and OB are mains and battery, LB a battery that is almost empty, RB one to be replaced, OVER too much load.
     /// With mains LB only means that it charges, or nothing: some units claim it for seconds. With OFF the load has no power, and with
-    /// BYPASS no protection, except in ECO mode.
+    /// BYPASS usually no protection.
     /// </summary>
     public void AddTo(Readings into)
     {
         var status = Status;
-        var isTesting = ReportsTest && !IsTestFlagStale && Decimal("input.voltage", 2) is not (>= 0 and < MinInputVoltage);
-        var isOutage = status is null ? (bool?)null : status.Contains("OB") && !isTesting;
+        var hasNoInput = Decimal("input.voltage", 2) is >= 0 and < MinInputVoltage;
+        var isTesting = ReportsTest && !IsTestFlagStale && !hasNoInput;
+
+        // Some units (CyberPower UT) report OL DISCHRG during an outage, others while they top up the battery; see usbhid-ups(8).
+        var isOutage = status is null ? (bool?)null : (status.Contains("OB") && !isTesting) || (status.Contains("DISCHRG") && hasNoInput);
         (string, string)[] who = [("type", "ups"), ("device", Device)];
         into.Gauge("hw.battery.charge", "1", -4, Decimal("battery.charge", 2), who);
         into.Gauge("hw.battery.time_left", "s", 0, Decimal("battery.runtime", 0), who);
@@ -137,9 +154,11 @@ internal sealed record Ups(string Name, IReadOnlyDictionary<string, string> Valu
         into.Part("ups", Device, Values.Count == 0 ? PartState.Failed
             : status is null ? null
             : status.Contains("RB") || status.Contains("OVER") ? PartState.Degraded
-            : !isTesting && (status.Contains("OFF") || (status.Contains("BYPASS") && !status.Contains("ECO"))) ? PartState.Degraded
+            : !isTesting && (status.Contains("OFF") || (status.Contains("BYPASS") && !IsBypassNormal)) ? PartState.Degraded
             : PartState.Good);
     }
+
+    private string Text(string variable) => Values.GetValueOrDefault(variable, "");
 
     private long Decimal(string variable, int decimals) =>
         decimal.TryParse(Values.GetValueOrDefault(variable), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var value)

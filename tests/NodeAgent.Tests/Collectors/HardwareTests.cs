@@ -197,6 +197,12 @@ public sealed class HardwareTests
     [Theory]
     [InlineData("OB DISCHRG", "ups.test.result", "In progress", 0)]
     [InlineData("OB DISCHRG", "ups.test.result", "Done and passed", 1)]
+    [InlineData("OB", "ups.test.result", "TestInProgress", 0)] // snmp-ups
+    [InlineData("OB", "ups.test.result", "InProgress, Source: Internal", 0)] // apc_modbus
+    [InlineData("OB", "ups.test.result", "no test in progress", 1)] // nutdrv_qx
+    [InlineData("OL DISCHRG", "input.voltage", "0.0", 1)]
+    [InlineData("OL DISCHRG", "input.voltage", "232.0", 0)]
+    [InlineData("OL", "input.voltage", "0.0", 0)]
     [InlineData("OB DISCHRG CAL", "input.voltage", "230.0", 0)]
     [InlineData("OB DISCHRG CAL", "input.voltage", "0.0", 1)]
     public void A_self_test_is_an_outage_only_without_input_voltage(string status, string variable, string value, int discharging)
@@ -204,6 +210,18 @@ public sealed class HardwareTests
         var readings = new Readings();
         new Ups("rack", new Dictionary<string, string> { ["ups.status"] = status, [variable] = value }).AddTo(readings);
         Assert.Equal(discharging, readings.Values[3]);
+    }
+
+    [Theory]
+    [InlineData("experimental.ups.mode.buzzwords", "vendor:mge-hid:ECO", 0)]
+    [InlineData("experimental.ups.mode.buzzwords", "vendor:mge-hid:normal", 1)]
+    [InlineData("ups.type", "offline / line interactive", 0)]
+    [InlineData("ups.type", "online", 1)]
+    public void Bypass_is_normal_in_ECO_mode_and_for_a_line_interactive_UPS(string variable, string value, int degraded)
+    {
+        var readings = new Readings();
+        new Ups("rack", new Dictionary<string, string> { ["ups.status"] = "OL BYPASS", [variable] = value }).AddTo(readings);
+        Assert.Equal(degraded, readings.Values[5]);
     }
 
     [Fact]
