@@ -54,27 +54,16 @@ internal sealed class ProgramOutput(Stream pipe, Task exited, Func<bool>? isRead
 
     private readonly CancellationTokenSource _ended = new();
     private bool _isEnding;
+    private bool _isDrained;
 
     /// <summary>Returns 0 at the end. Data that is already in the pipe is returned even after the grace period.</summary>
     public async Task<int> ReadAsync(Memory<byte> buffer, CancellationToken stop)
     {
-        var ended = _ended.Token;
-        var read = pipe.ReadAsync(buffer, stop).AsTask();
-        if (!_isEnding && await Task.WhenAny(read, exited).WaitAsync(stop).ConfigureAwait(false) != read)
-        {
-            _isEnding = true;
-            _ended.CancelAfter(GracePeriod);
-        }
-
-        try
-        {
-            return await read.WaitAsync(ended).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
-        {
-            // On a busy thread pool, the timer can fire before a read that has data completes.
-            return isReadable?.Invoke() is true || read.IsCompleted ? await read.ConfigureAwait(false) : 0;
-        }
+        // A short read that starts after the exit gets the last of what the program itself wrote.
+        var hadExited = exited.IsCompleted;
+        var count = await ReadOnceAsync(buffer, stop).ConfigureAwait(false);
+        _isDrained |= hadExited && count < buffer.Length;
+        return count;
     }
 
     /// <summary>Returns the start of the output. The rest is read and discarded, because a full pipe would block the program.</summary>
@@ -95,5 +84,44 @@ internal sealed class ProgramOutput(Stream pipe, Task exited, Func<bool>? isRead
         _ended.Cancel();
         _ended.Dispose();
         pipe.Dispose();
+    }
+
+    /// <summary>
+    /// Windows reads anonymous pipes on the thread pool, so the read may still be queued. PeekNamedPipe can't tell, because it blocks
+    /// while a synchronous read is pending.
+    /// </summary>
+    private static async Task<bool> CompletesSoonAsync(Task read, CancellationToken stop)
+    {
+        do
+        {
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            timeout.CancelAfter(GracePeriod);
+            await read.WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stop.ThrowIfCancellationRequested();
+        }
+        while (!read.IsCompleted && ThreadPool.PendingWorkItemCount > 0);
+        return read.IsCompleted;
+    }
+
+    private async Task<int> ReadOnceAsync(Memory<byte> buffer, CancellationToken stop)
+    {
+        var ended = _ended.Token;
+        var read = pipe.ReadAsync(buffer, stop).AsTask();
+        if (!_isEnding && await Task.WhenAny(read, exited).WaitAsync(stop).ConfigureAwait(false) != read)
+        {
+            _isEnding = true;
+            _ended.CancelAfter(GracePeriod);
+        }
+
+        try
+        {
+            return await read.WaitAsync(ended).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            // On a busy thread pool, the timer can fire before a read that has data completes.
+            var hasData = isReadable?.Invoke() ?? (!_isDrained && await CompletesSoonAsync(read, stop).ConfigureAwait(false));
+            return hasData || read.IsCompleted ? await read.ConfigureAwait(false) : 0;
+        }
     }
 }
