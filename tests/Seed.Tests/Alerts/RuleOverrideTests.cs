@@ -14,6 +14,18 @@ public sealed class RuleOverrideTests : IDisposable
 
     public void Dispose() => File.Delete(_path);
 
+    [Theory]
+    [InlineData("backup", true)]
+    [InlineData("apt-daily", false)]
+    [InlineData("apt-daily-upgrade", false)]
+    [InlineData("dnf-makecache", false)]
+    [InlineData("plocate-updatedb", false)]
+    public void Short_runs_of_system_maintenance_jobs_do_not_alert_by_default(string job, bool isCovered)
+    {
+        var condition = Assert.IsType<ThresholdCondition>(DefaultRules.Set.Find("job-short")!.Condition);
+        Assert.Equal(isCovered, condition.Attributes.Fit(_ => job));
+    }
+
     [Fact]
     public void A_node_has_its_own_threshold_and_clear_follows()
     {
