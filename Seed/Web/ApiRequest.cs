@@ -43,7 +43,10 @@ internal sealed class ApiRequest(HttpContext http, IActorRef door, TimeProvider 
 
     public void LinkNext(string address) => http.Response.Headers.Link = $"<{address}>; rel=\"next\"";
 
-    public Task<T> AskAsync<T>(object question, TimeSpan? patience = null) => door.AskAsync<T>(question, Gone, patience);
+    /// <exception cref="BadHttpRequestException">The seed refuses, or its actors have stopped.</exception>
+    public Task<T> AskAsync<T>(object question, TimeSpan? patience = null) => door is ActorRefWithCell { Underlying.IsTerminated: true }
+        ? throw new BadHttpRequestException("this seed is drained or stopping; use another seed", StatusCodes.Status503ServiceUnavailable)
+        : door.AskAsync<T>(question, Gone, patience);
 
     /// <summary>Reads the body, whatever type the client gives it.</summary>
     public async Task<T> ReadAsync<T>()

@@ -45,6 +45,16 @@ public sealed class WebServerTests : WebTestKit
     }
 
     [Fact]
+    public async Task The_API_of_a_drained_seed_says_so_instead_of_timing_out()
+    {
+        SignIn();
+        await _door.GracefulStop(TimeSpan.FromSeconds(30));
+        using var response = await Http.GetAsync(At($"/api/v1/nodes/{Node}"));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
+        Assert.Contains("drained", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_link_opens_the_pages_to_the_browser_that_used_it()
     {
         Invite(Guests);
