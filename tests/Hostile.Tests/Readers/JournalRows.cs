@@ -58,7 +58,8 @@ internal sealed class JournalRows : IHostileInput
         {
             if (field.IsMap)
             {
-                ((System.Collections.IDictionary)field.Accessor.GetValue(message)).Add("key", ValueOf(field.MessageType.Fields[2], depth));
+                var key = field.MessageType.Fields[1] is { FieldType: not FieldType.String } typed ? ValueOf(typed, depth)! : "key";
+                ((System.Collections.IDictionary)field.Accessor.GetValue(message)).Add(key, ValueOf(field.MessageType.Fields[2], depth));
             }
             else if (ValueOf(field, depth) is { } value)
             {
