@@ -8,6 +8,14 @@ namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 /// </summary>
 internal static class JobFile
 {
+    /// <summary>Part of the file format, so they must not change with the names of the enum's members.</summary>
+    private static readonly Dictionary<JobSource, string> SourceNames = new()
+    {
+        [JobSource.Local] = "Local",
+        [JobSource.Api] = "Api",
+        [JobSource.Timer] = "Timer",
+    };
+
     public static ImmutableSortedDictionary<string, Job> Read(string? file, long nowMs, Action<string> log)
     {
         var jobs = ImmutableSortedDictionary.Create<string, Job>(StringComparer.Ordinal);
@@ -38,7 +46,7 @@ internal static class JobFile
 
         var lines = jobs.SelectMany(job => job.Runs
             .Select(run => Invariant($"{job.Name}\t{run.StartedMs}\t{run.EndedMs}\t{run.ExitCode}\n"))
-            .Prepend($"{job.Name}\tsource\t{job.Source}\n")
+            .Prepend($"{job.Name}\tsource\t{SourceNames[job.Source]}\n")
             .Prepend(Invariant($"{job.Name}\t{job.SinceMs}\t{job.LongestPauseMs}\t{job.UsualPauseMs}\tjob\n")));
         try
         {
@@ -53,7 +61,7 @@ internal static class JobFile
     /// <summary>Null if the line is damaged or of an unknown kind.</summary>
     private static Job? Apply(Job job, string[] words, long nowMs)
     {
-        if (words is ["source", var name] && Enum.TryParse<JobSource>(name, out var source))
+        if (words is ["source", var name] && SourceNames.FirstOrDefault(s => s.Value == name) is { Value: not null, Key: var source })
         {
             return job with { Source = source };
         }
