@@ -55,7 +55,14 @@ internal static class MaintenanceCommand
 
             if (Of(every).Length == 0)
             {
-                return AnnounceAsync(run, nodes, time, Of(why));
+                return Of(at).Length == 0
+                    ? AnnounceAsync(run, nodes, time, Of(why))
+                    : throw new UsageError("--at requires --every; without both, the maintenance starts now");
+            }
+
+            if (Of(at).Length == 0)
+            {
+                throw new UsageError("--every requires a start time, such as --at 02:00");
             }
 
             var inZone = Of(zone) is { Length: > 0 } chosen ? chosen : run.Context.Time.LocalTimeZone.Id;

@@ -36,6 +36,7 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string At, st
         problem = !TryClock(At, out var from) ? $"\"{At}\" is no time of the day such as 02:00"
             : !HoconUnits.TryDuration(For, out var length) || length <= TimeSpan.Zero || length > MaxLength
                 ? $"\"{For}\" is no length of up to {MaxLength.Days} days, such as 2h or 3d"
+            : length < TimeSpan.FromMinutes(1) ? $"\"{For}\" is shorter than a minute; write a unit, as in 2h"
             : null;
         if (problem is not null)
         {

@@ -136,6 +136,9 @@ public sealed class AvailabilityTests
         await fleet.StartSeedAsync();
         var a = fleet.StartAgent("a");
         await fleet.UntilStateAsync("a", "up");
+        var later = await RunningProgram.RunAsync(
+            Programs.Seed, fleet.Folder, "maintenance", "a", "--at", "23:00", "--for", "1h", "--data", fleet.Data);
+        Assert.Equal((2, true), (later.ExitCode, later.Error.Contains("--at requires --every")));
         await fleet.SeedAsync("maintenance", "a", "--for", "2h", "--why", "new disk", "--port", $"{fleet.Port}");
 
         a.Signal(RunningProgram.SigTerm);

@@ -22,6 +22,13 @@ public sealed class RepeatedMaintenanceTests
     }
 
     [Fact]
+    public void A_length_without_a_unit_is_refused_instead_of_becoming_a_whole_day()
+    {
+        Assert.Null(new Client.MaintenanceDraft("web-*", "sunday", "18:00", "2", "UTC", "").ToCommand("a", "ann", out var problem));
+        Assert.Contains("write a unit", problem);
+    }
+
+    [Fact]
     public void Each_time_the_nodes_that_it_names_may_be_away_until_its_end()
     {
         Assert.Null(Due());
