@@ -179,6 +179,7 @@ public sealed class BackupFileTests : FolderTest
     }
 
     [Fact]
+    [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
     public void A_read_only_backup_without_checksums_gives_a_private_writable_database_without_keys()
     {
         MakeDatabase();
