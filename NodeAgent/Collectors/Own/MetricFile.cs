@@ -39,7 +39,7 @@ internal sealed class MetricFile(string path, ILocalPrograms programs)
         }
     }
 
-    // Whoever can write to the folder can link to any file that the agent's user can read, such as a receiver's token.
+    // A user who can write to the folder can link to any file that the agent's user can read, such as a receiver's token.
     private bool IsPublic(SafeFileHandle file) => new FileInfo(path).LinkTarget is null
         && (OperatingSystem.IsWindows() || File.GetUnixFileMode(file).HasFlag(UnixFileMode.OtherRead));
 
