@@ -28,6 +28,7 @@ public sealed class PodmanRestartTests : IDisposable
         finally
         {
             service.Kill();
+            await service.WaitForExitAsync();
             await RunAsync(script, "stop", $"{_tree.Root}/engine");
         }
 
