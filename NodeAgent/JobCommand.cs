@@ -55,15 +55,20 @@ internal sealed class JobCommand(ProgramContext context)
             var (job, config) = (new JobCommand(root.Context), arguments.GetValue<string>("--config"));
             var (first, rest) = (arguments.GetRequiredValue(name), arguments.GetValue(command) ?? []);
             return arguments.GetValue(forget) ? job.ForgetAsync(first, config)
-                : IsNameMissing(arguments, rest) ? job.RunAsync("", [first, .. rest], config)
+                : IsNameMissing(arguments, first, rest, root.Context) ? job.RunAsync("", [first, .. rest], config)
                 : rest.Length > 0 ? job.RunAsync(first, rest, config)
                 : throw new UserError($"{Usage}; see NodeAgent --help") { ExitCode = ExitCodes.Usage };
         });
     }
 
-    // An empty variable in `job $NAME -- ssh host reboot` must not make "ssh" the name and run `host reboot`.
-    private static bool IsNameMissing(ParseResult arguments, string[] command) =>
-        arguments.Tokens.SkipWhile(t => t.Type != TokenType.DoubleDash).Skip(1).Count() > command.Length;
+    /// <inheritdoc cref="JobArguments.Normalize"/>
+    public static string[] NormalizeArguments(ProgramContext context, string[] args) =>
+        JobArguments.Normalize(args, new JobCommand(context).Warn);
+
+    // `job -- NAME COMMAND` is valid, but an empty variable in `job $NAME -- ssh host reboot` must not run `host reboot`.
+    private static bool IsNameMissing(ParseResult arguments, string first, string[] rest, ProgramContext context) =>
+        arguments.Tokens.SkipWhile(t => t.Type != TokenType.DoubleDash).Skip(1).Count() > rest.Length
+        && (rest.Length == 0 || JobArguments.StartsCommand(first, context.Environment));
 
     private async Task<int> ForgetAsync(string name, string? config)
     {
@@ -78,9 +83,11 @@ internal sealed class JobCommand(ProgramContext context)
     private async Task<int> RunAsync(string name, string[] command, string? config)
     {
         var agent = await FindAgentAsync(config).ConfigureAwait(false);
+        var assignments = JobArguments.CountAssignments(command);
+        var program = command[assignments];
         if (!JobBook.IsValidName(name))
         {
-            name = SafeName.Of(name.Length > 0 ? name : Path.GetFileName(command[0]), JobBook.MaxNameLength);
+            name = SafeName.Of(name.Length > 0 ? name : Path.GetFileName(program), JobBook.MaxNameLength);
             Warn($"a job name must have 1 to {JobBook.MaxNameLength} characters and no control characters; using \"{name}\"");
         }
 
@@ -95,12 +102,13 @@ internal sealed class JobCommand(ProgramContext context)
         ChildExit exit;
         try
         {
-            exit = unix?.Run(command, context.Environment, errors) ?? await RunOnWindowsAsync(command, errors).ConfigureAwait(false);
+            exit = unix?.Run(command, assignments, context.Environment, errors)
+                ?? await RunOnWindowsAsync(command, assignments, errors).ConfigureAwait(false);
         }
         catch (Exception e) when (e is Win32Exception or InvalidOperationException)
         {
-            Warn($"{command[0]}: {e.Message}");
-            errors.Append(Encoding.UTF8.GetBytes($"{command[0]}: {e.Message}"));
+            Warn($"{program}: {e.Message}");
+            errors.Append(Encoding.UTF8.GetBytes($"{program}: {e.Message}"));
             exit = new ChildExit(e is Win32Exception { NativeErrorCode: not ChildProcess.NotFound } ? CannotExecute : NotFound, 0);
         }
 
@@ -124,11 +132,17 @@ internal sealed class JobCommand(ProgramContext context)
         return exit.Code;
     }
 
-    private async Task<ChildExit> RunOnWindowsAsync(string[] command, JobOutput errors)
+    private async Task<ChildExit> RunOnWindowsAsync(string[] command, int assignments, JobOutput errors)
     {
         // Windows sends Ctrl+C to every process of the console, so this one only has to outlive the command.
         using var signals = new ProgramSignals(_ => { }, forceExit: _ => { });
-        using var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true })!;
+        var start = new ProcessStartInfo(command[assignments], command[(assignments + 1)..]) { RedirectStandardError = true };
+        foreach (var parts in command.Take(assignments).Select(assignment => assignment.Split('=', 2)))
+        {
+            start.Environment[parts[0]] = parts[1];
+        }
+
+        using var process = Process.Start(start)!;
         var copying = CopyErrorsAsync(process.StandardError.BaseStream, errors);
         await process.WaitForExitAsync().ConfigureAwait(false);
 

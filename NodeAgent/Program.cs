@@ -11,5 +11,6 @@ ForeignAuthorities.Hide();
 
 // The composition root: the real clock, dice and console.
 var context = ProgramContext.OfThisProcess("NodeAgent", TimeProvider.System, new Random());
+args = JobCommand.NormalizeArguments(context, args);
 return await (OperatingSystem.IsWindows() ? WindowsProgram.RunAsync(context, args) : AgentCommand.Build(context).RunAsync(args))
     .ConfigureAwait(false);

@@ -5,13 +5,7 @@ set -eu
 program=@PREFIX@/lib/clustermonitor/@PROGRAM@/@PROGRAM@
 if [ -z "${MONITOR_CONFIG+set}" ] && [ -r @STATE@ ]; then
     if [ "@PART@ ${1-}" = "agent job" ]; then
-        # An option instead of the variable, which the job's command would inherit.
-        for argument; do
-            case $argument in
-                --) break ;;
-                --config | --config[=:]*) exec "$program" "$@" ;;
-            esac
-        done
+        # An option instead of the variable, which the job's command would inherit. A later --config overrides it.
         exec "$program" --config @CONFIG@/@PART@.conf "$@"
     fi
     export MONITOR_CONFIG=@CONFIG@/@PART@.conf

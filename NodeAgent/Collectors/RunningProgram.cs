@@ -37,7 +37,8 @@ internal sealed class RunningProgram(ProgramOutput output, ProgramOutput errors,
         process.Dispose();
     }
 
-    private void Kill()
+    /// <summary>Kills the program, and the background processes that it has left behind.</summary>
+    public void Kill()
     {
         if (Interlocked.Exchange(ref _killed, 1) == 0)
         {

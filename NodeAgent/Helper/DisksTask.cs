@@ -168,6 +168,7 @@ internal static class DisksTask
         // The Kingston A400 with firmware 03070009 is in this family too, but only its normalized value is the remaining life.
         var isPhison = (Text(root, "model_family")?.StartsWith("Phison", StringComparison.Ordinal) ?? false)
             && Text(root, "firmware_version") != "03070009";
+        var isSbfk = Text(root, "firmware_version")?.StartsWith("SBFK", StringComparison.Ordinal) ?? false;
         return LifeLeft
             .SelectMany(name => attributes.Where(a => Text(a, "name") == name))
             .Select(a => (Text(a, "name"), Number(a, "value")) switch
@@ -180,6 +181,9 @@ internal static class DisksTask
 
                 // Depending on the firmware, the normalized value counts up or stays at 100.
                 ("SSD_Life_Left", _) when isPhison && RawValue(a) is > 0 and <= 100 and var raw => raw,
+
+                // SBFK firmware always fills in the raw value, so 0 means worn out. Other firmware may leave it unused.
+                ("SSD_Life_Left", _) when isPhison && isSbfk && RawValue(a) == 0 => 0,
 
                 // Some firmware keeps this normalized value constant.
                 ("Remaining_Lifetime_Perc", 0 or 100) when RawValue(a) is > 0 and <= 100 and var raw => raw,

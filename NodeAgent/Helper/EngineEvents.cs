@@ -12,7 +12,7 @@ internal static class EngineEvents
 
     // Podman's name for "die" is "died".
     private static readonly string Filters =
-        Uri.EscapeDataString("""{"type":["container"],"event":["start","die","died","kill","stop","restart"]}""");
+        Uri.EscapeDataString("""{"type":["container"],"event":["start","die","died","kill","stop","restart","remove"]}""");
 
     /// <summary>Docker ends the response at <c>until</c>. Podman 4.3 drops events with that parameter, but has <c>stream</c>.</summary>
     public static string Query(EventWindow window, bool isPodman) =>
@@ -37,8 +37,9 @@ internal static class EngineEvents
             var actor = message.GetProperty("Actor");
             var attributes = actor.GetProperty("Attributes");
             var exitCode = ContainerEngines.Text(attributes, "exitCode");
+            var isOomKilled = ContainerEngines.Text(attributes, "oomKilled") == "true"; // recent Podman versions only
             if (message.GetProperty("time").TryGetInt64(out var time) && time >= window.Since && time < window.Until
-                && ActionOf(ContainerEngines.Text(message, "Action"), exitCode, isPodman) is { } action)
+                && ActionOf(ContainerEngines.Text(message, "Action"), exitCode, isPodman, isOomKilled) is { } action)
             {
                 events.Add(new ContainerEvent(time, action, ContainerEngines.Text(actor, "ID"), ContainerEngines.Text(attributes, "name")));
             }
@@ -47,7 +48,7 @@ internal static class EngineEvents
         return events;
     }
 
-    private static ContainerAction? ActionOf(string action, string exitCode, bool isPodman) => (action, exitCode) switch
+    private static ContainerAction? ActionOf(string action, string exitCode, bool isPodman, bool isOomKilled) => (action, exitCode) switch
     {
         ("start", _) => ContainerAction.Start,
         ("kill" or "stop", _) => ContainerAction.Stop,
@@ -57,7 +58,8 @@ internal static class EngineEvents
         ("die", "0" or Interrupted or Terminated) => null,
 
         // "podman rm --force", with which Quadlet stops a container, may log no "stop". Docker logs a "kill" for each signal.
-        ("die", Killed) when isPodman => null,
+        ("die", Killed) when isPodman && !isOomKilled => ContainerAction.Killed,
+        ("remove", _) when isPodman => ContainerAction.Remove,
         ("die", _) => ContainerAction.Fail,
         _ => null,
     };

@@ -18,6 +18,12 @@ internal enum ContainerAction
 
     /// <summary>The main process exited with an error.</summary>
     Fail,
+
+    /// <summary>Podman only: SIGKILL ended the main process. That is a failure unless it is part of a forced removal.</summary>
+    Killed,
+
+    /// <summary>Podman only: the container was removed.</summary>
+    Remove,
 }
 
 /// <param name="Time">Unix seconds.</param>

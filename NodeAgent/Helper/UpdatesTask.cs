@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using System.Text.Json.Nodes;
 
 namespace ClusterMonitor.NodeAgent.Helper;
@@ -32,19 +33,33 @@ internal static class UpdatesTask
 
         if (MachineTool.Find(root, "dnf") is { } dnf)
         {
-            const int SomeWait = 100;
-
-            // Version locks are a plugin in dnf 4, and part of the excludes in dnf5.
-            string[] ignoreLocks = File.Exists($"{root}/etc/dnf/versionlock.toml") ? ["--setopt=disable_excludes=*"]
-                : File.Exists($"{root}/etc/dnf/plugins/versionlock.list") ? ["--disableplugin=versionlock"]
-                : [];
-            string[] check = ["-C", "-q", .. ignoreLocks, "check-update"];
-            var all = ReadDnf(await Run(dnf, SomeWait, check).ConfigureAwait(false));
-            var security = all == 0 ? 0 : ReadDnf(await Run(dnf, SomeWait, [.. check, "--security"]).ConfigureAwait(false));
+            var all = await CountDnfAsync(dnf).ConfigureAwait(false);
+            var security = all == 0 ? 0 : await CountDnfAsync(dnf, "--security").ConfigureAwait(false);
             return new UpdateFacts(security, all - security);
         }
 
         return MachineTool.Find(root, "apk") is { } apk ? ReadApk(await Run(apk, 0, "version", "-l", "<").ConfigureAwait(false)) : null;
+
+        async Task<int> CountDnfAsync(MachineTool tool, params string[] filter)
+        {
+            const int SomeWait = 100;
+
+            // Version locks are a plugin in dnf 4. dnf5 can only disable them together with all excludes, which takes a second query.
+            var locks = ReadDnf5Locks($"{root}/etc/dnf/versionlock.toml");
+            var hasPlugin = locks is null && File.Exists($"{root}/etc/dnf/plugins/versionlock.list");
+            var updates = await ListAsync(hasPlugin ? ["--disableplugin=versionlock"] : []).ConfigureAwait(false);
+            if (locks is not { Count: > 0 })
+            {
+                return updates.Count;
+            }
+
+            var unfiltered = await ListAsync(["--setopt=disable_excludes=*"]).ConfigureAwait(false);
+            return updates.Count + unfiltered.Except(updates).Count(package => locks.Exists(
+                pattern => FileSystemName.MatchesSimpleExpression(pattern, package.AsSpan(0, package.LastIndexOf('.')), false)));
+
+            async Task<List<string>> ListAsync(string[] options) =>
+                ReadDnf(await Run(tool, SomeWait, ["-C", "-q", .. options, "check-update", .. filter]).ConfigureAwait(false));
+        }
 
         async Task<string> Run(MachineTool tool, int alsoGood, params string[] arguments)
         {
@@ -67,14 +82,27 @@ internal static class UpdatesTask
     /// <summary>
     /// Lines such as "openssl.x86_64    1:3.2.2-9.fc41    updates"; what replaces other packages is listed again behind them.
     /// </summary>
-    public static int ReadDnf(string output) => output
+    /// <returns>The packages, as NAME.ARCH.</returns>
+    public static List<string> ReadDnf(string output) => output
         .Split('\n')
         .TakeWhile(l => !l.StartsWith("Obsoleting", StringComparison.OrdinalIgnoreCase))
-        .Count(l => l.Length > 0 && !char.IsWhiteSpace(l[0]) && l.Split(' ')[0].Contains('.', StringComparison.Ordinal));
+        .Where(l => l.Length > 0 && !char.IsWhiteSpace(l[0]))
+        .Select(l => l.Split(' ')[0])
+        .Where(package => package.Contains('.', StringComparison.Ordinal))
+        .ToList();
 
     /// <summary>Lines such as "openssl-3.3.2-r1 &lt; 3.3.3-r0". Alpine doesn't mark what is about security.</summary>
     public static UpdateFacts ReadApk(string output) =>
         new(null, output.Split('\n').Count(l => l.Contains(" < ", StringComparison.Ordinal)));
+
+    /// <summary>The name patterns of locked packages, from lines such as <c>name = "openssl"</c>. Null if there is no file.</summary>
+    private static List<string>? ReadDnf5Locks(string path) => !File.Exists(path) ? null :
+    [
+        .. File.ReadLines(path)
+            .Select(line => line.Split('#')[0].Split('=', 2, StringSplitOptions.TrimEntries))
+            .Where(parts => parts is ["name", _])
+            .Select(parts => parts[1].Trim('"', '\'')),
+    ];
 }
 
 /// <param name="Security">Updates that wait and close a hole; null: the distribution doesn't mark them.</param>

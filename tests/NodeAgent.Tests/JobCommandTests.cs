@@ -34,6 +34,8 @@ public sealed class JobCommandTests : IDisposable
     [InlineData("echo input | $JOB sh -c 'cat; echo extra >&7' 7>&1")]
     [InlineData("touch data; $JOB ./data 2>/dev/null; echo $?; $JOB no-such-program 2>/dev/null; echo $?")]
     [InlineData("$JOB sh -c 'echo lost >&2; echo ran; exit 4' 2>&-; echo $?")]
+    [InlineData("A=0 $JOB A=1 B=\"$(printf 'x=\\366')\" printenv A B | od -An -c")]
+    [InlineData("mkdir bin; echo 'echo found' >bin/own; chmod +x bin/own; $JOB PATH=bin own")]
     public async Task The_command_behaves_as_it_does_behind_env(string script) =>
         Assert.Equal(await RunAsync(script.Replace("$JOB", "env")), await RunAsync(script));
 
@@ -64,10 +66,22 @@ public sealed class JobCommandTests : IDisposable
     [Theory]
     [InlineData("echo uname", "uname\n")]
     [InlineData("echo", "\n")]
+    [InlineData("A=1 echo uname", "uname\n")]
     public async Task Without_a_name_the_whole_command_runs(string command, string output)
     {
         Assert.EndsWith($"using \"echo\"\n{output}", await RunAsync($"./agent job $UNSET -- {command}"));
         Assert.Equal((0, "echo"), (LastRun().ExitCode, _jobs.All.Single().Name));
+    }
+
+    [Theory]
+    [InlineData("job -- nightly echo ran", "ran\n")]
+    [InlineData("job nightly echo --config a --data b --log-level c -- -h", "--config a --data b --log-level c -- -h\n")]
+    [InlineData("--config missing job --config=missing nightly --config empty -- echo ran", "ran\n")]
+    [InlineData("job nightly --config $UNSET -- echo ran", "NodeAgent: ignoring --config: it must not be empty\nran\n")]
+    public async Task The_command_runs_with_all_its_arguments(string arguments, string output)
+    {
+        Assert.Equal(output, await RunAsync($"touch empty; ./agent {arguments}"));
+        Assert.Equal((0, "nightly"), (LastRun().ExitCode, _jobs.All.Single().Name));
     }
 
     [Fact]

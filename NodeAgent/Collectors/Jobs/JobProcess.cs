@@ -64,12 +64,22 @@ internal sealed unsafe partial class JobProcess : IDisposable
     }
 
     /// <summary>Returns when the command exits, even if it leaves processes behind.</summary>
+    /// <param name="assignments">The number of leading <c>NAME=value</c> arguments, which go into the environment.</param>
     /// <exception cref="Win32Exception">The command cannot be started.</exception>
-    public ChildExit Run(string[] command, IReadOnlyDictionary<string, string> environment, JobOutput errors)
+    public ChildExit Run(string[] command, int assignments, IReadOnlyDictionary<string, string> environment, JobOutput errors)
     {
         // The runtime and this program change the environment, and .NET strings lose bytes that are not UTF-8.
         var managed = ChildStartInfo.Create(command, environment);
-        var start = new ChildStartInfo(RawCommand(managed.Command), ReadProcList("environ") ?? managed.Environment)
+        var arguments = RawCommand(managed.Command);
+        var variables = ReadProcList("environ") ?? [.. managed.Environment];
+        foreach (var assignment in arguments.Take(assignments))
+        {
+            var prefix = assignment[..(Array.IndexOf(assignment, (byte)'=') + 1)];
+            variables.RemoveAll(variable => variable.AsSpan().StartsWith(prefix));
+            variables.Add(assignment);
+        }
+
+        var start = new ChildStartInfo(arguments[assignments..], variables)
         {
             Input = ChildStream.Inherit,
             Output = ChildStream.Inherit,

@@ -143,8 +143,11 @@ internal sealed record Ups(string Name, IReadOnlyDictionary<string, string> Valu
         var hasNoInput = Decimal("input.voltage", 2) is >= 0 and < MinInputVoltage;
         var isTesting = ReportsTest && !IsTestFlagStale && !hasNoInput;
 
+        // If a unit reports both OL and OB, the last one wins, as in parse_status of NUT's clients/upsmon.c.
+        var isOnBattery = status?.LastOrDefault(word => word is "OL" or "OB") == "OB";
+
         // Some units (CyberPower UT) report OL DISCHRG during an outage, others while they top up the battery; see usbhid-ups(8).
-        var isOutage = status is null ? (bool?)null : (status.Contains("OB") && !isTesting) || (status.Contains("DISCHRG") && hasNoInput);
+        var isOutage = status is null ? (bool?)null : (isOnBattery && !isTesting) || (status.Contains("DISCHRG") && hasNoInput);
         (string, string)[] who = [("type", "ups"), ("device", Device)];
         into.Gauge("hw.battery.charge", "1", -4, Decimal("battery.charge", 2), who);
         into.Gauge("hw.battery.time_left", "s", 0, Decimal("battery.runtime", 0), who);

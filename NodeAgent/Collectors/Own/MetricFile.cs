@@ -5,25 +5,40 @@ namespace ClusterMonitor.NodeAgent.Collectors.Own;
 /// <summary>A <c>*.prom</c> file, in the format of node_exporter's textfile collector.</summary>
 internal sealed class MetricFile(string path, ILocalPrograms programs)
 {
-    private (DateTime Written, long Length)? _stamp;
+    /// <summary>
+    /// The total size of a folder's large files. Parsing allocates many times a file's size before <see cref="SeriesBudget"/> trims the
+    /// result, and the garbage collector frees that late.
+    /// </summary>
+    public const long MaxFolderBytes = 8 << 20;
+
+    // Files up to this size are exempt, so that large files cannot crowd them out.
+    private const int SmallFileBytes = 32 * 1024;
+
+    private const string OverBudget = "skipped: the files above 32 KiB in its folder exceed 8 MiB in total; remove or shrink some";
+
+    private (DateTime Written, long Length, bool Fits)? _stamp;
 
     /// <summary>Parses the file if it has changed, or if <paramref name="force"/> is set. Otherwise returns null.</summary>
-    public OwnSource? Read(bool force)
+    /// <param name="budget">What remains of <see cref="MaxFolderBytes"/> in this scan. An unchanged file is charged too.</param>
+    public OwnSource? Read(bool force, ref long budget)
     {
         var name = Path.GetFileName(path);
         try
         {
             // The handle describes the target of a symbolic link; FileInfo would describe the link.
             using var file = programs.Open(path);
-            var stamp = (Written: File.GetLastWriteTimeUtc(file), Length: RandomAccess.GetLength(file));
+            var length = RandomAccess.GetLength(file);
+            var cost = length is > SmallFileBytes and <= OpenMetricsText.MostBytes ? length : 0;
+            var stamp = (Written: File.GetLastWriteTimeUtc(file), Length: length, Fits: cost <= budget);
+            budget -= stamp.Fits ? cost : 0;
             if (stamp == _stamp && !force)
             {
                 return null;
             }
 
             var readAt = new ReadingTime(stamp.Written.Ticks / TimeSpan.TicksPerMillisecond, IsPushed: true);
-            var source = stamp.Length > OpenMetricsText.MostBytes
-                ? new OwnSource(name, [], OpenMetricsText.TooLarge)
+            var source = stamp.Length > OpenMetricsText.MostBytes ? new OwnSource(name, [], OpenMetricsText.TooLarge)
+                : !stamp.Fits ? new OwnSource(name, [], OverBudget)
                 : OpenMetricsText.Read(name, ReadAll(file, stamp.Length), readAt, quotesText: IsPublic(file));
             _stamp = stamp;
             return source with { WrittenAt = stamp.Written };

@@ -91,11 +91,12 @@ internal sealed class MetricFolder(string path, bool runsPrograms, SourceStore s
             store.Put(path, Self, new OwnSource(path, [], error));
         }
 
+        var budget = MetricFile.MaxFolderBytes;
         foreach (var name in names)
         {
             try
             {
-                Update(name, tick, stop);
+                Update(name, tick, ref budget, stop);
             }
             catch (Exception e)
             {
@@ -133,13 +134,13 @@ internal sealed class MetricFolder(string path, bool runsPrograms, SourceStore s
             CultureInfo.InvariantCulture, $"{skipped} files after {SafeName.Of(names.Max!, 60)} are skipped: the limit is {MaxSources}");
     }
 
-    private void Update(string name, long tick, CancellationToken stop)
+    private void Update(string name, long tick, ref long budget, CancellationToken stop)
     {
         var file = Path.Combine(path, name);
         if (IsTextfile(name))
         {
             var textfile = _files.GetValueOrDefault(name) ?? (_files[name] = new MetricFile(file, programs));
-            if (textfile.Read(force: store.HasMoreRoomFor(path, name)) is { } source)
+            if (textfile.Read(force: store.HasMoreRoomFor(path, name), ref budget) is { } source)
             {
                 store.Put(path, name, source);
             }

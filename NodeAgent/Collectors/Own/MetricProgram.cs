@@ -121,6 +121,8 @@ internal sealed class MetricProgram(string path, Action<OwnSource> publish, ILoc
             result = new OwnSource(_name, [], Clean(e.Message));
         }
 
+        // Background processes would accumulate with each run, and count towards the agent's memory limit.
+        program.Kill();
         if (!cancelled.IsCancellationRequested)
         {
             publish(result);

@@ -134,6 +134,29 @@ public sealed class ContainerStatusTests : IDisposable
         Assert.Equal(0, _host.Values[Unhealthy]);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_dead_container_is_unhealthy_until_it_is_removed(bool wasMeasured)
+    {
+        Run("db");
+        var shop = wasMeasured ? Run("shop") : _docker.Run("shop");
+        _host.Run(5);
+        _docker.Exit(shop, 137);
+        shop.State = "dead";
+        if (wasMeasured)
+        {
+            _host.RemoveCgroup(CgroupOf(shop));
+        }
+
+        _host.Run(70);
+        Assert.Equal(1, _host.Values[Unhealthy]);
+
+        _docker.Remove(shop);
+        _host.Run(70);
+        Assert.Equal(0, _host.Values[Unhealthy]);
+    }
+
     [Fact]
     public void An_unhealthy_container_has_columns_beside_the_busiest_fifty()
     {

@@ -32,6 +32,35 @@ public sealed class CustomBudgetTests : IDisposable
     }
 
     [Fact]
+    public async Task Large_files_past_the_folders_budget_are_named_and_read_when_there_is_room()
+    {
+        for (var n = 0; n < 9; n++)
+        {
+            _rig.Tree.With($"metrics/{n}.prom", $"large_{n} 1\n#".PadRight(1 << 20, 'x'));
+        }
+
+        _rig.Tree.With("metrics/z.prom", "small 1\n");
+        using var set = await _rig.LoadAsync();
+        Assert.StartsWith("8.prom (skipped: ", Assert.Single(set.Failed), StringComparison.Ordinal);
+        Assert.Equal((1, double.NaN, 1), (Value(set, "large_7"), Value(set, "large_8"), Value(set, "small")));
+
+        File.Delete(Path.Combine(_rig.Folder, "0.prom"));
+        UntilValue(set, "large_8", 1);
+    }
+
+    [Fact]
+    public async Task Background_processes_of_a_successful_program_are_killed()
+    {
+        _rig.Program("starts.sh", "#!/bin/sh\nsleep 60 >/dev/null 2>&1 &\necho child $!");
+        using var set = await _rig.LoadAsync();
+        var pid = (int)Value(set, "child");
+        Assert.InRange(pid, 2, int.MaxValue);
+
+        // A zombie has no executable.
+        Assert.True(SpinWait.SpinUntil(() => new FileInfo($"/proc/{pid}/exe").LinkTarget is null, TimeSpan.FromSeconds(10)));
+    }
+
+    [Fact]
     public void Parsed_files_together_stay_within_the_budget()
     {
         var store = new SourceStore();

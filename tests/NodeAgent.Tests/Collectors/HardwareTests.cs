@@ -180,6 +180,8 @@ public sealed class HardwareTests
     [InlineData("OL CHRG", 0, 0, 0)]
     [InlineData("OL LB", 0, 0, 0)] // some units claim a low battery for seconds (nut #2347)
     [InlineData("OB LB", 1, 1, 0)]
+    [InlineData("OL OB", 1, 0, 0)]
+    [InlineData("OB OL", 0, 0, 0)]
     [InlineData("OL RB", 0, 0, 1)]
     [InlineData("OB DISCHRG LB CAL", 0, 0, 0)]
     [InlineData("OL OFF CAL", 0, 0, 0)]

@@ -10,6 +10,33 @@ public sealed class PodmanRestartTests : IDisposable
 
     public void Dispose() => _tree.Dispose();
 
+    /// <summary>Podman 4.3 logs "die remove" for <c>rm --force</c>, and "die cleanup" after <c>kill -9</c>.</summary>
+    [Theory]
+    [InlineData("die cleanup start", 1, 1)]
+    [InlineData("die cleanup remove start", 30, 1)]
+    [InlineData("die remove start", 1, 0)]
+    [InlineData("die remove start", 1, 1, "true")]
+    [InlineData("kill die cleanup start", 1, 0)]
+    [InlineData("die stop cleanup start", 1, 0)]
+    public void Exit_code_137_is_a_failure_unless_the_container_was_stopped_or_removed(
+        string actions, int interval, int restarts, string oomKilled = "")
+    {
+        var tracker = new RestartTracker();
+        var (time, counted) = (0, 0);
+        foreach (var action in actions.Split(' '))
+        {
+            time += interval;
+            var line = $$$"""
+                {"Type":"container","Action":"{{{action}}}","time":{{{time}}},
+                "Actor":{"Attributes":{"name":"shop","exitCode":"137","oomKilled":"{{{oomKilled}}}"},"ID":"a"}}
+                """.ReplaceLineEndings("");
+            var events = EngineEvents.Parse(line, new EventWindow(time, time + 1), isPodman: true);
+            counted += tracker.Update(EngineReport.Empty with { Events = events }, time).Count;
+        }
+
+        Assert.Equal(restarts, counted);
+    }
+
     [FactWith("root own-mounts podman runc busybox")]
     public async Task A_real_engine_tells_crashes_from_planned_restarts()
     {

@@ -115,6 +115,7 @@ internal sealed class FakeDocker : IDisposable
         {
             "running" => container.Health.Length > 0 ? $"Up {age} ({container.Health})" : $"Up {age}",
             "restarting" => $"Restarting ({container.ExitCode}) {age} ago",
+            "dead" => "Dead",
             _ => $"Exited ({container.ExitCode}) {age} ago",
         };
     }

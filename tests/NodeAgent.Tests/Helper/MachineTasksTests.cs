@@ -72,6 +72,8 @@ public sealed class MachineTasksTests : IDisposable
     [Theory]
     [InlineData("Phison Driven SSDs", "SBFK71E0", "SSD_Life_Left", 2, 98, 98L)] // Kingston A400
     [InlineData("Phison Driven SSDs", "SBFK71E0", "SSD_Life_Left", 100, 6, 6L)]
+    [InlineData("Phison Driven SSDs", "SBFK71E0", "SSD_Life_Left", 100, 0, 0L)]
+    [InlineData("Phison Driven SSDs", "SAFC11.0", "SSD_Life_Left", 97, 0, 97L)]
     [InlineData("Phison Driven SSDs", "03070009", "SSD_Life_Left", 98, 2, 98L)]
     [InlineData("SandForce Driven SSDs", "1", "SSD_Life_Left", 96, 1, 96L)]
     [InlineData(null, "1", "Wear_Leveling_Count", 0, 14, null)]
@@ -148,11 +150,24 @@ public sealed class MachineTasksTests : IDisposable
     [InlineData("etc/dnf/versionlock.toml", "--setopt=disable_excludes=")]
     public async Task A_security_update_of_a_version_locked_package_is_counted(string locks, string option)
     {
-        _tree.With(locks, "");
+        _tree.With(locks, locks.EndsWith(".toml", StringComparison.Ordinal) ? Dnf5Lock("openssl") : "");
         Tool("dnf", $"""
             case "$*" in *{option}*) printf '\nopenssl.x86_64   1:3.2.2-6.el9_5   baseos\n'; exit 100 ;; esac
             """);
         Assert.Equal([new UpdateFacts(1, 0)], (await Run(UpdatesTask.RunAsync)).Select(UpdateFacts.Parse));
+    }
+
+    [Fact]
+    public async Task An_excluded_package_is_not_counted_when_dnf5_has_a_version_lock()
+    {
+        _tree.With("etc/dnf/versionlock.toml", Dnf5Lock("python3*"));
+        Tool("dnf", """
+            case "$*" in *--security) exit 0 ;; esac
+            case "$*" in *disable_excludes*) printf 'python3.12.x86_64 3.12.8-1 updates\nkernel.x86_64 6.12.4-200 updates\n' ;; esac
+            echo 'vim-minimal.x86_64 2:9.1-1.fc41 updates'
+            exit 100
+            """);
+        Assert.Equal([new UpdateFacts(0, 2)], (await Run(UpdatesTask.RunAsync)).Select(UpdateFacts.Parse));
     }
 
     [Fact]
@@ -171,6 +186,16 @@ public sealed class MachineTasksTests : IDisposable
     }
 
     public void Dispose() => _tree.Dispose();
+
+    private static string Dnf5Lock(string name) => $"""
+        version = "1.0"
+        [[packages]]
+        name = "{name}"
+        [[packages.conditions]]
+        key = "evr"
+        comparator = "="
+        value = "1-1"
+        """;
 
     private void Tool(string name, string script)
     {

@@ -46,6 +46,11 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
             FindOrAdd(restart, containers, now)?.AddRestarts(restart.Count, now);
         }
 
+        foreach (var dead in snapshot?.Containers.Values.Where(c => c.State == "dead") ?? [])
+        {
+            TrackDead(dead.Id, ContainerNames.Normalize(dead.Name), containers, now);
+        }
+
         foreach (var container in containers)
         {
             var name = container.Cgroup.Name;
@@ -67,6 +72,23 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
 
     private static bool HasEngineContainers(List<TrackedContainer> containers) =>
         containers.Exists(c => c.Ended is null && c.Cgroup.Name.HasEngine);
+
+    /// <summary>A dead container usually has no cgroup, and may have died before it was found or named.</summary>
+    private void TrackDead(string id, string name, List<TrackedContainer> containers, long now)
+    {
+        if (containers.Find(c => c.Cgroup.Name.Id == id) is { } known)
+        {
+            known.Name ??= UniqueName();
+        }
+        else if (containers.Count(c => c.Cgroup.Path.Length == 0) < MaxWithoutCgroup)
+        {
+            containers.Add(TrackedContainer.WithoutCgroup(tree, UniqueName(), now, id));
+        }
+
+        string UniqueName() => SafeName.Unlike(
+            name.Length > 0 ? name : new CgroupName(CgroupKind.Docker, id).FallbackName,
+            [.. containers.Select(c => c.Name).OfType<string>()]);
+    }
 
     private TrackedContainer? FindOrAdd(ContainerRestart restart, List<TrackedContainer> containers, long now)
     {

@@ -17,6 +17,9 @@ internal sealed class RestartTracker
     /// <summary>Seconds after a stop request in which a failure is attributed to it. A signal may also just reload the config.</summary>
     private const int MaxStopDuration = 2 * 60;
 
+    /// <summary>Seconds from SIGKILL to the removal within which both are attributed to <c>podman rm --force</c>.</summary>
+    private const int MaxRemovalDelay = 10;
+
     /// <summary>Seconds for which a count outlives its container, as one of several engines may miss some polls.</summary>
     private const int CountRetention = 60 * 60;
 
@@ -97,7 +100,16 @@ internal sealed class RestartTracker
 
                 return false;
 
-            case ContainerAction.Fail:
+            case ContainerAction.Remove:
+                if (_failures.GetValueOrDefault(name) is { Action: ContainerAction.Killed } killed
+                    && killed.Id == e.Id && e.Time - killed.Time <= MaxRemovalDelay)
+                {
+                    _failures.Remove(name);
+                }
+
+                return false;
+
+            case ContainerAction.Fail or ContainerAction.Killed:
                 if (!_stopRequests.TryGetValue(e.Id, out var requested) || e.Time - requested > MaxStopDuration)
                 {
                     _failures[name] = e;

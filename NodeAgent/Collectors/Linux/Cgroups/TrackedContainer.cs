@@ -45,15 +45,15 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long sinc
     /// <summary>Whether its engine or the kubelet reports its restarts. Otherwise they are inferred from its cgroup.</summary>
     public bool HasRestartSource { get; set; }
 
-    /// <summary>Whether its engine has ever reported a health status.</summary>
+    /// <summary>Whether its engine has ever reported a health status, or the state "dead".</summary>
     public bool HasHealthCheck { get; private set; }
 
-    /// <summary>1 while it runs and fails its health check; missing while its engine doesn't answer.</summary>
+    /// <summary>1 while it is dead, or runs and fails its health check; missing while its engine doesn't answer.</summary>
     public long Unhealthy { get; private set; } = MetricValue.Missing;
 
-    /// <summary>A container that is only known from its restarts.</summary>
-    public static TrackedContainer WithoutCgroup(CgroupTree tree, string name, long now) =>
-        new(tree, new Cgroup(new CgroupName(CgroupKind.Docker, ""), ""), now) { Name = name, Ended = now, HasRestartSource = true };
+    /// <summary>A container that is only known from its restarts, or from being dead.</summary>
+    public static TrackedContainer WithoutCgroup(CgroupTree tree, string name, long now, string id = "") =>
+        new(tree, new Cgroup(new CgroupName(CgroupKind.Docker, id), ""), now) { Name = name, Ended = now, HasRestartSource = true };
 
     public bool HasProblem(long now) => now - _lastProblem < ProblemRetention;
 
@@ -73,10 +73,10 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long sinc
     public void UpdateHealth(EngineSnapshot snapshot, long now)
     {
         var facts = snapshot.Containers.GetValueOrDefault(Cgroup.Name.Id);
-        HasHealthCheck |= facts is { Health.Length: > 0 };
+        HasHealthCheck |= facts is { Health.Length: > 0 } or { State: "dead" };
 
         // A stopped container keeps its last health status, and Docker calls a paused one unhealthy.
-        Unhealthy = facts is { State: "running", Health: "unhealthy" } ? 1
+        Unhealthy = facts is { State: "running", Health: "unhealthy" } or { State: "dead" } ? 1
             : facts is not null || (snapshot.Error is null && Ended is not null) ? 0
             : MetricValue.Missing;
         _lastProblem = Unhealthy == 1 ? now : _lastProblem;
