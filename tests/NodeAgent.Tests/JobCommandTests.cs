@@ -35,7 +35,7 @@ public sealed class JobCommandTests : IDisposable
     [InlineData("touch data; $JOB ./data 2>/dev/null; echo $?; $JOB no-such-program 2>/dev/null; echo $?")]
     [InlineData("$JOB sh -c 'echo lost >&2; echo ran; exit 4' 2>&-; echo $?")]
     [InlineData("A=0 $JOB A=1 B=\"$(printf 'x=\\366')\" printenv A B | od -An -c")]
-    [InlineData("mkdir bin; echo 'echo found' >bin/own; chmod +x bin/own; $JOB PATH=bin own")]
+    [InlineData("mkdir -p bin; echo 'echo found' >bin/own; chmod +x bin/own; $JOB PATH=bin own")]
     public async Task The_command_behaves_as_it_does_behind_env(string script) =>
         Assert.Equal(await RunAsync(script.Replace("$JOB", "env")), await RunAsync(script));
 
