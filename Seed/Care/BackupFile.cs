@@ -12,12 +12,13 @@ namespace ClusterMonitor.Seed.Care;
 internal static class BackupFile
 {
     private const string Table = "backup_file";
+    private const string IncrementalVacuum = "2";
 
     /// <summary>Writes a backup; the seed may be running.</summary>
     /// <param name="database">The SQLite file, or null if the history is on a server.</param>
-    /// <returns>Files of the folder that are not in it, each with the reason.</returns>
+    /// <returns>The files that are in the backup, and those that were left out.</returns>
     /// <exception cref="UserError">There is nothing to back up, or it can't be written.</exception>
-    public static IReadOnlyList<string> Write(DataFolder folder, string? database, string file, ProgramContext context)
+    public static FolderFiles Write(DataFolder folder, string? database, string file, ProgramContext context)
     {
         if (database is null && !File.Exists(folder.SeedCertificate.Authority))
         {
@@ -39,6 +40,9 @@ internal static class BackupFile
             throw new UserError($"there is no folder {folderOfFile}: make it, or name a file in another one");
         }
 
+        // Reading needs SQLite's shared-memory file next to the database. It does not exist while the seed is stopped.
+        var reserve = new DiskReserve(folder.Seed);
+        var usesReserve = database is not null && FileStamp.Of(database + "-shm").Length <= 0 && reserve.MakeRoom();
         var part = PartOf(file);
         try
         {
@@ -47,11 +51,22 @@ internal static class BackupFile
             progress.Watch(() => database is null ? 0 : Progress(part, database));
             var files = FolderFiles.Read(folder, database ?? folder.SeedDatabase);
             Write(connection, files.Files, file);
-            return files.LeftOut;
+            return files;
+        }
+        catch (SqliteException e) when (e.SqliteExtendedErrorCode == SQLitePCL.raw.SQLITE_IOERR_SHMSIZE)
+        {
+            throw new UserError($"can't read {database} because its disk is full: free 1 MiB on that disk and run the backup again", e);
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
             throw new UserError($"can't back up {database ?? folder.Path} to {file}: {e.Message}; make room, or name another file", e);
+        }
+        finally
+        {
+            if (usesReserve)
+            {
+                reserve.Refill();
+            }
         }
     }
 
@@ -67,7 +82,13 @@ internal static class BackupFile
 
             // Made here, so that it never exists with wider rights than these: it holds keys.
             FileModes.WriteAtomically(part, [], FileModes.OwnerFile);
-            HistoryDatabase.Execute(connection, "PRAGMA auto_vacuum = INCREMENTAL"); // of the copy, whatever the database has
+
+            // The copy inherits this mode. Setting it where it is already on writes to the source, which fails on a full disk.
+            if (Text(connection, "PRAGMA auto_vacuum") != IncrementalVacuum)
+            {
+                HistoryDatabase.Execute(connection, "PRAGMA auto_vacuum = INCREMENTAL");
+            }
+
             using (var command = connection.CreateCommand())
             {
                 command.CommandText = "VACUUM INTO @file";

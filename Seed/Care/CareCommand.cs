@@ -41,7 +41,8 @@ internal static class CareCommand
     {
         // Without --config the store is unknown, but the marker shows that the history is there.
         var database = File.Exists(run.Folder().StoreMarker) ? null : Database(run);
-        var leftOut = BackupFile.Write(run.Folder(), database, Path.GetFullPath(file), run.Context).ToList();
+        var files = BackupFile.Write(run.Folder(), database, Path.GetFullPath(file), run.Context);
+        var leftOut = files.LeftOut.ToList();
         if (Path.GetFullPath(run.RulesFile()) is var rules && !FolderFiles.IsInside(run.Folder().Path, rules))
         {
             leftOut.Add($"{rules}: it is outside the data folder");
@@ -53,6 +54,13 @@ internal static class CareCommand
         }
 
         leftOut.ForEach(item => run.Context.Error.WriteLine($"Not in the backup: {item}"));
+        if (!files.IsComplete)
+        {
+            throw new UserError(
+                $"the backup {Path.GetFullPath(file)} is incomplete: make the files and folders above readable, or move them out of "
+                    + $"{run.Folder().Path}, then back up to a new file");
+        }
+
         run.Context.Out.WriteLine($"Backed up to {Path.GetFullPath(file)}, {new FileInfo(file).Length / 1048576.0:0.0} MiB");
         return Task.FromResult(ExitCodes.Done);
     }

@@ -10,7 +10,8 @@ internal sealed record KeptFile(string Path, int Mode, byte[] Data);
 /// everything that people put there, such as rules, checks and secrets, is back after a restore.
 /// </summary>
 /// <param name="LeftOut">Files of people that are too large or can't be read, each with the reason.</param>
-internal sealed record FolderFiles(IReadOnlyList<KeptFile> Files, IReadOnlyList<string> LeftOut)
+/// <param name="IsComplete">False if anything is left out other than files above the size limit, which are excluded by design.</param>
+internal sealed record FolderFiles(IReadOnlyList<KeptFile> Files, IReadOnlyList<string> LeftOut, bool IsComplete)
 {
     /// <summary>Starts the name of a folder with files that a restore replaced. Such folders are not backed up.</summary>
     public const string AsidePrefix = "before-restore-";
@@ -34,13 +35,14 @@ internal sealed record FolderFiles(IReadOnlyList<KeptFile> Files, IReadOnlyList<
     /// <summary>Levels of subfolders. It also ends cycles of links.</summary>
     private const int MaxDepth = 5;
 
-    public static FolderFiles None { get; } = new([], []);
+    public static FolderFiles None { get; } = new([], [], IsComplete: true);
 
     /// <param name="database">The seed's database, which may be in the folder under any name.</param>
     /// <exception cref="IOException">A file of the seed itself can't be read; as <see cref="UnauthorizedAccessException"/>.</exception>
     public static FolderFiles Read(DataFolder folder, string database)
     {
         var (files, leftOut, room) = (new List<KeptFile>(), new List<string>(), (long)MostBytes);
+        var oversized = 0;
         foreach (var path in List(folder.Path, 0, leftOut).Where(p => IsNeeded(p) && !IsPartOf(database, p)))
         {
             if (IsOwn(folder, path))
@@ -50,6 +52,7 @@ internal sealed record FolderFiles(IReadOnlyList<KeptFile> Files, IReadOnlyList<
             else if (FileStamp.Of(path).Length is var length && length > Math.Min(LargestFile, room))
             {
                 leftOut.Add($"{path}: {(length > LargestFile ? "larger than 1 MiB" : "the files there have more than 16 MiB")}");
+                oversized += length > LargestFile ? 1 : 0;
             }
             else
             {
@@ -65,7 +68,7 @@ internal sealed record FolderFiles(IReadOnlyList<KeptFile> Files, IReadOnlyList<
             }
         }
 
-        return new FolderFiles(files, leftOut);
+        return new FolderFiles(files, leftOut, IsComplete: leftOut.Count == oversized);
     }
 
     public static bool IsNeeded(string path) =>

@@ -26,7 +26,7 @@ public sealed class BackupFileTests : FolderTest
         Add("seed/enrolment.json", 3 << 20);
         Add("film", 3 << 20);
         Add("secrets/mail", 9);
-        Assert.Equal([$"{Seed.Path}/film: larger than 1 MiB"], BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context));
+        Assert.Equal([$"{Seed.Path}/film: larger than 1 MiB"], BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context).LeftOut);
 
         BackupFile.Restore(Other, Other.SeedDatabase, Backup, Context);
         Assert.Equal(3 << 20, new FileInfo(Path.Combine(Other.Path, "seed/enrolment.json")).Length);
@@ -127,7 +127,7 @@ public sealed class BackupFileTests : FolderTest
         MakeDatabase();
         File.WriteAllBytes(Path.Combine(Folder.Path, "film"), new byte[3 << 20]);
         File.CreateSymbolicLink(Path.Combine(Seed.Path, "film"), Path.Combine(Folder.Path, "film"));
-        Assert.Equal([$"{Seed.Path}/film: larger than 1 MiB"], BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context));
+        Assert.Equal([$"{Seed.Path}/film: larger than 1 MiB"], BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context).LeftOut);
     }
 
     [Fact]
@@ -207,6 +207,35 @@ public sealed class BackupFileTests : FolderTest
 
         Assert.Equal("1/2/3/4/5/kept", Assert.Single(files.Files).Path);
         Assert.Equal([$"{Seed.Path}/1/2/3/4/5/6: more than 5 folders deep"], files.LeftOut);
+    }
+
+    [Theory]
+    [InlineData("1/2/3/4/5/6/lost", 1, 1)]
+    [InlineData("film", 3 << 20, 0)]
+    public async Task An_incomplete_backup_fails_but_an_excluded_large_file_does_not(string file, int bytes, int exitCode)
+    {
+        MakeDatabase();
+        Add(file, bytes);
+
+        var backup = await Quiet.SeedAsync(["backup", Backup, "--data", Seed.Path]);
+
+        Assert.Equal((exitCode, exitCode != 0), (backup.Code, backup.Error.Contains("is incomplete", StringComparison.Ordinal)));
+        Assert.Contains("Not in the backup", backup.Error, StringComparison.Ordinal);
+        Assert.True(File.Exists(Backup));
+    }
+
+    [Fact]
+    public void A_backup_does_not_write_to_the_database()
+    {
+        Seed.Create(Seed.Seed);
+        TestJournal.Execute(Seed.SeedDatabase, "PRAGMA auto_vacuum = INCREMENTAL; CREATE TABLE journal(n INTEGER)");
+        var before = File.ReadAllBytes(Seed.SeedDatabase);
+
+        BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context);
+
+        Assert.Equal(before, File.ReadAllBytes(Seed.SeedDatabase));
+        using var copy = BackupFile.Open(Backup, Microsoft.Data.Sqlite.SqliteOpenMode.ReadOnly);
+        Assert.Equal("2", BackupFile.Text(copy, "PRAGMA auto_vacuum"));
     }
 
     private static void Install(DataFolder folder, string content) => Array.ForEach(InstalledFiles, file => Write(folder, file, content));
