@@ -152,11 +152,23 @@ internal sealed class Handshake(Authorities authorities, TimeProvider time)
         var now = time.GetUtcNow();
         var first = chain is null ? certificate : authorities.FirstToExpire(chain, certificate);
         look.Result.CertificateUntilMs = End(first).ToUnixTimeMilliseconds();
-        return Math.Floor((End(first) - now).TotalDays) < expected.Days
-            ? $"the certificate {(first.Equals(certificate) ? "" : $"of its authority {Name(first)} ")}ends in {Days(End(first) - now)}, "
-                + $"on {Day(End(first))}; expected at least {expected.Days}"
-            : null;
+        var remaining = End(first) - now;
+        var usesDefault = look.Task.DefaultExpiryDays > 0;
+        if (remaining.TotalDays >= (usesDefault ? DefaultThresholdDays(first, look.Task.DefaultExpiryDays) : expected.Days))
+        {
+            return null;
+        }
+
+        return $"the certificate {(first.Equals(certificate) ? "" : $"of its authority {Name(first)} ")}ends in {Days(remaining)}, "
+            + $"on {Day(End(first))}{(usesDefault ? "" : $"; expected at least {expected.Days}")}";
     }
+
+    /// <summary>
+    /// At most a sixth of the lifetime, so that automatic renewal comes first: ACME clients renew with a third or more left, and Caddy
+    /// renews its intermediate certificate with a fifth left.
+    /// </summary>
+    private static double DefaultThresholdDays(X509Certificate2 certificate, int maxDays) =>
+        Math.Min(maxDays, (certificate.NotAfter.ToUniversalTime() - certificate.NotBefore.ToUniversalTime()).TotalDays / 6);
 
     /// <summary>RFC 9525, 2: browsers look for names in subjectAltName only. Own devices may have older certificates.</summary>
     private static string? WrongName(X509Certificate2 certificate, SslPolicyErrors errors, TlsExpected expected, string name) =>

@@ -10,6 +10,7 @@ internal static class CheckReader
     public const int Most = 2_000;
 
     private const int LongestName = 64;
+    private const int DefaultExpiryDays = 14;
     private const int DefaultPlaces = 3;
 
     /// <exception cref="HoconException">Something is malformed: file, line, column, key, and the allowed values.</exception>
@@ -41,7 +42,7 @@ internal static class CheckReader
         {
             var (found, problem) = CheckTarget.OfAddress(address.Text);
             return found is { } alone
-                ? Whole(new Check(name, NewTask(name, alone)) { Host = alone.Host })
+                ? Whole(new Check(name, NewTask(name, alone)) { Host = alone.Host }, hasDays: false)
                 : throw new HoconException(value.Origin, $"{name} is \"{address.Text}\"; it {problem}");
         }
 
@@ -72,19 +73,21 @@ internal static class CheckReader
         };
         fields.NoOthers();
         return check.Agree <= places
-            ? Whole(check)
+            ? Whole(check, fields.Has("days"))
             : throw fields.Problem("agree", $"is {check.Agree}, but only {places} places look: set places to at least as many");
     }
 
     private static CheckTask NewTask(string name, CheckTarget target) =>
         new() { Check = name, Kind = target.Kind, Target = target.Text, IntervalMs = 10_000, TimeoutMs = 5_000 };
 
-    private static Check Whole(Check check)
+    private static Check Whole(Check check, bool hasDays)
     {
         check.Task.Revision = StableHash.Of(check.Task.ToByteArray());
 
         // Not part of the revision, which seeds of different releases compare.
-        check.Task.AllowWarnings = check.Task.Kind == CheckKind.Version || check.Task.Tls is { Days: > 0 };
+        var usesDefault = !hasDays && check.Task.Kind is CheckKind.Http or CheckKind.Tls;
+        check.Task.DefaultExpiryDays = usesDefault ? DefaultExpiryDays : 0;
+        check.Task.AllowWarnings = usesDefault || check.Task.Kind == CheckKind.Version || check.Task.Tls is { Days: > 0 };
         return check;
     }
 

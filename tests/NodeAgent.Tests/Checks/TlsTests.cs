@@ -66,6 +66,24 @@ public sealed class TlsTests : IDisposable
     }
 
     [Theory]
+    [InlineData(90, 15, false)]
+    [InlineData(90, 13, true)]
+    [InlineData(6, 2, false)]
+    [InlineData(6, 0.9, true)]
+    [InlineData(0.5, 0.15, false)]
+    [InlineData(0.5, 0.05, true)]
+    public async Task The_default_expiry_warning_scales_with_the_certificate_lifetime(double lifetimeDays, double daysLeft, bool warns)
+    {
+        await using var server = Serve(Certificate(daysLeft, lifetimeDays: lifetimeDays));
+        var task = Task(server);
+        (task.DefaultExpiryDays, task.AllowWarnings) = (14, true);
+
+        var result = await Looks.LookAsync(task, authorities: Trusted);
+
+        Assert.Equal((CheckOutcome.Good, warns), (result.Outcome, result.Warning is { Kind: CheckWarningKind.Certificate }));
+    }
+
+    [Theory]
     [InlineData(5, 100)]
     [InlineData(100, 5)]
     public async Task The_longest_lasting_path_of_a_cross_signed_chain_counts_whichever_root_was_seen_before(int crossDays, int rootDays)
@@ -304,7 +322,11 @@ public sealed class TlsTests : IDisposable
         Looks.LookAsync(Task(server, expected), authorities: Trusted);
 
     private X509Certificate2 Certificate(
-        double days, string name = "web.test", bool isWritten = true, (X500DistinguishedName Name, ECDsa Key)? issuer = null)
+        double days,
+        string name = "web.test",
+        bool isWritten = true,
+        (X500DistinguishedName Name, ECDsa Key)? issuer = null,
+        double? lifetimeDays = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var subject = new X500DistinguishedNameBuilder();
@@ -320,7 +342,7 @@ public sealed class TlsTests : IDisposable
         using var signed = request.Create(
             issuer?.Name ?? _authority.SubjectName,
             X509SignatureGenerator.CreateForECDsa(issuer?.Key ?? _key),
-            DateTimeOffset.UtcNow.AddDays(Math.Min(days, 0) - 1),
+            DateTimeOffset.UtcNow.AddDays((days - lifetimeDays) ?? (Math.Min(days, 0) - 1)),
             DateTimeOffset.UtcNow.AddDays(days),
             [1, 2, 3]);
         return signed.CopyWithPrivateKey(key);

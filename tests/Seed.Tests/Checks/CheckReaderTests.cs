@@ -103,5 +103,17 @@ public sealed class CheckReaderTests
         Assert.Equal(["Latest: ", "tag_name"], [checks[2].Task.Http.Text, checks[3].Task.Http.JsonPath]);
     }
 
+    [Theory]
+    [InlineData("a = \"https://a.example/\"", 14, true)]
+    [InlineData("a { tls = a.example }", 14, true)]
+    [InlineData("a { tls = a.example, days = 30 }", 0, true)]
+    [InlineData("a { tls = a.example, days = 0 }", 0, false)]
+    [InlineData("a { tcp = \"a.example:443\" }", 0, false)]
+    public void Certificate_checks_without_days_get_a_default_warning_threshold(string text, int days, bool allowWarnings)
+    {
+        var task = Read(text)[0].Task;
+        Assert.Equal((days, allowWarnings), (task.DefaultExpiryDays, task.AllowWarnings));
+    }
+
     private static IReadOnlyList<Check> Read(string text) => CheckReader.Read(HoconReader.Read(text, "checks.conf"));
 }
