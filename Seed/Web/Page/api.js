@@ -5,7 +5,8 @@ const patience = 60_000; // milliseconds
 async function call(path, request) {
   try {
     const answer = await fetch(`api/v1/${path}`, { signal: AbortSignal.timeout(patience), ...request });
-    return await answer.json().catch(() => ({ error: `the seed or a proxy before it answers ${answer.status}` }));
+    const body = await answer.json().catch(() => ({ error: `the seed or a proxy before it answers ${answer.status}` }));
+    return body.error ? { error: body.error, status: answer.status } : body;
   } catch {
     return { error: 'the seed does not answer: try again' };
   }
@@ -15,7 +16,7 @@ async function call(path, request) {
 export async function get(path, request) {
   const answer = await call(path, request);
   if (answer.error) {
-    throw new Error(answer.error);
+    throw Object.assign(new Error(answer.error), { status: answer.status });
   }
   return answer;
 }

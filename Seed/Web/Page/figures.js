@@ -44,7 +44,7 @@ async function load() {
   }
   for (const figure of figures) {
     const { value, reason } = answers[nodes.indexOf(figure.node)];
-    figure.problem = reason?.message;
+    figure.problem = reason?.message ?? value[figure.which].error;
     figure.values = value?.[figure.which] ?? { up: Array(wanted.count).fill(null) };
   }
   columns = wanted;

@@ -48,9 +48,25 @@ function valuesOf(series, { count, step, from }, isShare) {
   return values;
 }
 
-// Of each chart the values of a node: { up, down }.
+// Of each chart the values of a node: { up, down }, with `error` if the node lacks the chart's metric.
 export async function read(name, columns) {
-  const metrics = charts.flatMap(({ up, down }) => down ? [up, down] : [up]);
+  try {
+    return await readCharts(name, columns, charts);
+  } catch (error) {
+    // The API rejects the whole query with 404 if one metric is missing.
+    if (error.status !== 404) {
+      throw error;
+    }
+    const results = await Promise.allSettled(charts.map(chart => readCharts(name, columns, [chart])));
+    if (results.every(({ reason }) => reason)) {
+      throw error;
+    }
+    return results.map(({ value, reason }) => value?.[0] ?? { up: Array(columns.count).fill(null), error: reason.message });
+  }
+}
+
+async function readCharts(name, columns, selected) {
+  const metrics = selected.flatMap(({ up, down }) => down ? [up, down] : [up]);
   const query = new URLSearchParams([
     ...metrics.map(metric => ['metric', metric]),
     ['since', new Date(columns.from).toISOString()],
@@ -59,7 +75,7 @@ export async function read(name, columns) {
   ]);
   const series = await get(`nodes/${encodeURIComponent(name)}/history?${query}`);
   const seriesOf = metric => series[metrics.indexOf(metric)];
-  return charts.map(({ up, down, share }) => ({
+  return selected.map(({ up, down, share }) => ({
     up: valuesOf(seriesOf(up), columns, share),
     down: down && valuesOf(seriesOf(down), columns),
   }));
