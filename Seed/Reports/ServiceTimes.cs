@@ -33,7 +33,11 @@ internal static class ServiceTimes
             }
 
             var filter = NodeFilter.Parse(parts.Nodes);
-            return rows.Where(n => parts.Node.Length > 0 ? n.Row.Name == parts.Node : filter.Matches(n.Row)).SelectMany(n => n.Spans);
+            return rows
+                .Where(n => parts.Node.Length > 0
+                    ? string.Equals(n.Row.Name, parts.Node, StringComparison.OrdinalIgnoreCase)
+                    : filter.Matches(n.Row))
+                .SelectMany(n => n.Spans);
         }
     }
 
@@ -120,13 +124,13 @@ internal static class ServiceTimes
             return nodes.Exists(NodeFilter.Parse(parts.Nodes).Matches) ? null : $"no node matches \"{parts.Nodes}\"";
         }
 
-        var (noun, name, names) = parts.Check.Length > 0
-            ? ("check", parts.Check, checks)
-            : ("node", parts.Node, nodes.ConvertAll(n => n.Name));
+        var (noun, name, names, comparer) = parts.Check.Length > 0
+            ? ("check", parts.Check, checks, StringComparer.Ordinal)
+            : ("node", parts.Node, nodes.ConvertAll(n => n.Name), StringComparer.OrdinalIgnoreCase);
 
         // Checks are named after their host by default, so a name often lacks only its domain.
         var longer = names.Find(n => n.StartsWith(name + ".", StringComparison.OrdinalIgnoreCase));
-        return names.Contains(name) ? null
+        return names.Contains(name, comparer) ? null
             : $"no {noun} is named \"{name}\"{(longer is null ? Nearest.Hint(name, names) : $"; did you mean {longer}?")}";
     }
 

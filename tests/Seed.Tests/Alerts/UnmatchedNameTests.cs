@@ -72,6 +72,15 @@ public sealed class UnmatchedNameTests
             ServiceTimes.Read(new ServicesQuery { Services = { parts } }, nodes, checks, 100).Unmatched.Select(u => (u.Key, u.Value)));
     }
 
+    [Fact]
+    public void The_node_of_a_status_page_service_is_case_insensitive()
+    {
+        Life[] nodes = [new("1", "web", [new LedgerSpan(AvailabilityUp, 0, 100, "")]) { Identity = new NodeIdentity { Name = "web" } }];
+        var past = ServiceTimes.Read(new ServicesQuery { Services = { new ServiceParts { Node = "WEB", Needs = 1 } } }, nodes, [], 100);
+        Assert.Empty(past.Unmatched);
+        Assert.Equal(ServiceState.Works, past.Services[0].State());
+    }
+
     private List<string> Check(string? rules = null)
     {
         _nowMs += 5_000;
