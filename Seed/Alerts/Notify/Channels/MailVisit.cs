@@ -83,6 +83,12 @@ internal sealed partial class MailVisit : SmtpClient
         {
             return Delivery.Retry($"the server wants a login first: {e.Message}");
         }
+        catch (SslHandshakeException) when (_distrust is not null && by is { Tls: MailTls.StartTls, User: null })
+        {
+            // tls = none is not an option with a login or on an implicit TLS port.
+            return Delivery.Retry(
+                $"{_distrust}; for a local relay with a self-signed certificate, set tls = none (Seed notify add: --tls none)");
+        }
         catch (SslHandshakeException e)
         {
             return Delivery.Retry(_distrust

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Seed.Alerts.Notify.Channels;
 using ClusterMonitor.Seed.Alerts.Notify.Words;
 
@@ -89,6 +91,31 @@ public sealed class EmailChannelTests
         Assert.Equal(DeliveryOutcome.Retry, delivery.Outcome);
         Assert.Contains("offers no STARTTLS", delivery.Why, StringComparison.Ordinal);
         Assert.All(_heard, line => Assert.StartsWith("EHLO [", line, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData(", user = monitor, password = \"env:PASSWORD\"", false)]
+    public async Task A_self_signed_certificate_suggests_tls_none_unless_there_is_a_login(string login, bool hasHint)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var certificate = new CertificateRequest("CN=relay", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        await using var server = new ScriptedServer(async t =>
+        {
+            await t.SayAsync("220 hello\r\n");
+            await t.HearAsync();
+            await t.SayAsync("250-relay\r\n250 STARTTLS\r\n");
+            await t.HearAsync();
+            await t.SayAsync("220 ready\r\n");
+            await t.OfferTlsAsync(certificate);
+        });
+
+        var delivery = await Pages.TryAsync(
+            $"type = email, server = \"127.0.0.1:{server.Port}\", from = \"monitor@mail.test\", to = \"ops@mail.test\"{login}", Login());
+
+        Assert.Contains("the certificate of the server", delivery.Why, StringComparison.Ordinal);
+        Assert.Equal(hasHint, delivery.Why.Contains("--tls none", StringComparison.Ordinal));
     }
 
     [Fact]

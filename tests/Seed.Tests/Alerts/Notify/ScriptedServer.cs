@@ -1,5 +1,8 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
 namespace ClusterMonitor.Seed.Tests.Alerts.Notify;
@@ -84,6 +87,19 @@ internal sealed class ScriptedServer : IAsyncDisposable
         }
 
         public async Task SayAsync(string text) => await stream.WriteAsync(Encoding.UTF8.GetBytes(text), over);
+
+        public async Task OfferTlsAsync(X509Certificate2 certificate)
+        {
+            await using var tls = new SslStream(stream, leaveInnerStreamOpen: true);
+            try
+            {
+                await tls.AuthenticateAsServerAsync(new SslServerAuthenticationOptions { ServerCertificate = certificate }, over);
+            }
+            catch (AuthenticationException e)
+            {
+                throw new IOException("the client rejected the handshake", e);
+            }
+        }
 
         public Task StallAsync() => Task.Delay(Timeout.InfiniteTimeSpan, over);
     }
