@@ -36,10 +36,7 @@ internal static class ChecksFileCommand
     {
         var (found, problem) = CheckTarget.OfAddress(address);
         var target = found ?? throw new UsageError($"ADDRESS is \"{address}\"; it {problem}");
-        var name = called
-            ?? (target.Host.StartsWith("www.", StringComparison.OrdinalIgnoreCase) ? target.Host[4..] : target.Host)
-                .Replace(':', '-')
-                .Trim('-');
+        var name = called ?? DefaultName(target.Host);
         if (!CheckReader.IsName(name))
         {
             throw new UsageError($"\"{name}\" can't name a check; give it another --name of up to 64 letters, digits, '-', '_' and '.'");
@@ -76,6 +73,15 @@ internal static class ChecksFileCommand
         }
 
         return ExitCodes.Done;
+    }
+
+    private static string DefaultName(string host)
+    {
+        // A name that starts with a hyphen would be parsed as an option.
+        var name = host.StartsWith(':') ? "ipv6" + host
+            : host.StartsWith("www.", StringComparison.OrdinalIgnoreCase) ? host[4..]
+            : host;
+        return name.Replace(':', '-').Trim('-');
     }
 
     private static async Task<int> RemoveAsync(ProgramRun run, string name)

@@ -15,8 +15,9 @@ internal readonly record struct CheckTarget(CheckKind Kind, string Text, string 
     /// <returns>The target, or null and the problem, which follows "it".</returns>
     public static (CheckTarget? Target, string Problem) OfAddress(string text)
     {
+        // IPAddress also parses [ADDRESS]:PORT, which names a TCP port.
         var kind = text.Contains("://", StringComparison.Ordinal) ? CheckKind.Http
-            : HostNames.Ascii(text) is not null ? CheckKind.Ping
+            : HostNames.Ascii(text) is not null && !text.Contains("]:", StringComparison.Ordinal) ? CheckKind.Ping
             : CheckKind.Tcp;
         var (target, problem) = Of(kind, text);
         if (target is not null || kind == CheckKind.Http)
