@@ -27,6 +27,12 @@ public static class OptionChecks
             ? null
             : "must be a duration such as 500ms, 10s, 5m, 2h, 1d";
 
+    /// <summary>Rejects a duration that is a bare number other than 0, which HOCON reads as milliseconds.</summary>
+    public static string? DurationUnit(string text) =>
+        HoconUnits.TryDuration(text, out var value) && value > TimeSpan.Zero && !char.IsLetter(text.TrimEnd()[^1])
+            ? $"needs a unit, such as {text.Trim()}m or {text.Trim()}h"
+            : null;
+
     public static Func<string, string?> OneOf(params string[] words) =>
         text => words.Contains(text, StringComparer.Ordinal) ? null : $"must be one of {string.Join(", ", words)}";
 

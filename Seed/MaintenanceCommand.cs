@@ -5,7 +5,7 @@ using ClusterMonitor.Seed.Alerts.Rules;
 namespace ClusterMonitor.Seed;
 
 /// <summary>
-/// <c>Seed maintenance NODE --for 2h</c>, once or each time by the calendar; without a node, a list of what comes back.
+/// <c>Seed maintenance NODE --for 2h</c>, once or each time by the calendar; without a node, a list of current and recurring windows.
 /// </summary>
 internal static class MaintenanceCommand
 {
@@ -14,13 +14,13 @@ internal static class MaintenanceCommand
         var verb = root.Verb("maintenance", "Announces that a node will be off, to the seed that runs on this data folder");
         var node = new Argument<string?>("NODE")
         {
-            Description = "Name or id of the node; with --every also patterns, such as web-*. Without it, lists what comes back",
+            Description = "Node name or id; with --every also a pattern (web-*) or label (role=db). Omit it to list maintenance",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var length = new Option<string?>("--for") { HelpName = "TIME", Description = "Duration: 30m, 2h, 1d; 0s ends it" };
         length.Validators.Add(result =>
         {
-            if (result.Tokens is [var token] && OptionChecks.Duration(token.Value) is { } problem)
+            if (result.Tokens is [var token] && (OptionChecks.Duration(token.Value) ?? OptionChecks.DurationUnit(token.Value)) is { } problem)
             {
                 result.AddError($"{length.Name} is \"{token.Value}\"; it {problem}");
             }
@@ -31,7 +31,7 @@ internal static class MaintenanceCommand
         var zone = Text("--zone", "ZONE", "Time zone of that, such as Europe/Berlin [default: this machine's]");
         var name = Text("--name", "NAME", "Its name, to end it [default: made of node and days]");
         var page = Text("--public", "TEXT", "Announces it on the public page, in these words");
-        var end = Text("--end", "NAME", "Ends one that comes back");
+        var end = Text("--end", "NAME", "Removes a recurring window; one in progress runs to its end");
         verb.Add(node, length, why, every, at, zone, name, page, end);
         verb.OnRun(run =>
         {
@@ -77,6 +77,11 @@ internal static class MaintenanceCommand
 
     private static Task<int> AnnounceAsync(ProgramRun run, string node, string length, string why)
     {
+        if (node.Contains('=', StringComparison.Ordinal))
+        {
+            throw new UsageError($"the label {node} requires --every; one-off maintenance takes the name of one node or service");
+        }
+
         HoconUnits.TryDuration(length, out var time);
         return run.CommandAsync(who => new SetMaintenance { Node = node, ForMs = (long)time.TotalMilliseconds, Why = why, Who = who });
     }
@@ -109,8 +114,27 @@ internal static class MaintenanceCommand
                 .ConfigureAwait(false);
         }
 
-        return planned.Plans.Count > 0
-            ? ExitCodes.Done
-            : await run.PrintAsync("No maintenance comes back; see Seed maintenance --help").ConfigureAwait(false);
+        var active = await ReadActiveAsync(link, nowMs).ConfigureAwait(false);
+        foreach (var window in active.OrderBy(w => w.Key))
+        {
+            var names = string.Join(", ", window.Order(StringComparer.Ordinal));
+            await run.PrintAsync($"In maintenance until {Words.Time(window.Key)} UTC, alerts muted: {names}").ConfigureAwait(false);
+        }
+
+        return active.Count > 0 ? await run.PrintAsync("To end it early: Seed maintenance NODE --for 0s").ConfigureAwait(false)
+            : planned.Plans.Count > 0 ? ExitCodes.Done
+            : await run.PrintAsync("No maintenance is in progress or scheduled; see Seed maintenance --help").ConfigureAwait(false);
+    }
+
+    /// <summary>The names of the nodes and services in maintenance, by end time. Covers one-off windows and removed schedules.</summary>
+    private static async Task<ILookup<long, string>> ReadActiveAsync(SeedLink link, long nowMs)
+    {
+        var fleet = new FleetState();
+        await link.ReadAsync(fleet).ConfigureAwait(false);
+        var checks = await link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);
+        return fleet.Rows.Select(n => (n.Name, UntilMs: n.Standing.MaintenanceUntilMs))
+            .Concat(checks.Services.Select(s => (s.Name, UntilMs: s.Standing.MaintenanceUntilMs)))
+            .Where(subject => subject.UntilMs > nowMs)
+            .ToLookup(subject => subject.UntilMs, subject => subject.Name);
     }
 }

@@ -52,10 +52,22 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string At, st
             ("from", Text(from)), end, ("zone", Zone), ("why", OperatorText.Truncate(Why)), ("public", OperatorText.Truncate(Public)),
         ];
         var here = new HoconOrigin("", 0, 0);
+        var terms = Split(Nodes, ' ', ',').ToLookup(term => term.Contains('=', StringComparison.Ordinal));
+        List<KeyValuePair<string, HoconValue>> selector = [new("name", List(terms[false]))];
+        if (terms.Contains(true))
+        {
+            // Seeds of earlier releases do not accept LABEL=PATTERN in `nodes`.
+            var labels = terms[true]
+                .Select(term => term.Split('=', 2))
+                .GroupBy(parts => parts[0], parts => parts[1], StringComparer.Ordinal)
+                .Select(label => new KeyValuePair<string, HoconValue>(label.Key, List(label)));
+            selector.Add(new("labels", new HoconObject([.. labels], here)));
+        }
+
         var block = new HoconObject(
             [
-                new("nodes", new HoconObject([new("name", List(Nodes, ' ', ','))], here)),
-                .. Days is "" or "day" ? [] : new KeyValuePair<string, HoconValue>[] { new("days", List(Days, ',')) },
+                new("nodes", new HoconObject([.. selector], here)),
+                .. Days is "" or "day" ? [] : new KeyValuePair<string, HoconValue>[] { new("days", List(Split(Days, ','))) },
                 .. fields
                     .Where(f => f.Value.Length > 0)
                     .Select(f => new KeyValuePair<string, HoconValue>(f.Key, new HoconScalar(f.Value, quoted: true, here))),
@@ -63,13 +75,11 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string At, st
             here);
         return new KeepMaintenance { Name = name.Length > 0 ? name : NameOf($"{Nodes} {Days}"), Maintenance = block.ToHocon(), Who = who };
 
-        HoconArray List(string text, params char[] between) => new(
-            [
-                .. text.Split(between, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-                    .Select(part => new HoconScalar(part, quoted: true, here)),
-            ],
-            here);
+        HoconArray List(IEnumerable<string> items) => new([.. items.Select(item => new HoconScalar(item, quoted: true, here))], here);
     }
+
+    private static string[] Split(string text, params char[] separators) =>
+        text.Split(separators, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
     private static string Text(TimeOnly time) => time.ToString("HH:mm", CultureInfo.InvariantCulture);
 

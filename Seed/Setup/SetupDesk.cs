@@ -111,7 +111,8 @@ internal sealed class SetupDesk : ReceiveActor
         {
             _file.End("maintenance", keep.Name, $"{Now()}, ended by {keep.Who}");
             _log.Info("{Who} ended the maintenance {Name}", keep.Who, keep.Name);
-            return $"{keep.Name} does not come back";
+            return $"{keep.Name} will not recur. A window in progress keeps muting alerts until it ends: "
+                + "`Seed maintenance` lists the affected nodes, and `Seed maintenance NODE --for 0s` ends it for one";
         }
 
         var rules = _file.Add("maintenance", keep.Name, HoconReader.Read(keep.Maintenance, keep.Name), $"{Now()}, {keep.Who}");

@@ -16,6 +16,7 @@ internal static class SilenceCommand
             Description = "A label or attribute with a pattern, such as rack=a* (may be repeated)",
         };
         var length = new Option<string>("--for") { HelpName = "TIME", Description = "Duration: 30m, 2h, 1d" };
+        length.Validators.Add(OptionChecks.Validator(length.Name, OptionChecks.DurationUnit));
         var why = new Option<string>("--why") { HelpName = "TEXT", Description = "A reason, shown with it", DefaultValueFactory = _ => "" };
         var end = new Option<bool>("--end") { Description = "End the silence ID instead" };
         verb.Add(id, rule, node, labels, length, why, end);

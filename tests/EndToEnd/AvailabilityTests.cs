@@ -139,11 +139,15 @@ public sealed class AvailabilityTests
         var later = await RunningProgram.RunAsync(
             Programs.Seed, fleet.Folder, "maintenance", "a", "--at", "23:00", "--for", "1h", "--data", fleet.Data);
         Assert.Equal((2, true), (later.ExitCode, later.Error.Contains("--at requires --every")));
+        var noUnit = await RunningProgram.RunAsync(Programs.Seed, fleet.Folder, "maintenance", "a", "--for", "2", "--data", fleet.Data);
+        Assert.Equal((2, true), (noUnit.ExitCode, noUnit.Error.Contains("needs a unit")));
         await fleet.SeedAsync("maintenance", "a", "--for", "2h", "--why", "new disk", "--port", $"{fleet.Port}");
 
         a.Signal(RunningProgram.SigTerm);
         var status = await fleet.UntilStateAsync("a", "expected-off");
         Assert.Contains("new disk", status.Find("a")!.Value.GetProperty("reason").GetString(), StringComparison.Ordinal);
+        var listed = await RunningProgram.RunAsync(Programs.Seed, fleet.Folder, "maintenance", "--data", fleet.Data);
+        Assert.Contains("alerts muted: a", listed.Out, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -35,6 +35,7 @@ public sealed class CommandLineTests : PageTest
     [Theory]
     [InlineData("silence nobody 2h", "no node, rule or alert")]
     [InlineData("silence rack=a1 soon", "soon is no time")]
+    [InlineData("silence rack=a1 2", "2 needs a unit")]
     [InlineData("node db-nowhere", "there is no node db-nowhere")]
     [InlineData("at teatime", "that is no time")]
     [InlineData("zoom 2y", "a range is one of")]

@@ -26,6 +26,10 @@ internal static class ConditionCatalog
     /// <exception cref="HoconException">It has none, more than one, or one that is malformed.</exception>
     public static Condition Read(ConfigBlock fields) => Choose(fields, Subjects, "what is it about?", "it is about")(fields);
 
+    /// <summary>Whether the block has the key of a condition, possibly misspelled.</summary>
+    public static bool MayHaveCondition(ConfigBlock fields) =>
+        fields.Keys.Any(key => Nearest.To(key, Subjects.Select(s => s.Key)) is not null);
+
     private static Condition ReadMetric(ConfigBlock fields)
     {
         ColumnCondition.ReadColumns(fields); // so that suggestions for a misspelt key include these

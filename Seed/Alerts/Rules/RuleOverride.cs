@@ -37,7 +37,7 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
                 ? all.Inner(key)!
                 : throw all.Wrong(key, $"a block for a node or a label, such as db-1 {{ {ExampleFor(condition)} }}");
             return block.Keys.FirstOrDefault(block.IsBlock) is { } nested
-                ? throw block.Problem(nested, $"is a block; put a name with dots in quotes: overrides.\"{key}.{nested}\"")
+                ? throw block.Problem(nested, $"is a block; put a name with dots in quotes: overrides.\"{DottedName(key, block)}\"")
                 : all.Block(key, fields => Read(key, fields, condition));
         }
     }
@@ -54,6 +54,10 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
 
     /// <summary>A setting that an override of such a rule may have, for messages.</summary>
     public static string ExampleFor(Condition condition) => ThresholdKeyOf(condition) is { } key ? $"{key} = …" : "for = …";
+
+    /// <summary>HOCON parses an unquoted <c>db-1.example.org</c> as one nested block for each part.</summary>
+    private static string DottedName(string prefix, ConfigBlock block) =>
+        block.Keys.FirstOrDefault(block.IsBlock) is { } part ? DottedName($"{prefix}.{part}", block.Inner(part)!) : prefix;
 
     private static RuleOverride Read(string key, ConfigBlock fields, Condition condition)
     {

@@ -10,8 +10,9 @@ internal static class RuleReader
     public static IReadOnlyDictionary<string, Severity> Severities { get; } = new SortedDictionary<string, Severity>(
         new[] { Severity.Info, Severity.Warning, Severity.Critical }.ToDictionary(s => s.Word()), StringComparer.Ordinal);
 
+    /// <param name="ruleNames">All rules of the file, to suggest one for a misspelled name.</param>
     /// <exception cref="HoconException">It is malformed.</exception>
-    public static Rule? Read(string name, HoconObject block)
+    public static Rule? Read(string name, HoconObject block, IEnumerable<string>? ruleNames = null)
     {
         var fields = new ConfigBlock(block, $"rules.{HoconPath.Render([name])}");
         if (!fields.Flag("enabled", ifAbsent: true))
@@ -27,6 +28,15 @@ internal static class RuleReader
         if (name == Rule.ReceiverBroken)
         {
             throw fields.Problem("this name is taken: it is the rule of receivers that do not work");
+        }
+
+        if (!ConditionCatalog.MayHaveCondition(fields))
+        {
+            var hint = Nearest.Hint(name, (ruleNames ?? []).Where(other => other != name));
+            if (hint.Length > 0 || block.Fields is [{ Key: "overrides" }])
+            {
+                throw fields.Problem($"there is no rule with this name to change{hint}");
+            }
         }
 
         var condition = ConditionCatalog.Read(fields);

@@ -23,8 +23,9 @@ internal static class RuleSetReader
             .Where(r => r.Fields.Has("quiet"))
             .ToImmutableSortedDictionary(r => r.Name, r => ReadQuiet(r.Fields), StringComparer.Ordinal);
         var grouping = root.Block("grouping", ReadGrouping);
+        var ruleNames = ((file.Find(["rules"]) as HoconObject)?.Fields ?? []).Select(f => f.Key);
         var set = new RuleSet(
-            [.. ReadBlocks(root, file, "rules", RuleReader.Read).Values],
+            [.. ReadBlocks(root, file, "rules", (name, block) => RuleReader.Read(name, block, ruleNames)).Values],
             [.. root.Blocks("routes").Select(r => ReadRoute(r, grouping, receivers))],
             grouping,
             root.Block("flapping", ReadFlapping),
@@ -162,13 +163,12 @@ internal static class RuleSetReader
         var hours = ReadHours(fields, TimeZoneInfo.Utc);
         var days = fields.Texts("days");
         var end = hours.Length is null ? $"to {hours.To:HH:mm}" : $"for {fields.Text("for")}";
-        var nodes = fields.IsBlock("nodes") && fields.Inner("nodes") is { } selector
-            ? selector.Texts("name").Concat(selector.Keys.Where(k => k != "name"))
-            : fields.Texts("nodes");
+        var nodes = RuleReader.ReadNodes(fields);
+        var labels = nodes.Labels.Keys.SelectMany(key => nodes.Labels.Of(key)!.All.Select(pattern => $"{key}={pattern}"));
         var plan = new MaintenancePlan(
             name,
-            RuleReader.ReadNodes(fields),
-            fields.Has("nodes") ? string.Join(' ', nodes) : "all",
+            nodes,
+            string.Join(' ', nodes.Name.All.Concat(labels).DefaultIfEmpty("all")),
             hours,
             $"{(days.IsEmpty ? "every day" : string.Join(", ", days))} {hours.From:HH:mm} {end}, {hours.Zone.Id}",
             fields.OptionalText("why") ?? "",

@@ -46,7 +46,8 @@ internal static class RulesCommand
         var rules = Read(run, path, out var read);
         var line = $"{read}: {rules.Rules.Length} rules, {rules.Receivers.Count} receivers, {rules.Routes.Length} routes";
         await run.Context.Out.WriteLineAsync(Printable.Escape(line)).ConfigureAwait(false);
-        foreach (var doubt in rules.Doubts.Concat(await UnmatchedAsync(run, rules).ConfigureAwait(false)))
+        var unmatched = await UnmatchedAsync(run, rules).ConfigureAwait(false);
+        foreach (var doubt in rules.Doubts.Concat(RouteCoverage.Warnings(rules)).Concat(unmatched))
         {
             run.Context.Complain(doubt);
         }

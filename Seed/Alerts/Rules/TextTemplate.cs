@@ -63,9 +63,13 @@ internal sealed class TextTemplate
     public string Fill(Func<string, string?> valueOf)
     {
         var text = new StringBuilder();
+        var followsEmptyValue = false;
         foreach (var (part, isName) in _parts)
         {
-            text.Append(isName ? valueOf(part) ?? "?" : part);
+            var value = isName ? valueOf(part) ?? "?" : part;
+            var doublesSpace = followsEmptyValue && value.StartsWith(' ') && (text.Length == 0 || text[^1] == ' ');
+            text.Append(value.AsSpan(doublesSpace ? 1 : 0));
+            followsEmptyValue = value.Length == 0;
         }
 
         // Names and labels come from outside; a line is a line.

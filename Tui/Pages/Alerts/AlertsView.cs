@@ -173,6 +173,11 @@ internal sealed class AlertsView : IView
             return "for how long? such as 30m, 2h, 1d, and then the reason";
         }
 
+        if (OptionChecks.DurationUnit(words[0]) is { } unitError)
+        {
+            return $"{words[0]} {unitError}";
+        }
+
         state.Ask(new SetSilence { AlertId = alertId, ForMs = (long)time.TotalMilliseconds, Why = words.ElementAtOrDefault(1) ?? "" });
         return null;
     }

@@ -184,6 +184,11 @@ internal static class CommandWords
             return $"{words[1]} is no time: 30m, 2h, 1d, or off";
         }
 
+        if (OptionChecks.DurationUnit(words[1]) is { } unitError)
+        {
+            return $"{words[1]} {unitError}";
+        }
+
         state.Ask(new SetMaintenance { Node = node.Id, ForMs = (long)time.TotalMilliseconds, Why = words.Length > 2 ? words[2] : "" });
         return null;
     }

@@ -27,6 +27,11 @@ internal static class SilenceWord
             return $"{words[1]} is no time: 30m, 2h, 1d";
         }
 
+        if (OptionChecks.DurationUnit(words[1]) is { } unitError)
+        {
+            return $"{words[1]} {unitError}";
+        }
+
         var silence = new SetSilence { ForMs = (long)time.TotalMilliseconds, Why = words.Length > 2 ? words[2] : "" };
         if (!Aim(state, words[0], silence))
         {

@@ -139,8 +139,18 @@ public sealed class RuleOverrideTests : IDisposable
     [InlineData("db-1.clear = 80%", "clear needs above in the same override")]
     [InlineData("db-1 { above = 80%, clear = 90% }", "clear must be below the limit")]
     [InlineData("db-1.example.above = 95%", "in quotes: overrides.\"db-1.example\"")]
+    [InlineData("db-1.example.org.above = 95%", "in quotes: overrides.\"db-1.example.org\"")]
     public void A_malformed_override_is_refused(string text, string error) => Assert.Contains(
         error, Assert.Throws<HoconException>(() => Read($"{Disk}rules.disk.overrides {{ {text} }}")).Message, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("rules.memory-ful.overrides.db-1.above = 95%", "no rule with this name to change; did you mean memory-full?")]
+    [InlineData("rules.memory-ful.above = 95%", "did you mean memory-full?")]
+    [InlineData("rules.dsk.overrides.db-1.above = 95%", "did you mean disk?")]
+    [InlineData("rules.unheard-of.overrides.db-1.above = 95%", "no rule with this name to change")]
+    [InlineData("rules.disk2 { metrc = load, above = 1 }", "did you mean metric?")]
+    public void A_misspelled_rule_gets_a_suggestion(string text, string error) =>
+        Assert.Contains(error, Assert.Throws<HoconException>(() => Read(Disk + text)).Message, StringComparison.Ordinal);
 
     private RuleSet Read(string text)
     {

@@ -157,4 +157,11 @@ public sealed class RuleSetReaderTests
         Assert.Equal("a  b: /\u00a0 {x} ?", text.Fill(n => n switch { "node" => "a\r\nb", "mountpoint" => "/\u00a0", _ => null }));
         Assert.Equal(TextTemplate.Longest, text.Fill(_ => new string('x', 10_000)).Length);
     }
+
+    [Theory]
+    [InlineData("load {instance} is high", "load is high")]
+    [InlineData("{instance} load is high", "load is high")]
+    [InlineData("load{instance} is  high", "load is  high")]
+    public void An_empty_value_leaves_no_extra_space(string template, string expected) =>
+        Assert.Equal(expected, TextTemplate.Parse(template, out _).Fill(_ => ""));
 }

@@ -28,6 +28,19 @@ public sealed class RepeatedMaintenanceTests
         Assert.Contains("write a unit", problem);
     }
 
+    [Theory]
+    [InlineData("role=db", "web-1", "db", true)]
+    [InlineData("role=db", "db-1", "web", false)]
+    [InlineData("role=db role=cache", "web-1", "cache", true)]
+    [InlineData("db-* role=db", "web-1", "db", false)]
+    public void The_command_selects_nodes_by_label(string nodes, string name, string role, bool matches)
+    {
+        var keep = new Client.MaintenanceDraft(nodes, "sunday", "18:00", "2h", "UTC", "").ToCommand("a", "ann", out _)!;
+        var plan = AlertScenario.Read($"maintenance.a {{ {keep.Maintenance} }}").Maintenance.Single();
+        Assert.Equal(matches, plan.Nodes.Fit(name, new Dictionary<string, string> { ["role"] = role }));
+        Assert.Equal(nodes, plan.ToProto(_now.WallMs).Nodes);
+    }
+
     [Fact]
     public void Each_time_the_nodes_that_it_names_may_be_away_until_its_end()
     {
