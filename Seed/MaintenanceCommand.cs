@@ -20,7 +20,8 @@ internal static class MaintenanceCommand
         var length = new Option<string?>("--for") { HelpName = "TIME", Description = "Duration: 30m, 2h, 1d; 0s ends it" };
         length.Validators.Add(result =>
         {
-            if (result.Tokens is [var token] && (OptionChecks.Duration(token.Value) ?? OptionChecks.DurationUnit(token.Value)) is { } problem)
+            if (result.Tokens is [var token]
+                && (OptionChecks.Duration(token.Value) ?? OptionChecks.DurationUnit(token.Value)) is { } problem)
             {
                 result.AddError($"{length.Name} is \"{token.Value}\"; it {problem}");
             }
