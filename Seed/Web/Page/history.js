@@ -65,6 +65,7 @@ export async function read(name, columns) {
   }
 }
 
+// Reads the series of the selected charts in one request.
 async function readCharts(name, columns, selected) {
   const metrics = selected.flatMap(({ up, down }) => down ? [up, down] : [up]);
   const query = new URLSearchParams([
