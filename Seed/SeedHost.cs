@@ -174,7 +174,8 @@ internal sealed class SeedHost
         // With a journal that can be read, the seed evaluates and sends alerts while it waits for disk space.
         if (why is not null && !(why == DatabaseTrouble.DiskFull && IsReadable(history.Database)))
         {
-            throw new UserError($"can't use the journal {Place(history.Database)}: {why}");
+            var hint = why == DatabaseTrouble.SecondWriter ? "; to share it, set monitor.seed.store on every seed" : "";
+            throw new UserError($"can't use the journal {Place(history.Database)}: {why}{hint}");
         }
 
         return new SeedHost(system, address, actors.Membership, actors.Door, trust, log)

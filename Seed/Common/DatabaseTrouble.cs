@@ -9,10 +9,12 @@ namespace ClusterMonitor.Seed.Common;
 internal static class DatabaseTrouble
 {
     public const string DiskFull = "no space is left for the database: free some, writing goes on by itself";
+    public const string SecondWriter = "another seed is writing to the same database";
 
     public static string Explain(Exception e) => Cause(e) switch
     {
         SqliteException sqlite => Explain(sqlite),
+        DbException when IsSecondWriter(e) => SecondWriter,
         { InnerException: AuthenticationException tls } =>
             $"TLS failed: is the server's certificate for this host, and signed by sslrootcert? {tls.GetBaseException().Message}",
         var cause => cause.Message,

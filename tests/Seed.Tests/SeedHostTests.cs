@@ -136,11 +136,25 @@ public sealed class SeedHostTests : FolderTest
     {
         using var server = new PostgresSchema();
         using var other = new SeedHostTests();
-        var seeds = await Task.WhenAll(
-            Task.Run(() => StartAsync(connection: server.ConnectionString)),
-            Task.Run(() => other.StartAsync(connection: server.ConnectionString)));
-        await Task.WhenAll(seeds.Select(s => s.StopAsync()));
+        var seeds = await Task.WhenAll(Task.Run(() => TryStartAsync(this)), Task.Run(() => TryStartAsync(other)));
+        await Task.WhenAll(seeds.OfType<SeedHost>().Select(s => s.StopAsync()));
+        Assert.NotEmpty(seeds.OfType<SeedHost>());
         Assert.DoesNotContain("pg_", $"{_log}{other._log}", StringComparison.Ordinal);
+
+        // Both are standalone seeds, so the later one is rejected if its first event collides with an event of the earlier one.
+        async Task<SeedHost?> TryStartAsync(SeedHostTests test)
+        {
+            try
+            {
+                return await test.StartAsync(connection: server.ConnectionString);
+            }
+            catch (UserError e) when (e.Message.EndsWith(
+                "another seed is writing to the same database; to share it, set monitor.seed.store on every seed",
+                StringComparison.Ordinal))
+            {
+                return null;
+            }
+        }
     }
 
     [Fact]
