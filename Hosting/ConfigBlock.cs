@@ -118,7 +118,7 @@ public class ConfigBlock(HoconObject block, string path)
             if (!_known.Contains(key))
             {
                 throw new HoconException(
-                    value.Origin, $"{Join(key)} is no key{Nearest.Hint(key, _known)}; allowed here: {string.Join(", ", _known)}");
+                    value.Origin, $"{Join(key)} is no key{DidYouMean.Hint(key, _known)}; allowed here: {string.Join(", ", _known)}");
             }
         }
     }
@@ -128,7 +128,7 @@ public class ConfigBlock(HoconObject block, string path)
     {
         foreach (var (key, value) in block.Fields.Where(f => !_known.Contains(f.Key)))
         {
-            if (Nearest.Hint(key, keys) is { Length: > 0 } hint)
+            if (DidYouMean.Hint(key, keys) is { Length: > 0 } hint)
             {
                 return new HoconException(value.Origin, $"{Join(key)} is no key{hint}");
             }

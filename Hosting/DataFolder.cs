@@ -17,7 +17,7 @@ public sealed class DataFolder
     public string Path { get; }
 
     /// <summary>The option that names this folder, to be pasted into a shell.</summary>
-    public string Option => $"--data {ShellWord.Of(Path)}";
+    public string Option => $"--data {ShellQuoting.Of(Path)}";
 
     /// <summary>The certificate authority: <c>ca.key</c>, <c>ca.crt</c>. 0700.</summary>
     public string Ca => In("ca");

@@ -27,7 +27,7 @@ public static partial class Labels
         {
             if (key.Length is 0 or > LongestKey || key.Any(char.IsControl) || key != key.Trim())
             {
-                return $"the label \"{Printable.Escape(key[..Math.Min(key.Length, LongestKey)])}\" has no valid key: it must have 1 to "
+                return $"the label \"{ControlCharEscaper.Escape(key[..Math.Min(key.Length, LongestKey)])}\" has no valid key: it must have 1 to "
                     + $"{LongestKey} characters, none of them a control character, and no blank at either end";
             }
 
@@ -45,7 +45,7 @@ public static partial class Labels
     {
         var split = text.Split('=', 2);
         label = split.Length == 2 ? new(split[0], split[1]) : default;
-        problem = split.Length == 2 && Key().IsMatch(split[0]) && split[1].Length <= LongestValue && Printable.Escape(split[1]) == split[1]
+        problem = split.Length == 2 && Key().IsMatch(split[0]) && split[1].Length <= LongestValue && ControlCharEscaper.Escape(split[1]) == split[1]
             ? null
             : $"must be {Hint}";
         return problem is null;

@@ -100,7 +100,8 @@ public sealed class MonitorSettings
 
     private T Read<T>(string key, Func<ConfigBlock, string, T> read)
     {
-        var (dot, group) = (key.LastIndexOf('.'), _root);
+        var dot = key.LastIndexOf('.');
+        var group = _root;
         if (dot > 0)
         {
             _ = Find(key);

@@ -51,5 +51,5 @@ public sealed record ProgramContext(
     }
 
     /// <summary>One line on stderr: the program's name and a text made harmless.</summary>
-    public void Complain(string text) => Error.WriteLine($"{Name}: {Printable.Escape(HiddenLogin.In(text))}");
+    public void Complain(string text) => Error.WriteLine($"{Name}: {ControlCharEscaper.Escape(HiddenLogin.In(text))}");
 }

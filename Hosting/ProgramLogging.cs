@@ -17,8 +17,8 @@ public static partial class ProgramLogging
     /// <param name="text">What; control characters are escaped.</param>
     public static string Line(DateTimeOffset time, LogLevel level, string source, string text) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} {Names[Math.Clamp((int)level, 0, 3)]} {Printable.Escape(source)}  "
-            + $"{Printable.Escape(text)}");
+        $"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} {Names[Math.Clamp((int)level, 0, 3)]} {ControlCharEscaper.Escape(source)}  "
+            + $"{ControlCharEscaper.Escape(text)}");
 
     /// <summary>
     /// Akka's name for who logs, without what is the same in every line: <c>[akka://clustermonitor/user/nodes#42]</c> is <c>nodes</c>.

@@ -135,8 +135,8 @@ public sealed class ProgramRunner
         var command = parsed.CommandResult.Command;
         var options = command.Options.Concat(_root.Options.Where(o => o.Recursive)).Select(o => o.Name);
         return unknown.StartsWith('-')
-            ? $"there is no option {unknown}{Nearest.Hint(unknown.Split('=')[0], options)}"
-            : $"\"{unknown}\" is not expected here{Nearest.Hint(unknown, command.Subcommands.Select(c => c.Name))}";
+            ? $"there is no option {unknown}{DidYouMean.Hint(unknown.Split('=')[0], options)}"
+            : $"\"{unknown}\" is not expected here{DidYouMean.Hint(unknown, command.Subcommands.Select(c => c.Name))}";
     }
 
     private void Details(ParseResult parsed, Exception e)

@@ -151,7 +151,7 @@ public static class SettingsLoader
         {
             if (!keys.TryGetValue(name, out var key))
             {
-                var why = Retired.Any(k => VariableOf(k) == name) ? NoEffect : $"sets nothing{Nearest.Hint(name, keys.Keys)}";
+                var why = Retired.Any(k => VariableOf(k) == name) ? NoEffect : $"sets nothing{DidYouMean.Hint(name, keys.Keys)}";
                 warnings.Add($"the environment variable {name} {why}");
                 continue;
             }
@@ -171,7 +171,7 @@ public static class SettingsLoader
         string[] known = ["monitor", "akka"];
         foreach (var (key, value) in root.Fields.Where(f => !known.Contains(f.Key)))
         {
-            if (Nearest.To(key, known) is { } near)
+            if (DidYouMean.To(key, known) is { } near)
             {
                 throw new HoconException(value.Origin, $"there is no group {key}; did you mean {near}?");
             }
@@ -194,7 +194,7 @@ public static class SettingsLoader
             var name = HoconPath.Render(at);
             if (!Retired.Contains(name))
             {
-                throw new HoconException(value.Origin, $"there is no setting {name}{Nearest.Hint(name, Keys())}");
+                throw new HoconException(value.Origin, $"there is no setting {name}{DidYouMean.Hint(name, Keys())}");
             }
         }
     }

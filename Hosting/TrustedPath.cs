@@ -72,12 +72,12 @@ public static class TrustedPath
         var mode = (UnixFileMode)(statusMode & ~TypeMask);
         if (owner != 0 && owner != FileOwners.EffectiveUser())
         {
-            return $"{entry} is owned by another user (uid {owner}); run chown {(type == Link ? "-h " : "")}root {ShellWord.Of(entry)}";
+            return $"{entry} is owned by another user (uid {owner}); run chown {(type == Link ? "-h " : "")}root {ShellQuoting.Of(entry)}";
         }
 
         // The group bits also hold the mask of an access control list, so they cover named users and groups.
         var isShared = (mode & (UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)) != 0;
         var ignoresMode = type == Link || (type == Folder && mode.HasFlag(UnixFileMode.StickyBit));
-        return isShared && !ignoresMode ? $"{entry} is writable by other users; run chmod go-w {ShellWord.Of(entry)}" : null;
+        return isShared && !ignoresMode ? $"{entry} is writable by other users; run chmod go-w {ShellQuoting.Of(entry)}" : null;
     }
 }

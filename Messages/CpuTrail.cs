@@ -100,7 +100,8 @@ public sealed class CpuTrail(int seconds = CpuTrail.Minute)
             return;
         }
 
-        var (place, skipped) = ((int)(second % _ring.Length), (int)Math.Clamp(second - LastSecond - 1, 0, _ring.Length - 1));
+        var place = (int)(second % _ring.Length);
+        var skipped = (int)Math.Clamp(second - LastSecond - 1, 0, _ring.Length - 1);
         if (skipped > 0)
         {
             _ring.AsSpan(Math.Max(0, place - skipped)..place).Fill(Gap);

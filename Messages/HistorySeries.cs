@@ -40,7 +40,8 @@ public sealed partial class HistorySeries
 
     private int PlaceOf(int point)
     {
-        var (from, to) = (0, Spread.Count - 1);
+        var from = 0;
+        var to = Spread.Count - 1;
         while (from <= to)
         {
             var middle = (from + to) / 2;

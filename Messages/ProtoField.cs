@@ -17,7 +17,8 @@ internal readonly record struct ProtoField(int Number, int Kind, ulong Integer, 
     public static ProtoField Next(ReadOnlySpan<byte> from, ref int at)
     {
         var tag = VarInt.ReadCount(from, ref at);
-        var (number, kind) = ((int)(tag >> 3), (int)(tag & 7));
+        var number = (int)(tag >> 3);
+        var kind = (int)(tag & 7);
         if (tag > uint.MaxValue || number == 0)
         {
             throw new InvalidDataException("a message has a field without a valid number");

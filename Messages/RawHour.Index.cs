@@ -51,7 +51,8 @@ public sealed partial class RawHour
             }
 
             var run = RawRun.Parser.ParseFrom(start[head..at]);
-            var (first, last) = (MinuteOf(run, fromMs), MinuteOf(run, toMs - 1));
+            var first = MinuteOf(run, fromMs);
+            var last = MinuteOf(run, toMs - 1);
             var offset = at + sizes.Where((_, minute) => minute < first).Sum(size => size);
             var length = sizes.Where((_, minute) => minute >= first && minute <= last).Sum(size => size);
             return at < start.Length && offset + length < int.MaxValue ? (run, (int)offset, (int)length) : null;

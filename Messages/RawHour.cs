@@ -40,7 +40,8 @@ public sealed partial class RawHour
 
     private static RawRun ParseRun(ReadOnlyMemory<byte> bytes, long fromMs, long toMs)
     {
-        var (run, rest) = (new RawRun(), 0);
+        var run = new RawRun();
+        var rest = 0;
         for (var at = 0; at < bytes.Length;)
         {
             var begin = at;

@@ -26,7 +26,8 @@ public readonly record struct StoredBlock(
     public static StoredBlock Parse(ReadOnlyMemory<byte> row)
     {
         var bytes = row.Span;
-        var (stored, isThere) = (default(StoredBlock), false);
+        var stored = default(StoredBlock);
+        var isThere = false;
         for (var at = 0; at < bytes.Length;)
         {
             var field = ProtoField.Next(bytes, ref at);

@@ -62,7 +62,7 @@ internal static class AgentCommand
         using var stop = new CancellationTokenSource();
         using var signals = new ProgramSignals(_ => stop.Cancel());
         var time = run.Context.Time;
-        var jobs = new JobBook(null, time, run.Context.Complain);
+        var jobs = new JobRegistry(null, time, run.Context.Complain);
         var machine = ThisMachine(run.Settings, time, jobs);
         var own = OwnMetrics(run.Settings, machine, time, hasSocket: false); // the running agent has it
         var all = CollectorCatalog.All(machine, others: [own, new JobCollector(jobs, time)]);
@@ -90,13 +90,13 @@ internal static class AgentCommand
 
         var kept = new OutboxFile(options.Data.Agent(identity.Name), identity.NodeId, text => log.Warning(AgentHost.LogSource, text));
         using var state = NewState(options, identity, context.Time, text => log.Warning(AgentHost.LogSource, text), kept.TakeUp());
-        var around = new AgentSurroundings(context.Time, context.Dice, log)
+        var around = new AgentEnvironment(context.Time, context.Dice, log)
         {
             SeedsFile = Path.Combine(options.Data.Agent(identity.Name), "seeds"),
         };
-        using var service = new ServiceNotifier(context.Environment, context.Time);
+        using var service = new SystemdNotifier(context.Environment, context.Time);
         using var stopping = stop.Token.Register(service.Stopping);
-        using var settled = context.Time.CreateTimer(_ => StartMemory.Release(), null, SettledAfter, Timeout.InfiniteTimeSpan);
+        using var settled = context.Time.CreateTimer(_ => StartupMemoryTrimmer.Release(), null, SettledAfter, Timeout.InfiniteTimeSpan);
         context.Ready();
         service.Ready($"node {options.Name}, seeds {string.Join(", ", options.Seeds)}");
         log.Info(AgentHost.LogSource, $"node {options.Name} ({identity.NodeId}), seeds {string.Join(", ", options.Seeds)}");
@@ -134,12 +134,12 @@ internal static class AgentCommand
     private static string RootOf(MonitorSettings settings) => settings.Text("monitor.agent.root").TrimEnd('/');
 
     internal static IMachine ThisMachine(
-        MonitorSettings settings, TimeProvider time, JobBook? jobs = null, HardwareInventory? inventory = null) =>
+        MonitorSettings settings, TimeProvider time, JobRegistry? jobs = null, HardwareInventory? inventory = null) =>
         OperatingSystem.IsWindows()
             ? new WindowsMachine(new WindowsCalls(), new WindowsPrograms(), time)
             : new LinuxMachine(RootOf(settings), time, jobs, inventory);
 
-    private static OwnMetricsCollector OwnMetrics(MonitorSettings settings, IMachine machine, TimeProvider time, bool hasSocket) =>
+    private static CustomMetricsCollector OwnMetrics(MonitorSettings settings, IMachine machine, TimeProvider time, bool hasSocket) =>
         new(
             new MetricFolders(settings.Texts(MetricFolders.FoldersKey), settings.Texts(MetricFolders.TextfilesKey), machine.Programs, time),
             hasSocket ? settings.OptionalText("monitor.agent.metrics-socket") : null,
@@ -151,10 +151,10 @@ internal static class AgentCommand
     /// one.
     /// </summary>
     public static AgentState NewState(
-        AgentOptions options, AgentIdentity identity, TimeProvider time, Action<string> log, KeptOutbox? kept = null)
+        AgentOptions options, AgentIdentity identity, TimeProvider time, Action<string> log, SavedOutbox? kept = null)
     {
         var folder = options.Data.Agent(identity.Name);
-        var jobs = new JobBook(Path.Combine(folder, "jobs"), time, log);
+        var jobs = new JobRegistry(Path.Combine(folder, "jobs"), time, log);
         var machine = ThisMachine(options.Settings, time, jobs, new HardwareInventory(Path.Combine(folder, HardwareInventory.FileName)));
         var profile = new AgentProfile(
             identity.NodeId,
@@ -164,12 +164,13 @@ internal static class AgentCommand
             ProgramContext.Version,
             machine.Look(),
             options.Labels);
-        var (watched, running) = (new WatchedCommands(), new RunningSystem());
+        var watched = new WatchedCommands();
+        var running = new RunningSystem();
         var outbox = kept is null
             ? new Outbox(OutboxLimits.ForADay) { Note = log }
             : new Outbox(OutboxLimits.ForADay, kept.State) { Note = log };
         var prober = new Prober(
-            CheckRights.From(options.Settings), NameLookup.OfThisMachine(), Authorities.OfThisMachine(), machine, time);
+            CheckRights.From(options.Settings), NameLookup.OfThisMachine(), TrustedRoots.OfThisMachine(), machine, time);
         var checks = new ServiceChecks(prober.LookAsync, time, identity.NodeId.Aggregate(0, (sum, c) => ((sum * 31) + c) % 1000));
         var own = OwnMetrics(options.Settings, machine, time, hasSocket: true);
         ICollector[] others = [new CheckCollector(checks), own, new JobCollector(jobs, time)];

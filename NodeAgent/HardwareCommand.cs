@@ -20,7 +20,7 @@ internal static class HardwareCommand
             var forgotten = Collect(run, inventory => inventory.Forget(name));
             return forgotten.Count > 0
                 ? PrintAsync(run, "forgot ", forgotten)
-                : throw new UserError($"no part has the name or id {ShellWord.Of(name)}; NodeAgent hardware lists them");
+                : throw new UserError($"no part has the name or id {ShellQuoting.Of(name)}; NodeAgent hardware lists them");
         });
     }
 

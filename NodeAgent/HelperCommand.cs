@@ -14,7 +14,7 @@ internal static class HelperCommand
         using var stop = new CancellationTokenSource();
         using var signals = new ProgramSignals(_ => stop.Cancel());
         await using var agent = Connection();
-        var server = new HelperDoor(() => HelperConfig.Load(load), context.Time, context.Complain);
+        var server = new HelperServer(() => HelperConfig.Load(load), context.Time, context.Complain);
         await server.AnswerAsync(agent, stop.Token).ConfigureAwait(false);
         return ExitCodes.Done;
     }

@@ -17,7 +17,9 @@ internal static class JobArguments
     public static string[] Normalize(string[] args, Action<string> warn)
     {
         var (options, warnings) = (new Dictionary<string, string>(StringComparer.Ordinal), new List<string>());
-        var (own, words, next) = (new List<string>(), 0, 0);
+        var own = new List<string>();
+        var words = 0;
+        var next = 0;
         for (; next < args.Length && args[next] != "--"; next++)
         {
             var parts = args[next].Split(['=', ':'], 2);

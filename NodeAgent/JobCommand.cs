@@ -52,8 +52,10 @@ internal sealed class JobCommand(ProgramContext context)
         // Not OnRun, which fails if the config is invalid.
         verb.Command.SetAction(arguments =>
         {
-            var (job, config) = (new JobCommand(root.Context), arguments.GetValue<string>("--config"));
-            var (first, rest) = (arguments.GetRequiredValue(name), arguments.GetValue(command) ?? []);
+            var job = new JobCommand(root.Context);
+            var config = arguments.GetValue<string>("--config");
+            var first = arguments.GetRequiredValue(name);
+            var rest = arguments.GetValue(command) ?? [];
             return arguments.GetValue(forget) ? job.ForgetAsync(first, config)
                 : IsNameMissing(arguments, first, rest, root.Context) ? job.RunAsync("", [first, .. rest], config)
                 : rest.Length > 0 ? job.RunAsync(first, rest, config)
@@ -85,10 +87,10 @@ internal sealed class JobCommand(ProgramContext context)
         var agent = await FindAgentAsync(config).ConfigureAwait(false);
         var assignments = JobArguments.CountAssignments(command);
         var program = command[assignments];
-        if (!JobBook.IsValidName(name))
+        if (!JobRegistry.IsValidName(name))
         {
-            name = SafeName.Of(name.Length > 0 ? name : Path.GetFileName(program), JobBook.MaxNameLength);
-            Warn($"a job name must have 1 to {JobBook.MaxNameLength} characters and no control characters; using \"{name}\"");
+            name = SafeName.Of(name.Length > 0 ? name : Path.GetFileName(program), JobRegistry.MaxNameLength);
+            Warn($"a job name must have 1 to {JobRegistry.MaxNameLength} characters and no control characters; using \"{name}\"");
         }
 
         using var unix = OperatingSystem.IsWindows() ? null : new JobProcess();
@@ -98,7 +100,8 @@ internal sealed class JobCommand(ProgramContext context)
             Warn($"runs {name} without reporting it: no agent listens at {agent.Value.Socket}");
         }
 
-        var (errors, begun) = (new JobOutput(), context.Time.GetTimestamp());
+        var errors = new JobOutput();
+        var begun = context.Time.GetTimestamp();
         ChildExit exit;
         try
         {

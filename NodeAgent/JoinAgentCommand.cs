@@ -43,9 +43,9 @@ internal static class JoinAgentCommand
     {
         var files = options.Data.JoinedAgentCertificate(options.Name);
         var remembered = new JoinedAgent([seed], options.Labels);
-        using var held = OwnCertificate.TryRead(files);
+        using var held = LocalCertificateFile.TryRead(files);
         if (held is not null && CertificateNames.Name(held) == options.Name
-            && OwnCertificate.IsOf(files, token.Fingerprint, context.Time.GetUtcNow()))
+            && LocalCertificateFile.IsOf(files, token.Fingerprint, context.Time.GetUtcNow()))
         {
             remembered.Write(options.Data, options.Name);
             context.Complain(
@@ -56,9 +56,9 @@ internal static class JoinAgentCommand
 
         using var enrolled = await SeedEnrolment
             .RunAsync(
-                new EnrolmentWish(seed, token, options.Name, identity.NodeId, AkkaConfig.AgentRole), context.Time, CancellationToken.None)
+                new EnrollmentOptions(seed, token, options.Name, identity.NodeId, AkkaConfig.AgentRole), context.Time, CancellationToken.None)
             .ConfigureAwait(false);
-        OwnCertificate.Write(files, enrolled.Certificate, enrolled.Key, enrolled.Authority, FileModes.OwnerFile);
+        LocalCertificateFile.Write(files, enrolled.Certificate, enrolled.Key, enrolled.Authority, FileModes.OwnerFile);
         remembered.Write(options.Data, options.Name);
         context.Complain(
             $"joined as {options.Name}; key and certificate are in {options.Data.Agent(options.Name)}, and from now on plain NodeAgent "

@@ -7,7 +7,7 @@ Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS
 
 // .NET would then start such a thread for each core of the machine.
 Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT", "1");
-ForeignAuthorities.Hide();
+SystemTrustStore.Hide();
 
 // The composition root: the real clock, dice and console.
 var context = ProgramContext.OfThisProcess("NodeAgent", TimeProvider.System, new Random());

@@ -12,7 +12,7 @@ internal static class SampleCommand
     public static async Task Run(ProgramContext context, IReadOnlyList<ICollector> sources, int count, bool json, CancellationToken stop)
     {
         using var collectors = new CollectorSet(sources, context.Time, context.Complain);
-        var loading = Task.WhenAll(sources.OfType<OwnMetricsCollector>().Select(own => own.LoadAsync()));
+        var loading = Task.WhenAll(sources.OfType<CustomMetricsCollector>().Select(own => own.LoadAsync()));
         await loading.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // Shares and rates need two looks; the first is not shown.
@@ -51,7 +51,8 @@ internal static class SampleCommand
 
         foreach (var p in now.Processes)
         {
-            var (cpu, mebibytes) = (p.CpuPermyriad / 100.0, p.ResidentBytes / 1048576.0);
+            var cpu = p.CpuPermyriad / 100.0;
+            var mebibytes = p.ResidentBytes / 1048576.0;
             Line($"  process {p.Pid,8} {p.Name,-16} cpu {cpu,7:F2} %  resident {mebibytes,9:F1} MiB  threads {p.Threads}");
         }
 
@@ -101,7 +102,8 @@ internal static class SampleCommand
 
     private static string Rate(int column, in CollectedValues before, in CollectedValues now, double seconds)
     {
-        var (metric, value) = (now.Schema.Descriptors[column], now.Values[column]);
+        var metric = now.Schema.Descriptors[column];
+        var value = now.Values[column];
         var earlier = before.Schema.IndexOf(metric) is >= 0 and var index ? before.Values[index] : MetricValue.Missing;
         var rate = now.Schema.Rates.Of(column) is >= 0 and var held ? now.Schema.Descriptors[held].ToDouble(now.Values[held])
             : earlier == MetricValue.Missing || value < earlier || seconds <= 0 ? double.NaN

@@ -38,7 +38,8 @@ internal static class MaintenanceCommand
         {
             string Of(Option<string> option) => run.Arguments.GetValue(option) ?? "";
 
-            var (nodes, time) = (run.Arguments.GetValue(node), run.Arguments.GetValue(length));
+            var nodes = run.Arguments.GetValue(node);
+            var time = run.Arguments.GetValue(length);
             if (Of(end) is { Length: > 0 } ended)
             {
                 return run.CommandAsync(who => new KeepMaintenance { Name = ended, Who = who });
@@ -91,7 +92,7 @@ internal static class MaintenanceCommand
     {
         await using var link = run.OpenLink();
         var names = await UnmatchedNames.ReadAsync(link, RuleSet.Empty).ConfigureAwait(false);
-        keep.Who = Viewer.Name(run.Context.Environment.GetValueOrDefault);
+        keep.Who = CurrentUser.Name(run.Context.Environment.GetValueOrDefault);
         var done = await link.AskAsync<OperatorDone>(keep).ConfigureAwait(false);
         foreach (var warning in names.In(RuleReader.ReadNodes(new ConfigBlock(HoconReader.Read(keep.Maintenance, keep.Name), keep.Name))))
         {
@@ -109,8 +110,8 @@ internal static class MaintenanceCommand
         foreach (var plan in planned.Plans)
         {
             var next = plan.FromMs == 0 ? "never again"
-                : plan.FromMs <= nowMs ? $"in progress until {Words.Time(plan.ToMs)} UTC"
-                : $"next {Words.Time(plan.FromMs)} UTC";
+                : plan.FromMs <= nowMs ? $"in progress until {TimestampFormat.Time(plan.ToMs)} UTC"
+                : $"next {TimestampFormat.Time(plan.FromMs)} UTC";
             await run.PrintAsync($"{plan.Name}: {plan.Nodes}, {plan.When}, {next}{(plan.Why.Length > 0 ? $": {plan.Why}" : "")}")
                 .ConfigureAwait(false);
         }
@@ -119,7 +120,7 @@ internal static class MaintenanceCommand
         foreach (var window in active.OrderBy(w => w.Key))
         {
             var names = string.Join(", ", window.Order(StringComparer.Ordinal));
-            await run.PrintAsync($"In maintenance until {Words.Time(window.Key)} UTC, alerts muted: {names}").ConfigureAwait(false);
+            await run.PrintAsync($"In maintenance until {TimestampFormat.Time(window.Key)} UTC, alerts muted: {names}").ConfigureAwait(false);
         }
 
         return active.Count > 0 ? await run.PrintAsync("To end it early: Seed maintenance NODE --for 0s").ConfigureAwait(false)

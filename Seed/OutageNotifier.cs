@@ -112,7 +112,7 @@ internal sealed class OutageNotifier(SeedOptions options, Action<string> warn)
     /// <returns>The receivers for which a retry is not needed.</returns>
     private async Task<IEnumerable<string>> SendAsync(NotificationKind kind, AlertInfo alert, IEnumerable<string> receivers, RuleSet rules)
     {
-        var title = NotificationWords.Title(kind, alert.Severity, [alert]);
+        var title = NotificationBuilder.Title(kind, alert.Severity, [alert]);
         var results = await Task.WhenAll(receivers.Select(async name =>
         {
             if (!rules.Channels.ByName.TryGetValue(name, out var receiver))

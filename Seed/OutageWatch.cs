@@ -19,7 +19,8 @@ internal static class OutageWatch
     public static async Task RunAsync(ActorSystem system, SeedOptions options, SeedHealth health, HistoryDatabase database)
     {
         var notifier = new OutageNotifier(options, text => system.Log.Warning("{Text}", text));
-        var (cluster, shutdown) = (Cluster.Get(system), ProgramShutdown.Get(system));
+        var cluster = Cluster.Get(system);
+        var shutdown = ProgramShutdown.Get(system);
         while (shutdown.Reason is null && !system.WhenTerminated.IsCompleted)
         {
             if (health.IsEvaluating)

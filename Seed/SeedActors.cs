@@ -25,7 +25,7 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
     /// <summary>Takes the hellos of agents.</summary>
     public required IActorRef Nodes { get; init; }
 
-    public required OutputStart Outputs { get; init; }
+    public required OutputsModule Outputs { get; init; }
 
     public required JournalHealth Journal { get; init; }
 
@@ -45,12 +45,12 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
         Action<string?> outcome,
         IActorRef setup,
         ICanTell trust,
-        SingletonParts? singleton = null)
+        SingletonDependencies? singleton = null)
     {
         var place = singleton?.Place ?? system;
         var clock = options.Time;
         var incarnation = unchecked((ulong)options.Dice.NextInt64(1, long.MaxValue));
-        var facts = new SeedFacts(
+        var facts = new SeedIdentity(
             singleton?.Name ?? options.Name,
             address.ToString(),
             ProgramContext.Version,
@@ -59,17 +59,17 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
         {
             Pages = WebCommand.Address(options.Settings) ?? "",
         };
-        var later = new LaterActors(place, singleton?.Path ?? LaterActors.User);
+        var later = new SeedActorRefs(place, singleton?.Path ?? SeedActorRefs.User);
         INodeHistory history = new NodeHistory(later.Nodes, database, text => system.Log.Warning("{Text}", text));
-        history = singleton is null ? history : new SharedHistory(history, system);
-        var outputs = new OutputStart(
-            system, options, singleton is null ? OutputBook.In(options.Folder) : OutputBook.In(database.Database.Open));
+        history = singleton is null ? history : new ShardedHistory(history, system);
+        var outputs = new OutputsModule(
+            system, options, singleton is null ? OutputCheckpoints.In(options.Folder) : OutputCheckpoints.In(database.Database.Open));
         Func<IEnumerable<ClusterMember>>? members =
             singleton is null ? null : () => ClusterMembers.Of(Cluster.Get(system).State, singleton.Sight.Members);
         var fleet = place.ActorOf(
             Props.Create(() => new FleetProjection(facts, later.Membership, clock, history, members)), SeedPaths.Fleet);
         var journal = new JournalHealth();
-        var alerts = AlertStart.Start(place, options, incarnation, history, fleet, later, journal, isAlone: singleton is not null);
+        var alerts = AlertsModule.Start(place, options, incarnation, history, fleet, later, journal, isAlone: singleton is not null);
 
         // The registry first: membership sends it the known nodes as soon as it has recovered.
         var nodesNeeds = new NodesDependencies(later.Membership, fleet, database, clock)
@@ -83,7 +83,7 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
         var nodes = place.ActorOf(Props.Create(() => new NodeRegistry(nodesSettings, nodesNeeds)), SeedPaths.Nodes);
 
         var listener = singleton is null ? Props.Create(() => new ClusterListener(AkkaConfig.SeedRole)) : null;
-        var standings = outputs.With(new TwoReceivers(fleet, new TwoReceivers(alerts, later.Checks)));
+        var standings = outputs.With(new Broadcast(fleet, new Broadcast(alerts, later.Checks)));
         var needs = new MembershipDependencies(
             nodes,
             standings,
@@ -96,18 +96,18 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
         };
         var settings = new MembershipSettings(options.Name, incarnation, options.Timing) { SharesSinceMs = singleton?.SinceMs };
         var report = journal.Report + outcome;
-        var membership = place.ActorOf(Props.Create(() => new MembershipSupervisor(settings, needs, report)), SeedPaths.Membership);
+        var membership = place.ActorOf(Props.Create(() => new MembershipActor(settings, needs, report)), SeedPaths.Membership);
 
         // Membership may have published all standings before this one was there: it asks for them.
         var ownNode = options.OwnAgent ? options.Name : "";
         var checksSettings = new ChecksSettings(options.Name, incarnation, ownNode) { Mesh = options.Mesh };
         var checksFile = new ChecksFile(options.Folder.Checks, options.Variable);
         var checksNeeds = new ChecksDependencies(membership, nodes, outputs.With(alerts), fleet, checksFile, clock) { Peers = later.Peers };
-        var checks = place.ActorOf(Props.Create(() => new ChecksSupervisor(checksSettings, checksNeeds)), SeedPaths.Checks);
+        var checks = place.ActorOf(Props.Create(() => new ChecksActor(checksSettings, checksNeeds)), SeedPaths.Checks);
 
         var sources = new ReportSources(membership, checks, alerts, history, clock);
-        var reports = place.ActorOf(Props.Create(() => new ReportDesk(sources)), SeedPaths.Reports);
-        var doorNeeds = new DoorDependencies(nodes, membership, fleet, facts, ownNode, clock)
+        var reports = place.ActorOf(Props.Create(() => new ReportGenerator(sources)), SeedPaths.Reports);
+        var doorNeeds = new RequestRouterDependencies(nodes, membership, fleet, facts, ownNode, clock)
         {
             Alerts = alerts,
             Checks = checks,
@@ -115,7 +115,7 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
             Setup = setup,
             Reports = reports,
         };
-        var door = place.ActorOf(Props.Create(() => new DashboardDoor(doorNeeds)), SeedPaths.Dashboards);
+        var door = place.ActorOf(Props.Create(() => new RequestRouter(doorNeeds)), SeedPaths.Dashboards);
         var actors = new SeedActors(membership, fleet, door) { Nodes = nodes, Outputs = outputs, Journal = journal };
         outputs.Run(door, membership, checks, alerts, fleet);
         if (singleton is not null)
@@ -130,7 +130,7 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
             return Done.Instance;
         });
         var archiving = options.Archive;
-        system.ActorOf(Props.Create(() => new Archivist(archiving, nodes, fleet, database, clock)), SeedPaths.Archive);
+        system.ActorOf(Props.Create(() => new Compactor(archiving, nodes, fleet, database, clock)), SeedPaths.Archive);
         var (seeds, peers) = (options.Seeds, new PeersDependencies(membership, nodes, door)
         {
             Alerts = alerts,
@@ -148,7 +148,7 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
 /// <summary>Actors that others need before they are started: those find them by name whenever they send.</summary>
 /// <param name="place">Where they are looked for.</param>
 /// <param name="path">Of their parent.</param>
-internal sealed class LaterActors(IActorRefFactory place, string path = LaterActors.User)
+internal sealed class SeedActorRefs(IActorRefFactory place, string path = SeedActorRefs.User)
 {
     /// <summary>Parent of the actors of a seed that has its own.</summary>
     public const string User = "/user";

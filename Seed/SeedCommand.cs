@@ -27,7 +27,7 @@ internal static class SeedCommand
         RulesCommand.AddTo(root);
         ChecksFileCommand.AddTo(root);
         ReportCommand.AddTo(root);
-        CareCommand.AddTo(root, JoinSeedCommand.Remembered);
+        DatabaseCommands.AddTo(root, JoinSeedCommand.Remembered);
         DrainCommand.AddTo(root);
         OutputCommand.AddTo(root);
 

@@ -49,7 +49,7 @@ internal sealed class SeedHost
     private Task Outages { get; init; } = Task.CompletedTask;
 
     /// <summary>Null with a database on a server.</summary>
-    private LostDatabase? Database { get; init; }
+    private DeletedDatabaseRecovery? Database { get; init; }
 
     /// <summary>Starts everything; when this returns, agents and dashboards are served.</summary>
     /// <param name="options">What it is started with.</param>
@@ -79,10 +79,10 @@ internal sealed class SeedHost
         await SeedTrust.PrepareAsync(options.Folder, options.Name, options.Time, Note).ConfigureAwait(false);
         var config = AkkaConfig.ForSeed(options.Settings, options.Folder);
         var isShared = SeedStorage.Of(options.Settings).IsShared;
-        var system = MonitorSystem.Start(isShared ? SharedConfig.Over(config, options.Settings.AkkaOverrides) : config, log);
+        var system = MonitorSystem.Start(isShared ? ShardingConfig.Over(config, options.Settings.AkkaOverrides) : config, log);
         try
         {
-            var membership = isShared ? new LaterActors(system).Nodes : new LaterActors(system).Membership;
+            var membership = isShared ? new SeedActorRefs(system).Nodes : new SeedActorRefs(system).Membership;
             var trust = new SeedTrust(
                 system,
                 options.Folder,
@@ -146,7 +146,7 @@ internal sealed class SeedHost
     }
 
     /// <summary>The peers that would lose their connection if it stopped.</summary>
-    public Task<ConnectedPeers> ConnectedAsync() => Door.Ask<ConnectedPeers>(new WhoIsConnected(), Courtesy);
+    public Task<ConnectedPeers> ConnectedAsync() => Door.Ask<ConnectedPeers>(new GetConnectedPeers(), Courtesy);
 
     private static async Task<SeedHost> ComposeAsync(
         ActorSystem system, Cluster cluster, SeedOptions options, SeedTrust trust, bool isShared, ProgramLog log)
@@ -159,22 +159,22 @@ internal sealed class SeedHost
         var setup = new SetupDependencies(
             options.Folder, options.Settings, options.RulesFile, options.Variable, options.Time, new Random(options.Dice.Next()))
         {
-            Peers = new LaterActors(system).Peers,
+            Peers = new SeedActorRefs(system).Peers,
         };
-        var desk = system.ActorOf(Props.Create(() => new SetupDesk(setup)), SeedPaths.Setup);
+        var desk = system.ActorOf(Props.Create(() => new ConfigCommandHandler(setup)), SeedPaths.Setup);
         if (isShared)
         {
-            var (door, outages) = await SharedSeed.StartAsync(system, address, options, history, desk, trust).ConfigureAwait(false);
-            return new SeedHost(system, address, new LaterActors(system).Nodes, door, trust, log) { IsShared = true, Outages = outages };
+            var (door, outages) = await ShardedTopology.StartAsync(system, address, options, history, desk, trust).ConfigureAwait(false);
+            return new SeedHost(system, address, new SeedActorRefs(system).Nodes, door, trust, log) { IsShared = true, Outages = outages };
         }
 
         var actors = SeedActors.Start(system, options, address, history, error => started.TrySetResult(error), desk, trust);
         var why = await AwaitStartAsync(started.Task, options.Time, text => system.Log.Info("{Text}", text)).ConfigureAwait(false);
 
         // With a journal that can be read, the seed evaluates and sends alerts while it waits for disk space.
-        if (why is not null && !(why == DatabaseTrouble.DiskFull && IsReadable(history.Database)))
+        if (why is not null && !(why == DatabaseErrors.DiskFull && IsReadable(history.Database)))
         {
-            var hint = why == DatabaseTrouble.SecondWriter ? "; to share it, set monitor.seed.store on every seed" : "";
+            var hint = why == DatabaseErrors.SecondWriter ? "; to share it, set monitor.seed.store on every seed" : "";
             throw new UserError($"can't use the journal {Place(history.Database)}: {why}{hint}");
         }
 
@@ -202,9 +202,10 @@ internal sealed class SeedHost
     }
 
     /// <summary>Somebody may delete the database while it is in use.</summary>
-    private static LostDatabase Watch(ActorSystem system, SeedOptions options, IActorRef fleet, string file)
+    private static DeletedDatabaseRecovery Watch(ActorSystem system, SeedOptions options, IActorRef fleet, string file)
     {
-        var (database, folder) = (new LostDatabase(options.Folder, file, options.Time), options.Folder);
+        var database = new DeletedDatabaseRecovery(options.Folder, file, options.Time);
+        var folder = options.Folder;
         system.ActorOf(Props.Create(() => new DatabaseWatch(database, folder, fleet, DatabaseWatch.Every)), "database");
         return database;
     }
@@ -268,7 +269,7 @@ internal sealed class SeedHost
         catch (Exception e) when (e is InvalidDataException
             or SqliteException { SqliteErrorCode: SQLitePCL.raw.SQLITE_NOTADB or SQLitePCL.raw.SQLITE_CORRUPT })
         {
-            throw new UserError($"can't use the journal {Place(database)}: {DatabaseTrouble.Explain(e)}", e);
+            throw new UserError($"can't use the journal {Place(database)}: {DatabaseErrors.Explain(e)}", e);
         }
         catch (DbException)
         {

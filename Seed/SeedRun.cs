@@ -26,7 +26,8 @@ internal static class SeedRun
             return await SeedsDashboard.RunAsync(run).ConfigureAwait(false);
         }
 
-        var (context, folder) = (run.Context, new DataFolder(run.Settings.Text("monitor.data")));
+        var context = run.Context;
+        var folder = new DataFolder(run.Settings.Text("monitor.data"));
         var settings = JoinSeedCommand.Remembered(folder, run.Settings);
         var draws = context.Terminals.CanDraw && !settings.Flag("monitor.seed.headless");
         folder.Create(folder.Seed);
@@ -47,7 +48,8 @@ internal static class SeedRun
             Seeds = new SeedList(SeedList.Read(folder.Seeds)),
             Outputs = Output.ReadAll(settings, new ChannelDependencies(context.Time, context.Environment.GetValueOrDefault)),
         };
-        var (pages, status) = (WebSettings.From(settings), PublicSettings.From(settings));
+        var pages = WebSettings.From(settings);
+        var status = PublicSettings.From(settings);
         var stop = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // A terminal that goes away is the dashboard's business.
@@ -60,9 +62,9 @@ internal static class SeedRun
 
         using var signals = new ProgramSignals(Stop, draws ? () => { } : null);
         using var dashboard = draws ? new DashboardProcess(settings) : null;
-        using var service = new ServiceNotifier(context.Environment, context.Time);
+        using var service = new SystemdNotifier(context.Environment, context.Time);
         service.Starting();
-        using var agent = options.OwnAgent ? OwnAgent.Prepare(options, log) : null;
+        using var agent = options.OwnAgent ? EmbeddedAgent.Prepare(options, log) : null;
         var starting = SeedHost.StartAsync(options, log);
         await (agent?.SampleDuring(starting) ?? starting).ConfigureAwait(false);
         var host = await starting.ConfigureAwait(false);
@@ -121,12 +123,12 @@ internal static class SeedRun
         };
     }
 
-    private static PageOpener OpenPages(
+    private static WebServerStarter OpenPages(
         WebSettings settings, ProgramRun run, SeedHost host, DataFolder folder, ProgramLog log, PublicPage? everybody)
     {
         var time = run.Context.Time;
-        return new PageOpener(
-            () => WebServer.StartAsync(settings, host.Door, new GuestStore(folder, time), time, everybody),
+        return new WebServerStarter(
+            () => WebServer.StartAsync(settings, host.Door, new WebUserStore(folder, time), time, everybody),
             time,
             PagesPause,
             web => log.Info(
@@ -155,7 +157,7 @@ internal static class SeedRun
             var peers = await host.ConnectedAsync().ConfigureAwait(false);
             var others = peers.Viewers.ToList();
             others.Remove(who);
-            return QuitWords.Question(peers with { Viewers = others });
+            return QuitPrompt.Question(peers with { Viewers = others });
         }
         catch (AskTimeoutException)
         {

@@ -6,7 +6,7 @@ using ClusterMonitor.Seed.Sharding;
 namespace ClusterMonitor.Seed;
 
 /// <summary>manager -> singleton: another seed takes over.</summary>
-internal sealed record SingletonEnds;
+internal sealed record SingletonStopping;
 
 /// <summary>
 /// Runs once for all seeds with one database: ledger, alerts and messages, checks, and the fleet as dashboards see it. Its children
@@ -20,7 +20,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     /// <summary>How long requests wait for the journals to load. Dashboards give up after about this time.</summary>
     private static readonly TimeSpan s_holdTimeout = TimeSpan.FromSeconds(4);
 
-    private readonly SightOfSeeds _sight;
+    private readonly ClusterLinkEvidence _sight;
     private readonly SeedActors _actors;
     private readonly string _name;
     private readonly SeedList _seeds;
@@ -38,8 +38,8 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         var log = Context.GetLogger();
         var incarnation = unchecked((ulong)options.Dice.NextInt64(1, long.MaxValue));
         _name = name;
-        _sight = new SightOfSeeds(options.Time);
-        var parts = new SingletonParts(Context, Self.Path.ToStringWithoutAddress(), name, region, _sight) { SinceMs = sinceMs };
+        _sight = new ClusterLinkEvidence(options.Time);
+        var parts = new SingletonDependencies(Context, Self.Path.ToStringWithoutAddress(), name, region, _sight) { SinceMs = sinceMs };
         _seeds = options.Seeds;
 
         // Before the actors that publish it are started.
@@ -65,22 +65,22 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         });
         Receive<JournalLoaded>(loaded => _gate.Loaded(loaded.PersistenceId));
         Receive<HoldTimeout>(_ => _gate.StopHolding());
-        Receive<SampleBatch>(batch => Context.Child(SingletonParts.Samples).Forward(batch));
+        Receive<SampleBatch>(batch => Context.Child(SingletonDependencies.Samples).Forward(batch));
         Receive<AgentNews>(news =>
         {
             var read = Read(news);
             _sight.Track(read, Sender.Path.Address);
-            if (read is not LinkNews { Open: false, Left: false } broken || _sight.Broke(broken.Address))
+            if (read is not LinkStateChanged { Open: false, Left: false } broken || _sight.Broke(broken.Address))
             {
                 _actors.Membership.Tell(read, Self);
             }
         });
-        Receive<SingletonEnds>(_ => EndAsync().PipeTo(Self, Self, () => new Stopped(), _ => new Stopped()));
+        Receive<SingletonStopping>(_ => EndAsync().PipeTo(Self, Self, () => new Stopped(), _ => new Stopped()));
         Receive<Stopped>(_ => Context.Stop(Self));
 
         // Seeds that don't reach each other have two for a moment. The one that must end hears so within a second; the other one reads then
         // what was written.
-        Receive<BookTaken>(taken =>
+        Receive<JournalWriteConflict>(taken =>
         {
             _ = _actors.Outputs.StopAsync();
             foreach (var child in Context.GetChildren())
@@ -109,7 +109,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     /// <inheritdoc/>
     protected override void PreStart()
     {
-        Context.System.EventStream.Subscribe(Self, typeof(BookTaken));
+        Context.System.EventStream.Subscribe(Self, typeof(JournalWriteConflict));
         Timers.StartSingleTimer(nameof(HoldTimeout), new HoldTimeout(), s_holdTimeout);
     }
 
@@ -186,10 +186,10 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         var address = Address.Parse(news.Address);
         return news.NewsCase switch
         {
-            AgentNews.NewsOneofCase.Status => new MemberNews(address, (MemberStatus)news.Status, IsSeed: false),
-            AgentNews.NewsOneofCase.Reachable => new ReachabilityNews(address, news.Reachable),
-            AgentNews.NewsOneofCase.Linked => new LinkNews(address, Open: true, ""),
-            _ => new LinkNews(address, Open: false, news.Unlinked, news.Left),
+            AgentNews.NewsOneofCase.Status => new MemberStatusChanged(address, (MemberStatus)news.Status, IsSeed: false),
+            AgentNews.NewsOneofCase.Reachable => new ReachabilityChanged(address, news.Reachable),
+            AgentNews.NewsOneofCase.Linked => new LinkStateChanged(address, Open: true, ""),
+            _ => new LinkStateChanged(address, Open: false, news.Unlinked, news.Left),
         };
     }
 

@@ -37,7 +37,7 @@ internal sealed class SeedsDashboard : IDisposable
         }
 
         var end = await DashboardCommand.DrawAsync(run, seed, side.For, side._seedGone.Token).ConfigureAwait(false);
-        return end == AppEnd.Quit ? ExitCodes.Done : ExitCodes.Failed;
+        return end == ExitReason.Quit ? ExitCodes.Done : ExitCodes.Failed;
     }
 
     public void Dispose()

@@ -5,7 +5,7 @@ internal sealed class FleetState
 {
     private readonly Dictionary<string, FleetRow> _rows = new(StringComparer.Ordinal);
     private readonly List<FleetRow> _changed = [];
-    private FleetTally? _tally;
+    private FleetCounts? _tally;
     private int _made;
 
     // While a frame comes in parts: the node id to go on after, the version of the first part, and the nodes of a full frame so far.
@@ -72,7 +72,7 @@ internal sealed class FleetState
         ?? _rows.Values.FirstOrDefault(r => r.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>The same object as long as it holds.</summary>
-    public FleetTally Tally => _tally ??= new FleetTally(this);
+    public FleetCounts Tally => _tally ??= new FleetCounts(this);
 
     public int CountOf(AvailabilityState state) => Tally.CountOf(state);
 
@@ -96,7 +96,8 @@ internal sealed class FleetState
 
         Frames++;
         _changed.Clear();
-        var (shape, release) = (Shape, Seed.Version);
+        var shape = Shape;
+        var release = Seed.Version;
         foreach (var change in frame.Nodes)
         {
             _named?.Add(change.NodeId);

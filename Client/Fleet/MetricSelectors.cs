@@ -7,7 +7,8 @@ internal static class MetricSelectors
     /// <exception cref="UsageError">An attribute is not KEY=VALUE, or the name is a pattern.</exception>
     public static MetricSelector Parse(string metric, IEnumerable<string> attributes)
     {
-        var (name, from) = (metric, "--attr");
+        var name = metric;
+        var from = "--attr";
         if (metric.EndsWith('}') && metric.IndexOf('{', StringComparison.Ordinal) is var brace and > 0)
         {
             name = metric[..brace];

@@ -63,7 +63,8 @@ internal sealed class NodeFilter
             return null;
         }
 
-        var (key, value) = (word[..equals], word[(equals + 1)..]);
+        var key = word[..equals];
+        var value = word[(equals + 1)..];
         return value.EndsWith('*')
             ? row => row.Identity.Labels.TryGetValue(key, out var has) && has.StartsWith(value[..^1], StringComparison.OrdinalIgnoreCase)
             : row => row.Identity.Labels.TryGetValue(key, out var has) && has.Equals(value, StringComparison.OrdinalIgnoreCase);

@@ -17,10 +17,10 @@ internal sealed class SeedLink : IAsyncDisposable
     private readonly Task _renewed;
     private readonly string _who;
 
-    private SeedLink(ActorSystem system, SeedDoors doors, ProgramContext context, Task renewed)
+    private SeedLink(ActorSystem system, SeedFailover doors, ProgramContext context, Task renewed)
     {
-        _who = Viewer.Name(context.Environment.GetValueOrDefault);
-        _problems = system.ActorOf(Props.Create(() => new LinkReports(ActorRefs.Nobody)));
+        _who = CurrentUser.Name(context.Environment.GetValueOrDefault);
+        _problems = system.ActorOf(Props.Create(() => new ConnectionErrorTracker(ActorRefs.Nobody)));
         var listener = system.ActorOf(Props.Create(() => new LinkRefusalListener(_refusal)));
         system.EventStream.Subscribe(listener, typeof(Hosting.Links.LinkEnded));
         System = system;
@@ -30,7 +30,7 @@ internal sealed class SeedLink : IAsyncDisposable
     }
 
     public ActorSystem System { get; }
-    public SeedDoors Doors { get; }
+    public SeedFailover Doors { get; }
     public HostPort Seed => Doors.Seed;
 
     /// <summary>Whether the seed has closed the link and refused this client, so that retrying is pointless.</summary>
@@ -78,7 +78,7 @@ internal sealed class SeedLink : IAsyncDisposable
 
         // In the folder of a seed that one remembers which others there are, and renews the certificates.
         var joined = by is null && JoinedSeed.HasJoined(folder);
-        var doors = new SeedDoors(actors, new SeedList(SeedRoster.Of([seed], remembered)), joined ? folder.DashboardSeeds : null);
+        var doors = new SeedFailover(actors, new SeedList(SeedRoster.Of([seed], remembered)), joined ? folder.DashboardSeeds : null);
         var renewed = joined ? Renew(actors, certificate, doors.All, run.Context.Time) : Task.CompletedTask;
         return new SeedLink(actors, doors, run.Context, renewed);
     }
@@ -88,9 +88,9 @@ internal sealed class SeedLink : IAsyncDisposable
     private static Task Renew(ActorSystem actors, CertificateFiles certificate, IReadOnlyList<HostPort> seeds, TimeProvider time)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var held = OwnCertificate.TryRead(certificate);
-        var due = held is not null && OwnCertificate.IsDue(held, time.GetUtcNow());
-        var plan = new RenewalPlan(certificate, FileModes.GroupFile, seeds, time)
+        using var held = LocalCertificateFile.TryRead(certificate);
+        var due = held is not null && LocalCertificateFile.IsDue(held, time.GetUtcNow());
+        var plan = new RenewalOptions(certificate, FileModes.GroupFile, seeds, time)
         {
             FirstLook = due ? TimeSpan.Zero : TimeSpan.FromHours(1),
         };
@@ -123,7 +123,8 @@ internal sealed class SeedLink : IAsyncDisposable
     public async Task<T> AskAsync<T>(object request, TimeSpan? patience = null)
         where T : class
     {
-        var (wait, seed) = (patience ?? Patience, Seed);
+        var wait = patience ?? Patience;
+        var seed = Seed;
         object answer;
         try
         {
@@ -131,7 +132,7 @@ internal sealed class SeedLink : IAsyncDisposable
         }
         catch (AskTimeoutException)
         {
-            var problem = await _problems.Ask<LinkProblem>(LinkQuestion.Instance, Patience).ConfigureAwait(false);
+            var problem = await _problems.Ask<LinkProblem>(GetConnectionError.Instance, Patience).ConfigureAwait(false);
             var why = problem.Text.Length > 0 ? $": {problem.Text}" : "";
             throw new UserError(
                 $"no answer from seed {seed} in {wait.TotalSeconds:0} s{why}; is it running there? Start it with Seed, or name its address "
@@ -189,7 +190,8 @@ internal sealed class SeedLink : IAsyncDisposable
     /// <exception cref="AskTimeoutException">Nobody answered in time.</exception>
     private async Task<object?> KnockAsync()
     {
-        var (began, first) = (_context.Time.GetTimestamp(), Seed);
+        var began = _context.Time.GetTimestamp();
+        var first = Seed;
         while (true)
         {
             try

@@ -23,7 +23,7 @@ internal static class AlertTables
 
         foreach (var line in now is null ? [] : Remarks(now, clock))
         {
-            context.Out.WriteLine(Printable.Escape(line));
+            context.Out.WriteLine(ControlCharEscaper.Escape(line));
         }
 
         if (alerts.Count == 0)
@@ -36,7 +36,7 @@ internal static class AlertTables
     {
         { State: AlertState.Resolved, Ended.Length: > 0 } => $"resolved: {alert.Ended}",
         { Acknowledged: { } word } => $"acknowledged by {word.Who}",
-        _ when AlertWords.Quiet(alert) is { Length: > 0 } quiet => quiet,
+        _ when AlertFormatter.Quiet(alert) is { Length: > 0 } quiet => quiet,
         _ => alert.State.Word(),
     };
 
@@ -46,7 +46,7 @@ internal static class AlertTables
         {
             var why = silence.Set?.Why.Length > 0 ? $": {silence.Set.Why}" : "";
             var until = Moment(silence.UntilMs, clock);
-            yield return $"silence {silence.Id} until {until}, {AlertWords.Of(silence)}, by {silence.Set?.Who}{why}";
+            yield return $"silence {silence.Id} until {until}, {AlertFormatter.Of(silence)}, by {silence.Set?.Who}{why}";
         }
 
         foreach (var trouble in now.Troubles)

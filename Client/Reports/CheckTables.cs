@@ -31,12 +31,12 @@ internal static class CheckTables
 
         if (frame.Problem.Length > 0)
         {
-            context.Out.WriteLine(Printable.Escape($"the file of checks is not used as it is: {frame.Problem}"));
+            context.Out.WriteLine(ControlCharEscaper.Escape($"the file of checks is not used as it is: {frame.Problem}"));
         }
 
         if (frame.Differing.Count > 0)
         {
-            context.Out.WriteLine(Printable.Escape(Differs(frame.Differing)));
+            context.Out.WriteLine(ControlCharEscaper.Escape(Differs(frame.Differing)));
         }
     }
 
@@ -48,14 +48,14 @@ internal static class CheckTables
     public static void WriteOne(ProgramContext context, ServiceInfo service, Clock clock)
     {
         var buffer = new char[Quantity.BufferSize];
-        context.Out.WriteLine(Printable.Escape(
+        context.Out.WriteLine(ControlCharEscaper.Escape(
             $"{service.Name} ({What(service)}) is {service.Standing.State.Word()} since "
                 + $"{clock.Exact(service.Standing.SinceMs, buffer)}: {service.Standing.Reason}"));
         WritePlaces(context, service.Places);
         foreach (var (i, outage) in service.Outages.Index())
         {
             var lasts = i == 0 && service.Standing.State == AvailabilityState.AvailabilityDown ? " so far" : "";
-            context.Out.WriteLine(Printable.Escape(
+            context.Out.WriteLine(ControlCharEscaper.Escape(
                 $"down {clock.Exact(outage.FromMs, buffer)} for {Durations.Say(outage.ToMs - outage.FromMs)}{lasts}: {outage.Reason}"));
         }
 

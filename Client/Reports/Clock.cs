@@ -64,7 +64,7 @@ internal sealed class Clock(TimeProvider time)
         // A bare number would be milliseconds ago; whoever types 20.15 means something else.
         DateTimeOffset moment = default;
         var found = !double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _)
-            && Moments.TryParse(text.TrimStart('-'), time, out moment);
+            && TimeParser.TryParse(text.TrimStart('-'), time, out moment);
         ms = found ? (moment + (text == "now" || char.IsAsciiLetter(text[^1]) ? _seedAhead : TimeSpan.Zero)).ToUnixTimeMilliseconds() : 0;
         return found;
     }

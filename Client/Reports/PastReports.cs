@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace ClusterMonitor.Client;
 
 /// <summary>One series of history, or a part of it.</summary>
-internal readonly struct SeriesReport(HistoryAnswer answer, HistorySeries series)
+internal readonly struct SeriesDto(HistoryAnswer answer, HistorySeries series)
 {
     public string Node => answer.Node;
     public string Metric => series.Selector?.Metric ?? "";
@@ -24,7 +24,7 @@ internal readonly struct SeriesReport(HistoryAnswer answer, HistorySeries series
     }
 }
 
-internal readonly struct TopReport(TopQuery query, TopAnswer answer)
+internal readonly struct TopDto(TopQuery query, TopAnswer answer)
 {
     public string Metric => query.Selector.Metric;
     public SortedList<string, string> Attributes => Json.Map(query.Selector.Attributes);
@@ -32,15 +32,15 @@ internal readonly struct TopReport(TopQuery query, TopAnswer answer)
     public DateTimeOffset? From => Json.Time(answer.FromMs);
     public DateTimeOffset? To => Json.Time(answer.ToMs);
     public double StepS => answer.StepMs / 1000.0;
-    public string By => TopWays.Name(query.By);
+    public string By => TopAggregations.Name(query.By);
     public bool Lowest => query.Lowest;
     public int Nodes => answer.Nodes;
     public int NodesWithout => answer.NodesWithout;
     public int NodesFailed => answer.NodesFailed;
-    public IEnumerable<TopEntryReport> Entries => answer.Entries.Select(e => new TopEntryReport(e));
+    public IEnumerable<TopEntryDto> Entries => answer.Entries.Select(e => new TopEntryDto(e));
 }
 
-internal readonly struct TopEntryReport(TopEntry entry)
+internal readonly struct TopEntryDto(TopEntry entry)
 {
     public string Node => entry.Node;
     public string Id => entry.NodeId;
@@ -55,7 +55,7 @@ internal readonly struct TopEntryReport(TopEntry entry)
     public double? Last => Json.Number(entry.Last);
 }
 
-internal readonly struct EventReport(EventLine line)
+internal readonly struct EventDto(EventLine line)
 {
     public DateTimeOffset? Time => Json.Time(line.TimeMs);
     public string Node => line.Name;
@@ -63,14 +63,14 @@ internal readonly struct EventReport(EventLine line)
     public string To => line.ToWord;
     public string Reason => line.Reason;
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool Service => line.IsService;
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionReport? Action => ActionReport.Of(line.Action);
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionDto? Action => ActionDto.Of(line.Action);
 }
 
-internal readonly struct DeedReport(AlertDeed deed)
+internal readonly struct AuditEntryDto(AlertDeed deed)
 {
     public DateTimeOffset? Time => Json.Time(deed.Word.TimeMs);
     public string Who => deed.Word.Who;
     public string What => deed.What;
     public string Why => deed.Word.Why;
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionReport? Action => ActionReport.Of(deed.Action);
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionDto? Action => ActionDto.Of(deed.Action);
 }

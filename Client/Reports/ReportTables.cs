@@ -31,7 +31,7 @@ internal static class ReportTables
         context.Out.WriteLine(Summary(fleet, then));
         foreach (var member in members.Values)
         {
-            context.Out.WriteLine(Printable.Escape($"in the cluster, but no node: {member.Address} {Member(member)}"));
+            context.Out.WriteLine(ControlCharEscaper.Escape($"in the cluster, but no node: {member.Address} {Member(member)}"));
         }
 
         if (fleet.Seed.HistoryBytes > 0 && then.Length == 0)
@@ -56,7 +56,7 @@ internal static class ReportTables
         }).ToList();
         Write(context, ["TIME", "MIN", "AVG", "MAX"], rows, numbersFrom: 1, numbersTo: 3);
         var attributes = MetricSelectors.Attributes(series.Selector);
-        context.Out.WriteLine(Printable.Escape(
+        context.Out.WriteLine(ControlCharEscaper.Escape(
             $"{answer.Node}  {series.Selector?.Metric}  {attributes}  unit {series.Unit}, a point each {answer.StepMs / 1000.0:0.###} s"));
 
         static string Number(double value) => value.ToString("G6", CultureInfo.InvariantCulture);
@@ -68,7 +68,7 @@ internal static class ReportTables
         var rows = answer.Entries.Select((e, i) => new[]
         {
             (i + 1).ToString(CultureInfo.InvariantCulture),
-            TopWays.NameOf(e),
+            TopAggregations.NameOf(e),
             Value(e.Mean),
             Value(e.Max),
             clock.Exact(e.MaxMs, buffer).ToString(),
@@ -80,8 +80,8 @@ internal static class ReportTables
         var without = answer.NodesWithout > 0 ? $", {answer.NodesWithout} have none of it" : "";
         var failed = answer.NodesFailed > 0 ? $", {answer.NodesFailed} could not be read" : "";
         var isOfThings = answer.Entries.Any(e => e.Attributes.Count > 0);
-        context.Out.WriteLine(Printable.Escape(
-            $"{which} by {TopWays.Name(query.By)}{(query.Lowest ? ", the least first" : "")}: "
+        context.Out.WriteLine(ControlCharEscaper.Escape(
+            $"{which} by {TopAggregations.Name(query.By)}{(query.Lowest ? ", the least first" : "")}: "
                 + $"{answer.Entries.Count} {(isOfThings ? "on" : "of")} {answer.Nodes} nodes{without}{failed}"));
 
         string Value(double value) => Quantity.Measure(value, answer.Unit, buffer).ToString();
@@ -108,7 +108,7 @@ internal static class ReportTables
         foreach (var line in lines)
         {
             context.Out.WriteLine(
-                Printable.Escape($"{clock.Exact(line.TimeMs, buffer)}  {line.Name,-20}  {line.ToWord,-12}  {line.Reason}"));
+                ControlCharEscaper.Escape($"{clock.Exact(line.TimeMs, buffer)}  {line.Name,-20}  {line.ToWord,-12}  {line.Reason}"));
         }
     }
 
@@ -121,7 +121,7 @@ internal static class ReportTables
         var counts = Enum.GetValues<AvailabilityState>()
             .Where(s => fleet.CountOf(s) > 0)
             .Select(s => $"{fleet.CountOf(s)} {s.Word()}");
-        return Printable.Escape(fleet.Count == 0
+        return ControlCharEscaper.Escape(fleet.Count == 0
             ? $"seed {fleet.Seed.Name}{then}: no nodes"
             : $"seed {fleet.Seed.Name}{then}: {string.Join(", ", counts)}");
     }
@@ -153,7 +153,7 @@ internal static class ReportTables
         foreach (var row in rows)
         {
             table.AddRow(row.Select((cell, i) => new Text(
-                Printable.Escape(cell), (i, headings[i]) is (1, "STATE") ? new Spectre.Console.Style(Colour(cell)) : null)));
+                ControlCharEscaper.Escape(cell), (i, headings[i]) is (1, "STATE") ? new Spectre.Console.Style(Colour(cell)) : null)));
         }
 
         var console = AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(context.Out) });
@@ -171,7 +171,7 @@ internal static class ReportTables
 
     private static void WriteColumns(TextWriter output, string[] headings, List<string[]> rows, int numbersFrom, int numbersTo)
     {
-        var all = rows.Select(r => r.Select(Printable.Escape).ToArray()).Prepend(headings).ToList();
+        var all = rows.Select(r => r.Select(ControlCharEscaper.Escape).ToArray()).Prepend(headings).ToList();
         var widths = headings.Select((_, i) => all.Max(r => Width.OfText(r[i]))).ToArray();
         foreach (var row in all)
         {

@@ -13,7 +13,7 @@ public static class AkkaCluster
     {
         ArgumentNullException.ThrowIfNull(cluster);
         var question = cluster.System.Serialization.Deserialize(
-            [], AkkaWords.ClusterSerializer, "Akka.Cluster.InternalClusterAction+InitJoin, Akka.Cluster");
+            [], AkkaSystemMessages.ClusterSerializer, "Akka.Cluster.InternalClusterAction+InitJoin, Akka.Cluster");
         cluster.System.ActorSelection("/system/cluster/core/daemon").Tell(question, agent);
     }
 

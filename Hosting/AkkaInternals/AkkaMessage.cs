@@ -85,7 +85,7 @@ internal readonly ref struct AkkaMessage
         }
 
         var payload = new Payload(message);
-        if (number != NoNumber && payload.Serializer != AkkaWords.SystemSerializer)
+        if (number != NoNumber && payload.Serializer != AkkaSystemMessages.SystemSerializer)
         {
             throw new InvalidDataException("a number on a message that Akka does not number");
         }

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Hosting;
 
 /// <param name="Files">The certificate that the actor system was started with.</param>
 /// <param name="Mode">Access rights of the file with the key.</param>
-public sealed record RenewalPlan(CertificateFiles Files, UnixFileMode Mode, IReadOnlyList<HostPort> Seeds, TimeProvider Time)
+public sealed record RenewalOptions(CertificateFiles Files, UnixFileMode Mode, IReadOnlyList<HostPort> Seeds, TimeProvider Time)
 {
     /// <summary>Name of the seed's registrar under <c>/user</c>.</summary>
     public const string DoorName = "enrolment";
@@ -26,13 +26,13 @@ public sealed record RenewalPlan(CertificateFiles Files, UnixFileMode Mode, IRea
 /// </summary>
 public sealed class CertificateRenewal : ReceiveActor, IWithTimers
 {
-    private readonly RenewalPlan _plan;
+    private readonly RenewalOptions _plan;
     private readonly Action _renewed;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private OwnKey? _key;
+    private LocalPrivateKey? _key;
     private int _attempts;
 
-    public CertificateRenewal(RenewalPlan plan, Action renewed)
+    public CertificateRenewal(RenewalOptions plan, Action renewed)
     {
         _plan = plan;
         _renewed = renewed;
@@ -51,8 +51,8 @@ public sealed class CertificateRenewal : ReceiveActor, IWithTimers
 
     private void LookAtDates()
     {
-        using var held = OwnCertificate.TryRead(_plan.Files);
-        if (held is null || !OwnCertificate.IsDue(held, _plan.Time.GetUtcNow()))
+        using var held = LocalCertificateFile.TryRead(_plan.Files);
+        if (held is null || !LocalCertificateFile.IsDue(held, _plan.Time.GetUtcNow()))
         {
             LookIn(_plan.Every);
             return;
@@ -64,7 +64,7 @@ public sealed class CertificateRenewal : ReceiveActor, IWithTimers
             CertificateRequest = ByteString.CopyFrom(_key.Request(CertificateNames.Name(held) ?? "")),
         };
         var seed = _plan.Seeds[_attempts++ % _plan.Seeds.Count];
-        Context.ActorSelection(SeedActorPaths.Of(Context.System, seed, RenewalPlan.DoorName)).Tell(wanted, Self);
+        Context.ActorSelection(SeedActorPaths.Of(Context.System, seed, RenewalOptions.DoorName)).Tell(wanted, Self);
         LookIn(_plan.Retry);
     }
 
@@ -85,7 +85,7 @@ public sealed class CertificateRenewal : ReceiveActor, IWithTimers
         {
             using var certificate = X509CertificateLoader.LoadCertificate(issued.Certificate.Span);
             using var authority = X509CertificateLoader.LoadCertificate(issued.Authority.Span);
-            OwnCertificate.Write(_plan.Files, certificate, _key, authority, _plan.Mode);
+            LocalCertificateFile.Write(_plan.Files, certificate, _key, authority, _plan.Mode);
             var until = certificate.NotAfter.ToUniversalTime().ToString("u", CultureInfo.InvariantCulture);
             _log.Info("The certificate of this program was renewed and is valid until {Until}", until);
         }

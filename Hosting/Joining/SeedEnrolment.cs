@@ -7,7 +7,7 @@ using Google.Protobuf;
 namespace ClusterMonitor.Hosting;
 
 /// <param name="NodeId">An agent's node id; empty for other programs.</param>
-public sealed record EnrolmentWish(HostPort Seed, JoinToken Token, string Name, string NodeId, string Role)
+public sealed record EnrollmentOptions(HostPort Seed, JoinToken Token, string Name, string NodeId, string Role)
 {
     public LinkSecurity Security { get; init; } = LinkSecurity.OfThisSystem;
 }
@@ -15,7 +15,7 @@ public sealed record EnrolmentWish(HostPort Seed, JoinToken Token, string Name, 
 /// <param name="Certificate">Without its key.</param>
 /// <param name="Key">Made on this machine.</param>
 /// <param name="Role">The role that the token gives.</param>
-public sealed record Enrolled(X509Certificate2 Certificate, OwnKey Key, X509Certificate2 Authority, string Role) : IDisposable
+public sealed record Enrolled(X509Certificate2 Certificate, LocalPrivateKey Key, X509Certificate2 Authority, string Role) : IDisposable
 {
     public void Dispose()
     {
@@ -41,7 +41,7 @@ public static class SeedEnrolment
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     /// <exception cref="UserError">It was refused; one line has the reason and the remedy.</exception>
-    public static async Task<Enrolled> RunAsync(EnrolmentWish wish, TimeProvider time, CancellationToken stop)
+    public static async Task<Enrolled> RunAsync(EnrollmentOptions wish, TimeProvider time, CancellationToken stop)
     {
         var began = time.GetTimestamp();
         try
@@ -56,7 +56,7 @@ public static class SeedEnrolment
         }
     }
 
-    private static async Task<Enrolled> TryAsync(EnrolmentWish wish, TimeProvider time, CancellationToken stop)
+    private static async Task<Enrolled> TryAsync(EnrollmentOptions wish, TimeProvider time, CancellationToken stop)
     {
         using var late = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
@@ -86,7 +86,7 @@ public static class SeedEnrolment
         }
     }
 
-    private static async Task<Enrolled> TalkAsync(EnrolmentWish wish, TimeProvider time, CancellationToken stop)
+    private static async Task<Enrolled> TalkAsync(EnrollmentOptions wish, TimeProvider time, CancellationToken stop)
     {
         using var socket = new TcpClient { NoDelay = true };
         await socket.ConnectAsync(wish.Seed.Host, wish.Seed.Port, stop).ConfigureAwait(false);
@@ -113,7 +113,7 @@ public static class SeedEnrolment
             var answer = EnrolmentAnswer.Parser.ParseFrom((await AnswerAsync(reader, stop).ConfigureAwait(false)).Span);
             if (answer.Refusal.Length > 0)
             {
-                throw new InvalidDataException($"the seed refuses: {Printable.Escape(answer.Refusal)}");
+                throw new InvalidDataException($"the seed refuses: {ControlCharEscaper.Escape(answer.Refusal)}");
             }
 
             var certificate = X509CertificateLoader.LoadCertificate(answer.Certificate.Span);
@@ -129,7 +129,7 @@ public static class SeedEnrolment
         }
     }
 
-    private static EnrolmentRequest RequestOf(EnrolmentWish wish, OwnKey key, EnrolmentGreeting greeting, DateTimeOffset now)
+    private static EnrolmentRequest RequestOf(EnrollmentOptions wish, LocalPrivateKey key, EnrolmentGreeting greeting, DateTimeOffset now)
     {
         var isSkewed = (now - DateTimeOffset.FromUnixTimeMilliseconds(greeting.ClockMs)).Duration() > LargestSkew;
         return new EnrolmentRequest
@@ -169,7 +169,7 @@ public static class SeedEnrolment
     /// <summary>
     /// The authority is the token's, and the peer's certificate is the authority's, for a seed: TLS has shown that the peer has its key.
     /// </summary>
-    private static X509Certificate2 CheckSeed(EnrolmentWish wish, EnrolmentGreeting greeting, byte[] shown)
+    private static X509Certificate2 CheckSeed(EnrollmentOptions wish, EnrolmentGreeting greeting, byte[] shown)
     {
         if (greeting.Version != 1)
         {
@@ -201,6 +201,6 @@ public static class SeedEnrolment
 
     private static string Short(ReadOnlySpan<byte> fingerprint) => Convert.ToHexStringLower(fingerprint[..8]);
 
-    private static UserError Failed(EnrolmentWish wish, string why, Exception cause) =>
+    private static UserError Failed(EnrollmentOptions wish, string why, Exception cause) =>
         new($"can't join by seed {wish.Seed}: {why}", cause);
 }

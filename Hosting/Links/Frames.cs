@@ -56,7 +56,7 @@ internal readonly record struct LinkFrame(FrameKind Kind, ReadOnlyMemory<byte> B
         try
         {
             using var reader = new BinaryReader(new MemoryStream(body.ToArray()), Encoding.UTF8);
-            return [.. Enumerable.Range(0, count).Select(_ => Printable.Escape(reader.ReadString()))];
+            return [.. Enumerable.Range(0, count).Select(_ => ControlCharEscaper.Escape(reader.ReadString()))];
         }
         catch (Exception e) when (e is EndOfStreamException or FormatException or IOException)
         {

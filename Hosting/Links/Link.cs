@@ -70,7 +70,7 @@ internal sealed class Link
     private bool _ended;
 
     /// <summary>Makes a link whose hellos have been exchanged.</summary>
-    public Link(ILinkOwner owner, LinkStream stream, PeerCard peer, Address address, bool dialled)
+    public Link(ILinkOwner owner, LinkStream stream, PeerIdentity peer, Address address, bool dialled)
     {
         _owner = owner;
         _stream = stream;
@@ -83,7 +83,7 @@ internal sealed class Link
         Address = address;
     }
 
-    public PeerCard Peer { get; }
+    public PeerIdentity Peer { get; }
 
     public Address Address { get; }
 

@@ -108,7 +108,7 @@ internal sealed class Relay(Link link, int number, Address from, Address to) : I
         {
             link.Close(number, kind, content.Span);
         }
-        else if (kind != FrameKind.Data || PayloadDoor.MayRelay(content, from, to))
+        else if (kind != FrameKind.Data || InboundMessageFilter.MayRelay(content, from, to))
         {
             // One that reads too slowly misses some: gossip and heartbeats come again.
             link.Send(kind, number, content.Span);

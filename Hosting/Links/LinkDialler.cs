@@ -3,10 +3,10 @@ using System.Security.Authentication;
 namespace ClusterMonitor.Hosting.Links;
 
 /// <param name="refuse">Returns the reason to reject a peer, or null to accept it. Called before anything is sent to the peer.</param>
-internal sealed class LinkDialler(LinkSettings settings, Func<DateTimeOffset> now, Func<PeerCard, string?>? refuse = null)
+internal sealed class LinkDialler(LinkSettings settings, Func<DateTimeOffset> now, Func<PeerIdentity, string?>? refuse = null)
 {
     /// <returns>The stream, the peer's identity, its own address, and the bytes that it has sent already.</returns>
-    public async Task<(LinkStream Stream, PeerCard Peer, LinkAddress Address, FrameReader Reader)> DialAsync(
+    public async Task<(LinkStream Stream, PeerIdentity Peer, LinkAddress Address, FrameReader Reader)> DialAsync(
         LinkTls tls, LinkAddress own, HostPort seed, CancellationToken stop)
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -22,10 +22,10 @@ internal sealed class LinkDialler(LinkSettings settings, Func<DateTimeOffset> no
             stage = "TCP connected, TLS not answered";
             var (secure, shown) = await tls.ConnectAsync(new NetworkStream(socket, ownsSocket: true), seed.Host, now(), late.Token)
                 .ConfigureAwait(false);
-            PeerCard peer;
+            PeerIdentity peer;
             using (shown)
             {
-                peer = PeerCard.OfCertificate(shown, address);
+                peer = PeerIdentity.OfCertificate(shown, address);
             }
 
             stage = "TLS connected, no hello";

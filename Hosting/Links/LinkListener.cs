@@ -14,8 +14,8 @@ internal sealed class LinkListener : IDisposable
     private readonly LinkSettings _settings;
     private readonly Func<DateTimeOffset> _now;
     private readonly Action<string> _refused;
-    private readonly HandshakeGate _gate = new(MostHandshakes, MostHandshakesPerAddress);
-    private readonly EnrolmentTalk _enrolment;
+    private readonly HandshakeLimiter _gate = new(MostHandshakes, MostHandshakesPerAddress);
+    private readonly EnrollmentProtocol _enrolment;
     private readonly Socket _socket;
 
     /// <summary>Takes the port; who connects waits until <see cref="AcceptAsync"/> runs.</summary>
@@ -25,15 +25,15 @@ internal sealed class LinkListener : IDisposable
         _settings = settings;
         _now = now;
         _refused = refused;
-        _enrolment = new EnrolmentTalk(refused);
-        _socket = OwnPort.Listen(new HostPort(settings.Host, settings.Port));
+        _enrolment = new EnrollmentProtocol(refused);
+        _socket = PortBinder.Listen(new HostPort(settings.Host, settings.Port));
     }
 
     public int Port => ((IPEndPoint)_socket.LocalEndPoint!).Port;
 
     /// <summary>Welcomes peers until it is disposed of.</summary>
     /// <param name="welcome">Takes over a peer after its hello.</param>
-    public async Task AcceptAsync(Func<LinkTls> tls, LinkGuard guard, Func<LinkStream, PeerCard, LinkHello, FrameReader, Task> welcome)
+    public async Task AcceptAsync(Func<LinkTls> tls, LinkAuthorizer guard, Func<LinkStream, PeerIdentity, LinkHello, FrameReader, Task> welcome)
     {
         while (true)
         {
@@ -62,7 +62,7 @@ internal sealed class LinkListener : IDisposable
     public void Dispose() => _socket.Dispose();
 
     private async Task WelcomeAsync(
-        Socket socket, LinkTls tls, LinkGuard guard, Func<LinkStream, PeerCard, LinkHello, FrameReader, Task> welcome)
+        Socket socket, LinkTls tls, LinkAuthorizer guard, Func<LinkStream, PeerIdentity, LinkHello, FrameReader, Task> welcome)
     {
         var from = (socket.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
         from = from.IsIPv4MappedToIPv6 ? from.MapToIPv4() : from;
@@ -74,7 +74,7 @@ internal sealed class LinkListener : IDisposable
         }
 
         LinkStream? stream = null;
-        PeerCard? peer = null;
+        PeerIdentity? peer = null;
         string? refusal;
         (LinkHello Hello, FrameReader Reader)? said = null;
         try
@@ -92,7 +92,7 @@ internal sealed class LinkListener : IDisposable
             stream = new LinkStream(socket, secure);
             using (shown)
             {
-                peer = shown is null ? null : PeerCard.OfCertificate(shown, from);
+                peer = shown is null ? null : PeerIdentity.OfCertificate(shown, from);
             }
 
             refusal ??= guard.Refuse(peer!);
@@ -169,7 +169,7 @@ internal sealed class LinkListener : IDisposable
 /// is called.</param>
 /// <param name="Judge">Null: this peer may send this message to that actor. Called for every message of peers that are no seeds.</param>
 /// <param name="Desk">Issues certificates to peers without one.</param>
-public sealed record LinkGuard(
-    Func<PeerCard, string?> Refuse,
-    Func<PeerCard, ActorPath?, object, PolicyRefusal?> Judge,
-    IEnrolmentDesk Desk);
+public sealed record LinkAuthorizer(
+    Func<PeerIdentity, string?> Refuse,
+    Func<PeerIdentity, ActorPath?, object, AccessDenied?> Judge,
+    IEnrollmentHandler Desk);

@@ -12,7 +12,7 @@ public abstract class LinkSecurity
     public static LinkSecurity OfThisSystem { get; } = OperatingSystem.IsWindows() ? new ManagedSecurity() : new SystemSecurity();
 
     /// <summary>Makes a key on the curve P-256.</summary>
-    public abstract OwnKey NewKey();
+    public abstract LocalPrivateKey NewKey();
 
     /// <summary>The certificate in a PKCS #12 file without password.</summary>
     /// <exception cref="System.Security.Cryptography.CryptographicException">It is damaged.</exception>
@@ -28,7 +28,7 @@ public abstract class LinkSecurity
 }
 
 /// <summary>A private key that never leaves this machine.</summary>
-public abstract class OwnKey : IDisposable
+public abstract class LocalPrivateKey : IDisposable
 {
     /// <summary>A request for a certificate (PKCS #10, DER), signed by the key.</summary>
     public abstract byte[] Request(string name);

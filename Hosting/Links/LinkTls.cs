@@ -110,7 +110,9 @@ internal sealed class LinkTls
 
     private static string ChainProblem(X509Certificate2 certificate, X509Chain? chain, DateTimeOffset now)
     {
-        var (from, to, when) = (certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime(), now.UtcDateTime);
+        var from = certificate.NotBefore.ToUniversalTime();
+        var to = certificate.NotAfter.ToUniversalTime();
+        var when = now.UtcDateTime;
         if (when < from || when > to)
         {
             var state = when < from ? "not yet valid" : "expired";

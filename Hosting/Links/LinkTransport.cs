@@ -109,7 +109,8 @@ public sealed class LinkTransport : Transport
             return $"{to} has no link here";
         }
 
-        var (source, target) = (from.ToAddress(), to.ToAddress());
+        var source = from.ToAddress();
+        var target = to.ToAddress();
         var back = new Relay(link, channel, target, source);
         var number = other.Open(back, to.ToString(), from.ToString());
         if (number == 0)
@@ -141,7 +142,7 @@ public sealed class LinkTransport : Transport
             return null;
         }
 
-        var door = new PayloadDoor(link.Peer, from.ToAddress(), _own.ToAddress(), _system.Serialization, Links.Judge);
+        var door = new InboundMessageFilter(link.Peer, from.ToAddress(), _own.ToAddress(), _system.Serialization, Links.Judge);
         return payload =>
         {
             var verdict = door.Look(payload);
@@ -157,13 +158,13 @@ public sealed class LinkTransport : Transport
             return false;
         }
 
-        joins.Tell(JoinAsked.Instance, _system.Provider.ResolveActorRef(agent));
+        joins.Tell(JoinRequested.Instance, _system.Provider.ResolveActorRef(agent));
         return true;
     }
 
     /// <summary>Carries out the door's verdict on a refused payload.</summary>
     /// <returns>False, always: it is not delivered.</returns>
-    private bool Refused(Link link, DoorVerdict verdict)
+    private bool Refused(Link link, FilterResult verdict)
     {
         Links.Refusals.Add($"message from {link.Peer.Name} ({link.Peer.Who}) refused: {verdict.Why}");
         if (verdict.Breaks)

@@ -12,7 +12,7 @@ public sealed partial class PeerLinks
     private readonly ConcurrentDictionary<LinkAddress, Task> _answering = new();
 
     /// <summary>Answers a hello, and makes the link that takes the place of the one before.</summary>
-    private async Task<(Link Made, Link? Before)> AnswerAsync(LinkStream stream, PeerCard peer, LinkAddress caller)
+    private async Task<(Link Made, Link? Before)> AnswerAsync(LinkStream stream, PeerIdentity peer, LinkAddress caller)
     {
         var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _answering[caller] = answered.Task;

@@ -35,7 +35,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
     private readonly LinkDialler _dialler;
     private readonly Lock _gate = new();
     private volatile LinkTls _tls;
-    private volatile LinkGuard? _guard;
+    private volatile LinkAuthorizer? _guard;
     private ICancelable? _nextBeat;
     private LinkListener? _listener;
     private Socket? _reserved;
@@ -80,10 +80,10 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
     internal LinkAddress Own { get; private set; }
 
     /// <summary>Null: this peer may send this message to that actor.</summary>
-    internal PolicyRefusal? Judge(PeerCard peer, ActorPath? to, object message) => _guard?.Judge(peer, to, message);
+    internal AccessDenied? Judge(PeerIdentity peer, ActorPath? to, object message) => _guard?.Judge(peer, to, message);
 
     /// <summary>
-    /// Gets a <see cref="JoinAsked"/> from each agent that wants to join a cluster; null: the cluster of this system answers.
+    /// Gets a <see cref="JoinRequested"/> from each agent that wants to join a cluster; null: the cluster of this system answers.
     /// </summary>
     public IActorRef? Joins { get; set; }
 
@@ -93,7 +93,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
     public static PeerLinks Of(ActorSystem system) => new Id().Apply(system);
 
     /// <summary>A seed: lets peers in from now on. Until then they wait at the door.</summary>
-    public void Open(LinkGuard guard)
+    public void Open(LinkAuthorizer guard)
     {
         if (_listener is not { } listener || _guard is not null)
         {
@@ -144,7 +144,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
     }
 
     /// <summary>The peer at that address; null: there is no link to it.</summary>
-    public PeerCard? Who(Address address) => Find(address)?.Peer;
+    public PeerIdentity? Who(Address address) => Find(address)?.Peer;
 
     /// <summary>Milliseconds since anything came from there; null: there is no link to it.</summary>
     public long? SilentMs(Address address) => Find(address) is { } link ? Math.Max(0, NowMs - link.HeardMs) : null;
@@ -185,7 +185,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
         }
         else
         {
-            _reserved = OwnPort.Reserve(new IPEndPoint(IPAddress.Parse(Settings.Host), Settings.Port));
+            _reserved = PortBinder.Reserve(new IPEndPoint(IPAddress.Parse(Settings.Host), Settings.Port));
             port = ((IPEndPoint)_reserved.LocalEndPoint!).Port;
         }
 
@@ -234,7 +234,8 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
     /// <inheritdoc/>
     string? ILinkOwner.Opened(Link link, int channel, string to, string from)
     {
-        var (source, target) = (LinkAddress.Parse(from), LinkAddress.Parse(to));
+        var source = LinkAddress.Parse(from);
+        var target = LinkAddress.Parse(to);
         return Settings.Listens && source != LinkAddress.Of(link.Address)
             ? $"you are {link.Address}, not {source}"
             : (_systems.GetValueOrDefault(target) ?? _systems[Own])(link, channel, target, source);
@@ -307,7 +308,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
 
         BeatIn(Settings.HeartbeatEvery);
         _ = link.RunAsync(reader);
-        _system.EventStream.Publish(new LinkMade(link.Address, peer));
+        _system.EventStream.Publish(new LinkEstablished(link.Address, peer));
         Recheck(); // a revocation during the handshake did not see this link
         return link;
     }
@@ -315,7 +316,8 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
     /// <summary>Sends a heartbeat on each dialled link that has been silent for long enough.</summary>
     private void Beat()
     {
-        var (now, every) = (NowMs, (long)Settings.HeartbeatEvery.TotalMilliseconds);
+        var now = NowMs;
+        var every = (long)Settings.HeartbeatEvery.TotalMilliseconds;
         var next = every;
         foreach (var link in _links.Values.Where(l => l.IsDialled))
         {
@@ -347,7 +349,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
     }
 
     /// <summary>A peer has dialled this seed and sent its hello.</summary>
-    private async Task WelcomeAsync(LinkStream stream, PeerCard peer, LinkHello hello, FrameReader reader)
+    private async Task WelcomeAsync(LinkStream stream, PeerIdentity peer, LinkHello hello, FrameReader reader)
     {
         var address = LinkAddress.Parse(hello.Own);
         if (Refusal(peer, address) is { } why)
@@ -369,7 +371,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
             await before.CloseAsync(GoodbyeCode.Refused, "a newer connection takes its place").ConfigureAwait(false);
         }
 
-        _system.EventStream.Publish(new LinkMade(link.Address, peer));
+        _system.EventStream.Publish(new LinkEstablished(link.Address, peer));
 
         // It may have been revoked during its hello.
         if (_guard!.Refuse(peer) is { } revoked)
@@ -381,7 +383,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
     }
 
     /// <summary>Null: a peer may have this address.</summary>
-    private string? Refusal(PeerCard peer, LinkAddress address)
+    private string? Refusal(PeerIdentity peer, LinkAddress address)
     {
         if (address == Own)
         {

@@ -8,7 +8,7 @@ namespace ClusterMonitor.Hosting.Links;
 /// <summary>Keys and TLS of the system, by .NET.</summary>
 internal sealed class SystemSecurity : LinkSecurity
 {
-    public override OwnKey NewKey() => new SystemKey(ECDsa.Create(ECCurve.NamedCurves.nistP256));
+    public override LocalPrivateKey NewKey() => new SystemKey(ECDsa.Create(ECCurve.NamedCurves.nistP256));
 
     public override X509Certificate2 CertificateIn(byte[] file) =>
         X509CertificateLoader.LoadPkcs12(file, "", X509KeyStorageFlags.EphemeralKeySet);
@@ -44,7 +44,7 @@ internal sealed class SystemSecurity : LinkSecurity
 }
 
 /// <summary>A key of .NET's. It is disposed of with this.</summary>
-public sealed class SystemKey(ECDsa key) : OwnKey
+public sealed class SystemKey(ECDsa key) : LocalPrivateKey
 {
     // Without a password there is nothing to stretch: one round, so that programs start at once. The file's mode protects the key.
     private static readonly PbeParameters s_noPassword = new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1);

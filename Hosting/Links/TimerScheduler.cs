@@ -3,12 +3,12 @@ using Akka.Dispatch;
 namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>
-/// Akka's scheduler on <see cref="AlarmClock"/>. The one that Akka brings wakes a hundred times a second whether something is due or not.
+/// Akka's scheduler on <see cref="TimerThread"/>. The one that Akka brings wakes a hundred times a second whether something is due or not.
 /// </summary>
 public sealed class TimerScheduler : SchedulerBase, IDisposable
 {
 #pragma warning disable RS0030 // Akka makes the scheduler by its name: nobody can hand it a clock.
-    private static readonly AlarmClock s_clock = new(TimeProvider.System);
+    private static readonly TimerThread s_clock = new(TimeProvider.System);
     private readonly TimeProvider _time = TimeProvider.System;
 #pragma warning restore RS0030
     private readonly TimeSpan _began = s_clock.Now;
@@ -58,7 +58,7 @@ public sealed class TimerScheduler : SchedulerBase, IDisposable
         Start(action.Run, initialDelay, interval, cancelable);
 
     private void Start(Action action, TimeSpan delay, TimeSpan? interval, ICancelable? cancelable) => s_clock.Set(
-        new Alarm(() => Run(action), interval, () => _disposed || cancelable?.IsCancellationRequested == true),
+        new TimerEntry(() => Run(action), interval, () => _disposed || cancelable?.IsCancellationRequested == true),
         delay);
 
     private void Run(Action action)

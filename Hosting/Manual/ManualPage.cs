@@ -7,7 +7,8 @@ internal static class ManualPage
     public static string Write(
         IReadOnlyList<string> names, string version, IReadOnlyList<CommandText> commands, IReadOnlyList<Example> examples)
     {
-        var (page, program) = (new StringBuilder(), commands[0]);
+        var page = new StringBuilder();
+        var program = commands[0];
         Line(page, $".TH {Escape(names[0]).ToUpperInvariant()} 1 \"\" \"ClusterMonitor {Escape(version)}\" \"ClusterMonitor\"");
         Section(page, "NAME");
         Line(page, $"{string.Join(", ", names.Select(Escape))} \\- {Escape(program.Description)}");

@@ -35,7 +35,7 @@ internal static class ShellCompletion
         foreach (var command in commands)
         {
             var words = command.Verbs.Select(v => v.Name).Concat(command.Options.Select(o => o.Name));
-            script.Append($"        {ShellWord.Quote(At(command))}) words={ShellWord.Quote(string.Join(' ', words))} ;;\n");
+            script.Append($"        {ShellQuoting.Quote(At(command))}) words={ShellQuoting.Quote(string.Join(' ', words))} ;;\n");
         }
 
         // A word that is neither verb nor option may be a file.
@@ -69,10 +69,10 @@ internal static class ShellCompletion
             """);
         foreach (var command in commands)
         {
-            var verbs = command.Verbs.Select(v => ShellWord.Quote($"{v.Name}:{v.Description}"));
-            var options = command.Options.Select(o => ShellWord.Quote($"{o.Name}:{o.Description}"));
+            var verbs = command.Verbs.Select(v => ShellQuoting.Quote($"{v.Name}:{v.Description}"));
+            var options = command.Options.Select(o => ShellQuoting.Quote($"{o.Name}:{o.Description}"));
             script.Append(
-                $"    ({ShellWord.Quote(At(command))})\n        verbs=({string.Join(' ', verbs)})\n"
+                $"    ({ShellQuoting.Quote(At(command))})\n        verbs=({string.Join(' ', verbs)})\n"
                     + $"        options=({string.Join(' ', options)}) ;;\n");
         }
 
@@ -110,7 +110,7 @@ internal static class ShellCompletion
         {
             foreach (var command in commands)
             {
-                var when = $"complete -c {name} -n \"{function} {ShellWord.Quote(At(command))}\"";
+                var when = $"complete -c {name} -n \"{function} {ShellQuoting.Quote(At(command))}\"";
                 foreach (var verb in command.Verbs)
                 {
                     script.Append($"{when} -f -a {verb.Name} -d {FishQuote(verb.Description)}\n");
@@ -135,7 +135,7 @@ internal static class ShellCompletion
     private static string At(CommandText command) => command.Path.Length == 0 ? "" : " " + command.Path;
 
     private static string Paths(IReadOnlyList<CommandText> commands, string between) =>
-        string.Join(between, commands.Skip(1).Select(c => ShellWord.Quote(At(c))));
+        string.Join(between, commands.Skip(1).Select(c => ShellQuoting.Quote(At(c))));
 
     private static IEnumerable<string> ValueOptions(IReadOnlyList<CommandText> commands) =>
         commands.SelectMany(c => c.Options).Where(o => o.Value is not null).Select(o => o.Name).Distinct();

@@ -148,7 +148,8 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
     /// <summary>From such lines; what is none is passed over.</summary>
     public static SeedRoster Parse(IEnumerable<string> lines)
     {
-        var (seeds, gone) = (new List<KnownSeed>(), new List<KnownSeed>());
+        var seeds = new List<KnownSeed>();
+        var gone = new List<KnownSeed>();
         foreach (var words in lines
             .Select(l => l.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             .Where(w => w.Length > 2 && NodeName.IsValid(w[1])))

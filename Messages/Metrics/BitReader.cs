@@ -71,7 +71,8 @@ internal ref struct BitReader
     /// <returns>How many were read.</returns>
     public int ReadGolomb(int order, Span<long> into)
     {
-        var (position, low) = (Position, (1UL << order) - 1);
+        var position = Position;
+        var low = (1UL << order) - 1;
         var read = 0;
         for (; read < into.Length; read++)
         {

@@ -34,7 +34,10 @@ internal record struct ColumnForm(int Model, bool Signed, bool Golomb, int Width
             throw new InvalidDataException($"a column of {count} values uses model {model}");
         }
 
-        var (signed, golomb, scaled, width) = ((head & 4) != 0, (head & 8) != 0, (head & 16) != 0, head >> 5);
+        var signed = (head & 4) != 0;
+        var golomb = (head & 8) != 0;
+        var scaled = (head & 16) != 0;
+        var width = head >> 5;
         var scale = scaled ? from.ReadNumber() : 1;
         var first = model >= Delta ? from.ReadNumber() : 0;
         var firstDelta = model == DeltaOfDelta ? from.ReadNumber() : 0;

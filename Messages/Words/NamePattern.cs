@@ -9,8 +9,10 @@ public static class NamePattern
     /// <summary>Whether a name fits. Linear in their product at worst, whatever the pattern.</summary>
     public static bool Matches(string pattern, string name)
     {
-        var (p, n) = (0, 0);
-        var (star, mark) = (-1, 0);
+        var p = 0;
+        var n = 0;
+        var star = -1;
+        var mark = 0;
         while (n < name.Length)
         {
             if (p < pattern.Length && pattern[p] == '*')

@@ -4,7 +4,7 @@ using ClusterMonitor.NodeAgent.Helper.Actions;
 namespace ClusterMonitor.NodeAgent.Actions;
 
 /// <summary>
-/// Does what operators ask for, by the <see cref="HelperDoor">helper</see>, which knows what the owner of the machine allows. What was
+/// Does what operators ask for, by the <see cref="HelperServer">helper</see>, which knows what the owner of the machine allows. What was
 /// begun goes on when the link to the seed is cut; the seed asks for its outcome later.
 /// </summary>
 internal sealed class ActionRuns(HelperClient helper, TimeProvider time)
@@ -171,10 +171,11 @@ internal sealed class ActionRuns(HelperClient helper, TimeProvider time)
     {
         try
         {
-            var (task, last) = (run.IsLog ? HelperCatalog.ReadLog : HelperCatalog.Act, "");
-            await foreach (var line in helper.FollowAsync(task, ActionOrder.Of(run.Action).Words(), run.Stop.Token).ConfigureAwait(false))
+            var task = run.IsLog ? HelperCatalog.ReadLog : HelperCatalog.Act;
+            var last = "";
+            await foreach (var line in helper.FollowAsync(task, ActionRequest.Of(run.Action).Words(), run.Stop.Token).ConfigureAwait(false))
             {
-                if (line.StartsWith(ActTask.Output))
+                if (line.StartsWith(RunActionTask.Output))
                 {
                     run.Print(line[1..]);
                     EnforceBufferLimit();

@@ -11,7 +11,7 @@ internal sealed class CommandProber(IReadOnlyDictionary<string, string> commands
 {
     private const int MostKept = 1024;
 
-    public async Task LookAsync(Look look)
+    public async Task LookAsync(ProbeContext look)
     {
         if (!commands.TryGetValue(look.Task.Target, out var command))
         {

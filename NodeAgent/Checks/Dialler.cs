@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>Makes the connections of all checks, and measures how long each part of that takes.</summary>
-internal sealed class Dialler(Reach reach, NameLookup names, Handshake handshake, TimeProvider time)
+internal sealed class Dialler(EgressPolicy reach, NameLookup names, Handshake handshake, TimeProvider time)
 {
     // Services with more addresses than these have enough to be judged by.
     private const int MostAddresses = 4;
@@ -26,7 +26,7 @@ internal sealed class Dialler(Reach reach, NameLookup names, Handshake handshake
     /// </summary>
     /// <exception cref="CheckException">This machine's owner does not allow it.</exception>
     /// <exception cref="SocketException">None answers.</exception>
-    public async Task<Socket> ConnectAsync(string host, int port, Look look)
+    public async Task<Socket> ConnectAsync(string host, int port, ProbeContext look)
     {
         var addresses = new Queue<IPAddress>(await ResolveAsync(host, port, look).ConfigureAwait(false));
         var begun = look.Begin("connect");
@@ -70,7 +70,7 @@ internal sealed class Dialler(Reach reach, NameLookup names, Handshake handshake
     }
 
     /// <summary>Whether TLS is spoken at a port that does not answer without it.</summary>
-    public async Task<bool> HasTlsAsync(HostPort at, string name, Look look)
+    public async Task<bool> HasTlsAsync(HostPort at, string name, ProbeContext look)
     {
         try
         {
@@ -91,7 +91,7 @@ internal sealed class Dialler(Reach reach, NameLookup names, Handshake handshake
     }
 
     /// <summary>Those addresses of a host that may be dialled, IPv6 and IPv4 by turns; at least one.</summary>
-    public async Task<IPAddress[]> ResolveAsync(string host, int port, Look look)
+    public async Task<IPAddress[]> ResolveAsync(string host, int port, ProbeContext look)
     {
         var begun = look.Begin("name lookup");
         var found = await names.FindAsync(host, look.Stop).ConfigureAwait(false);

@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Checks;
 /// <summary>
 /// A name that resolves to what it should. Asks a name server itself, so that no cache and no hosts file of this machine answers.
 /// </summary>
-internal sealed class DnsProber(Dialler dialler, Reach reach) : IProber
+internal sealed class DnsProber(Dialler dialler, EgressPolicy reach) : IProber
 {
     private const int DefaultPort = 53;
 
@@ -20,7 +20,7 @@ internal sealed class DnsProber(Dialler dialler, Reach reach) : IProber
     // Asks the name servers of this machine, and sees it when there are others.
     private readonly Lazy<LookupClient> _own = new(() => new LookupClient(new LookupClientOptions { UseCache = false }));
 
-    public async Task LookAsync(Look look)
+    public async Task LookAsync(ProbeContext look)
     {
         var expected = look.Task.Dns ?? Anything;
         var types = TypesOf(expected.Type);
@@ -63,9 +63,9 @@ internal sealed class DnsProber(Dialler dialler, Reach reach) : IProber
 
     private static QueryType[] TypesOf(string type) => type.Length == 0 ? [QueryType.A, QueryType.AAAA]
         : Enum.TryParse<QueryType>(type, ignoreCase: true, out var known) && Enum.IsDefined(known) ? [known]
-        : throw CheckException.NotDone($"{Reason.Quote(type)} is no type of DNS records; it must be one as A, AAAA, CNAME, MX, TXT");
+        : throw CheckException.NotDone($"{ReasonText.Quote(type)} is no type of DNS records; it must be one as A, AAAA, CNAME, MX, TXT");
 
-    private async ValueTask<LookupClient> ClientAsync(string server, Look look)
+    private async ValueTask<LookupClient> ClientAsync(string server, ProbeContext look)
     {
         if (server.Length == 0)
         {
@@ -74,13 +74,13 @@ internal sealed class DnsProber(Dialler dialler, Reach reach) : IProber
 
         var (host, port) = HostPort.TryParse(server, DefaultPort, out var at, out var problem)
             ? at
-            : throw CheckException.NotDone($"the name server is {Reason.Quote(server)}; it {problem}");
+            : throw CheckException.NotDone($"the name server is {ReasonText.Quote(server)}; it {problem}");
         var addresses = await dialler.ResolveAsync(host, port, look).ConfigureAwait(false);
         return new LookupClient(new LookupClientOptions([.. addresses.Select(a => new IPEndPoint(a, port))]) { UseCache = false });
     }
 
     /// <summary>The records of all types. A type that fails matters only if no other has any, as for getaddrinfo(3).</summary>
-    private static async Task<SortedSet<string>> AskAllAsync(LookupClient client, string name, QueryType[] types, Look look)
+    private static async Task<SortedSet<string>> AskAllAsync(LookupClient client, string name, QueryType[] types, ProbeContext look)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(look.Stop);
         var asked = types.Select(t => AskAsync(client, name, t, look.Task.TimeoutMs, patience.Token)).ToList();

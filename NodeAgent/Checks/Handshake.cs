@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>Begins TLS on the connection of a check, and judges the certificate that is shown there.</summary>
-internal sealed class Handshake(Authorities authorities, TimeProvider time)
+internal sealed class Handshake(TrustedRoots authorities, TimeProvider time)
 {
     private static readonly TlsExpected Usual = new();
 
@@ -40,7 +40,7 @@ internal sealed class Handshake(Authorities authorities, TimeProvider time)
     ]);
 
     /// <exception cref="CheckException">The certificate is not as expected. Nothing was sent to the service yet.</exception>
-    public async Task<SslStream> SecureAsync(Stream connection, string host, Look look)
+    public async Task<SslStream> SecureAsync(Stream connection, string host, ProbeContext look)
     {
         var expected = look.Task.Tls ?? Usual;
         var name = (expected.Name.Length > 0 ? expected.Name : host).TrimEnd('.');
@@ -86,7 +86,7 @@ internal sealed class Handshake(Authorities authorities, TimeProvider time)
             if (e is AuthenticationException or IOException && heard.IsPlain)
             {
                 throw CheckException.Bad(
-                    $"TLS handshake failed: this port speaks without TLS and answered {Reason.Quote(heard.Line)}; "
+                    $"TLS handshake failed: this port speaks without TLS and answered {ReasonText.Quote(heard.Line)}; "
                         + "the address of a page there starts with http://");
             }
 
@@ -117,7 +117,7 @@ internal sealed class Handshake(Authorities authorities, TimeProvider time)
 
     /// <summary>Null: it is as expected.</summary>
     private string? Judge(
-        X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors, TlsExpected expected, string name, Look look)
+        X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors, TlsExpected expected, string name, ProbeContext look)
     {
         var until = End(certificate);
         look.Result.CertificateUntilMs = until.ToUnixTimeMilliseconds();
@@ -147,7 +147,7 @@ internal sealed class Handshake(Authorities authorities, TimeProvider time)
     }
 
     /// <summary>Returns a warning if the certificate, or one above it, expires within the expected number of days.</summary>
-    private string? CheckExpiry(X509Certificate2 certificate, X509Chain? chain, TlsExpected expected, Look look)
+    private string? CheckExpiry(X509Certificate2 certificate, X509Chain? chain, TlsExpected expected, ProbeContext look)
     {
         var now = time.GetUtcNow();
         var first = chain is null ? certificate : authorities.FirstToExpire(chain, certificate);
@@ -173,7 +173,7 @@ internal sealed class Handshake(Authorities authorities, TimeProvider time)
     /// <summary>RFC 9525, 2: browsers look for names in subjectAltName only. Own devices may have older certificates.</summary>
     private static string? WrongName(X509Certificate2 certificate, SslPolicyErrors errors, TlsExpected expected, string name) =>
         (errors & SslPolicyErrors.RemoteCertificateNameMismatch) != 0
-            ? $"the certificate is for {Reason.Quote(certificate.GetNameInfo(X509NameType.DnsName, forIssuer: false))}, not for {name}"
+            ? $"the certificate is for {ReasonText.Quote(certificate.GetNameInfo(X509NameType.DnsName, forIssuer: false))}, not for {name}"
         : !expected.AnyChain && !certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().Any()
             ? $"the certificate has no subjectAltName, so browsers refuse it: have one made that has {name} there"
         : null;
@@ -183,7 +183,7 @@ internal sealed class Handshake(Authorities authorities, TimeProvider time)
         var all = (chain?.ChainStatus ?? []).Aggregate(X509ChainStatusFlags.NoError, (sum, s) => sum | s.Status);
         return certificate.SubjectName.RawData.AsSpan().SequenceEqual(certificate.IssuerName.RawData) ? "it is signed by itself"
             : (all & (X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot)) != 0
-                ? $"its authority {Reason.Quote(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: true))} is unknown, or the "
+                ? $"its authority {ReasonText.Quote(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: true))} is unknown, or the "
                     + "server leaves out a part of the chain"
             : chain?.ChainElements.Select(e => e.Certificate).FirstOrDefault(c => End(c) < time.GetUtcNow()) is { } ended
                 ? $"the certificate of its authority {Name(ended)} ended on {Day(End(ended))}"
@@ -193,7 +193,7 @@ internal sealed class Handshake(Authorities authorities, TimeProvider time)
     private static DateTimeOffset End(X509Certificate2 certificate) => new(certificate.NotAfter.ToUniversalTime());
 
     private static string Name(X509Certificate2 authority) =>
-        Reason.Quote(authority.GetNameInfo(X509NameType.SimpleName, forIssuer: false));
+        ReasonText.Quote(authority.GetNameInfo(X509NameType.SimpleName, forIssuer: false));
 
     private static string Days(TimeSpan time) =>
         (int)time.TotalDays is var days && days == 1 ? "1 day" : string.Create(CultureInfo.InvariantCulture, $"{days} days");

@@ -52,9 +52,9 @@ internal sealed partial class HttpBody(HttpExpected expected, HttpContentHeaders
             || headers.ContentType?.MediaType is not ("text/html" or "application/xhtml+xml" or "application/json"));
 
     /// <summary>Reads until its end, until it is too long, or until an endless one has shown all that is expected.</summary>
-    public async Task ReadAsync(Stream stream, Look look)
+    public async Task ReadAsync(Stream stream, ProbeContext look)
     {
-        var body = new PlainBody(stream, headers.ContentEncoding, MostRead);
+        var body = new DecompressedBody(stream, headers.ContentEncoding, MostRead);
         var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(look.Stop);
         var settledUs = 0L;
@@ -103,15 +103,15 @@ internal sealed partial class HttpBody(HttpExpected expected, HttpContentHeaders
 
         if (!_text.IsFound)
         {
-            throw CheckException.Bad($"{Reason.Quote(expected.Text)} is not in the {(_isCut ? "first 4 MiB of the " : "")}body{Packed()}");
+            throw CheckException.Bad($"{ReasonText.Quote(expected.Text)} is not in the {(_isCut ? "first 4 MiB of the " : "")}body{Packed()}");
         }
 
         JudgeJson();
     }
 
     /// <summary>Names a way of packing that agents can't undo.</summary>
-    private string Packed() => headers.ContentEncoding.Where(c => !PlainBody.Knows(c)).ToList() is { Count: > 0 } unknown
-        ? $", which came packed as {Reason.Quote(string.Join(", ", unknown))}"
+    private string Packed() => headers.ContentEncoding.Where(c => !DecompressedBody.Knows(c)).ToList() is { Count: > 0 } unknown
+        ? $", which came packed as {ReasonText.Quote(string.Join(", ", unknown))}"
         : "";
 
     private void JudgeJson()
@@ -128,7 +128,7 @@ internal sealed partial class HttpBody(HttpExpected expected, HttpContentHeaders
 
         if (expected.JsonValue.Length > 0 && value != expected.JsonValue)
         {
-            throw CheckException.Bad($"{expected.JsonPath} is {Reason.Quote(value)}; expected {Reason.Quote(expected.JsonValue)}");
+            throw CheckException.Bad($"{expected.JsonPath} is {ReasonText.Quote(value)}; expected {ReasonText.Quote(expected.JsonValue)}");
         }
     }
 
@@ -150,7 +150,7 @@ internal sealed partial class HttpBody(HttpExpected expected, HttpContentHeaders
         catch (JsonException e)
         {
             _badJson = part.TrimStart(" \t\r\n"u8).StartsWith("<"u8)
-                ? $"the body is no JSON, it starts with {Reason.Quote(Encoding.UTF8.GetString(part).Trim().Split('\n')[0].Trim())}"
+                ? $"the body is no JSON, it starts with {ReasonText.Quote(Encoding.UTF8.GetString(part).Trim().Split('\n')[0].Trim())}"
                 : $"the body is no JSON: {e.Message}";
         }
     }

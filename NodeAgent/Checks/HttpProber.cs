@@ -5,7 +5,7 @@ internal sealed class HttpProber : IProber
 {
     private const int MostRedirects = 10;
 
-    private static readonly HttpRequestOptionsKey<(Look Look, Uri Page, HostPort At)> VisitKey = new("visit");
+    private static readonly HttpRequestOptionsKey<(ProbeContext Look, Uri Page, HostPort At)> VisitKey = new("visit");
     private static readonly HttpExpected Anything = new();
 
     private readonly Dialler _dialler;
@@ -20,7 +20,7 @@ internal sealed class HttpProber : IProber
 
             // No connection is kept: the next look has to measure all phases again.
             PooledConnectionLifetime = TimeSpan.Zero,
-            MaxResponseHeadersLength = 2 * AnswerStream.MostHeadKilobytes,
+            MaxResponseHeadersLength = 2 * HttpResponseStream.MostHeadKilobytes,
             MaxResponseDrainSize = 0,
             AllowAutoRedirect = false,
             UseCookies = false,
@@ -32,20 +32,21 @@ internal sealed class HttpProber : IProber
         });
     }
 
-    public Task LookAsync(Look look) => VisitAsync(look, isKept: false);
+    public Task LookAsync(ProbeContext look) => VisitAsync(look, isKept: false);
 
     /// <summary>Looks, and gives what was expected and found in the body.</summary>
-    public async Task<HttpBody> VisitAsync(Look look, bool isKept)
+    public async Task<HttpBody> VisitAsync(ProbeContext look, bool isKept)
     {
         if (!HostNames.TryUrl(look.Task.Target, out var target))
         {
             throw CheckException.NotDone(
-                $"the target is {Reason.Quote(look.Task.Target)}; it must be a URL that starts with http:// or https://");
+                $"the target is {ReasonText.Quote(look.Task.Target)}; it must be a URL that starts with http:// or https://");
         }
 
         var expected = look.Task.Http ?? Anything;
         var method = expected.Method.Length == 0 ? HttpMethod.Get : HttpMethod.Parse(expected.Method);
-        var (first, url) = (Named(target, expected), Named(target, expected));
+        var first = Named(target, expected);
+        var url = Named(target, expected);
         var cookies = new CookieJar();
         for (var redirects = 0; ; redirects++)
         {
@@ -72,7 +73,7 @@ internal sealed class HttpProber : IProber
 
             if (redirects == MostRedirects)
             {
-                throw CheckException.Bad($"more than {MostRedirects} redirects, the last to {Reason.Quote(next.ToString())}");
+                throw CheckException.Bad($"more than {MostRedirects} redirects, the last to {ReasonText.Quote(next.ToString())}");
             }
 
             method = NextMethod(method, look.Result.Status);
@@ -80,7 +81,7 @@ internal sealed class HttpProber : IProber
         }
     }
 
-    private static long Connecting(Look look) => look.Result.Phases is var p ? p.DnsUs + p.ConnectUs + p.TlsUs : 0;
+    private static long Connecting(ProbeContext look) => look.Result.Phases is var p ? p.DnsUs + p.ConnectUs + p.TlsUs : 0;
 
     /// <summary>
     /// The address as the server knows it. One machine of several may be asked by its own address, with the site's name in the header Host.
@@ -104,7 +105,7 @@ internal sealed class HttpProber : IProber
             request.Headers.Remove(name);
             if (!request.Headers.TryAddWithoutValidation(name, value))
             {
-                throw CheckException.NotDone($"{Reason.Quote(name)} is no header that can be sent");
+                throw CheckException.NotDone($"{ReasonText.Quote(name)} is no header that can be sent");
             }
         }
 
@@ -129,7 +130,7 @@ internal sealed class HttpProber : IProber
             && Values(answer, "Location").FirstOrDefault(l => l.Length > 0) is { } location
             ? Uri.TryCreate(url, location, out var next) && HostNames.TryUrl(next.AbsoluteUri, out next)
                 ? next
-                : throw CheckException.Bad($"redirects to {Reason.Quote(location)}, which is no page")
+                : throw CheckException.Bad($"redirects to {ReasonText.Quote(location)}, which is no page")
             : null;
 
     // RFC 9110, 15.4: a form is not sent again, except for 307 and 308.
@@ -148,11 +149,11 @@ internal sealed class HttpProber : IProber
 
         if (value.Length > 0 && !found.Contains(value))
         {
-            throw CheckException.Bad($"the header {name} is {Reason.Quote(string.Join(", ", found))}; expected {Reason.Quote(value)}");
+            throw CheckException.Bad($"the header {name} is {ReasonText.Quote(string.Join(", ", found))}; expected {ReasonText.Quote(value)}");
         }
     }
 
-    private async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, Look look)
+    private async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, ProbeContext look)
     {
         try
         {
@@ -165,7 +166,7 @@ internal sealed class HttpProber : IProber
         }
     }
 
-    private async Task JudgeAsync(HttpResponseMessage answer, HttpRequestMessage request, HttpBody body, HttpExpected expected, Look look)
+    private async Task JudgeAsync(HttpResponseMessage answer, HttpRequestMessage request, HttpBody body, HttpExpected expected, ProbeContext look)
     {
         var status = look.Result.Status;
         if (expected.Statuses.Count == 0 ? status is < 200 or > 399 : !expected.Statuses.Contains(status))
@@ -193,7 +194,7 @@ internal sealed class HttpProber : IProber
 
     /// <summary>A port with TLS answers plain HTTP by an error, or not at all. Only another connection shows which it is.</summary>
     /// <exception cref="CheckException">It has TLS.</exception>
-    private async Task RefuseTlsAsync(HttpRequestMessage request, Look look)
+    private async Task RefuseTlsAsync(HttpRequestMessage request, ProbeContext look)
     {
         request.Options.TryGetValue(VisitKey, out var visit);
         if (visit.Page.Scheme == Uri.UriSchemeHttp && await _dialler.HasTlsAsync(visit.At, visit.Page.IdnHost, look).ConfigureAwait(false))
@@ -214,6 +215,6 @@ internal sealed class HttpProber : IProber
         }
 
         look.Begin("answer");
-        return new AnswerStream(stream);
+        return new HttpResponseStream(stream);
     }
 }

@@ -7,5 +7,5 @@ internal interface IProber
     /// way.
     /// </summary>
     /// <exception cref="CheckException">The service is bad, or can't be checked from here.</exception>
-    Task LookAsync(Look look);
+    Task LookAsync(ProbeContext look);
 }

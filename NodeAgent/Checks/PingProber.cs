@@ -21,11 +21,11 @@ internal sealed class PingProber(Dialler dialler, Func<IPAddress, TimeSpan, Task
 
     private int _lastIdentifier = Environment.ProcessId;
 
-    public async Task LookAsync(Look look)
+    public async Task LookAsync(ProbeContext look)
     {
         var host = HostPort.IsHost(look.Task.Target)
             ? look.Task.Target
-            : throw CheckException.NotDone($"the target is {Reason.Quote(look.Task.Target)}; it must be a host name or an IP address");
+            : throw CheckException.NotDone($"the target is {ReasonText.Quote(look.Task.Target)}; it must be a host name or an IP address");
         var address = (await dialler.ResolveAsync(host, 0, look).ConfigureAwait(false))[0];
         if (ping is not null)
         {
@@ -86,7 +86,7 @@ internal sealed class PingProber(Dialler dialler, Func<IPAddress, TimeSpan, Task
             : null;
     }
 
-    private static async Task AskSystemAsync(Func<IPAddress, TimeSpan, Task<bool>> ping, IPAddress address, Look look)
+    private static async Task AskSystemAsync(Func<IPAddress, TimeSpan, Task<bool>> ping, IPAddress address, ProbeContext look)
     {
         for (var i = 0; i < Tries; i++)
         {
@@ -104,7 +104,7 @@ internal sealed class PingProber(Dialler dialler, Func<IPAddress, TimeSpan, Task
     private static CheckException NoAnswer() => CheckException.Bad($"no answer to {Tries} pings");
 
     /// <summary>A connection that is refused took a round trip too, and needs no privilege.</summary>
-    private static async Task KnockAsync(IPAddress address, Look look)
+    private static async Task KnockAsync(IPAddress address, ProbeContext look)
     {
         if (look.Task.Peer.Length == 0)
         {
@@ -143,7 +143,7 @@ internal sealed class PingProber(Dialler dialler, Func<IPAddress, TimeSpan, Task
         }
     }
 
-    private static async Task<int?> AnswerAsync(Socket socket, ushort identifier, Look look)
+    private static async Task<int?> AnswerAsync(Socket socket, ushort identifier, ProbeContext look)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(look.Stop);
         patience.CancelAfter(look.Task.TimeoutMs / Tries);

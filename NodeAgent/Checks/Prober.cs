@@ -10,7 +10,7 @@ internal sealed class Prober
     // Each in a function of its own: .NET loads the code of a kind at its first check.
     private readonly Dictionary<CheckKind, Lazy<IProber>> _kinds;
 
-    public Prober(CheckRights rights, NameLookup names, Authorities authorities, IMachine machine, TimeProvider time)
+    public Prober(CheckRights rights, NameLookup names, TrustedRoots authorities, IMachine machine, TimeProvider time)
     {
         _time = time;
         if (rights.Reach is not { } reach)
@@ -37,7 +37,7 @@ internal sealed class Prober
     public async Task<CheckResult> LookAsync(CheckTask task)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromMilliseconds(task.TimeoutMs), _time);
-        var look = new Look(task, _time, patience.Token);
+        var look = new ProbeContext(task, _time, patience.Token);
         var result = look.Result;
         var begun = look.Begin("look");
         try
@@ -57,13 +57,13 @@ internal sealed class Prober
             result.Phases.AllUs = look.Since(begun);
         }
 
-        result.Reason = Reason.Line(HeaderSecrets.Redact(result.Reason, task.Http));
+        result.Reason = ReasonText.Line(HeaderSecrets.Redact(result.Reason, task.Http));
 
         // A connection that was given up may still write into the look.
         return result.Clone();
     }
 
-    private static (CheckOutcome Outcome, string Reason) Explain(Exception e, Look look, bool isLate)
+    private static (CheckOutcome Outcome, string Reason) Explain(Exception e, ProbeContext look, bool isLate)
     {
         for (var inner = e; inner is not null; inner = inner.InnerException)
         {

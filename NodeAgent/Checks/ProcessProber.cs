@@ -4,12 +4,12 @@ namespace ClusterMonitor.NodeAgent.Checks;
 
 internal sealed class ProcessProber(IMachine machine) : IProber
 {
-    public Task LookAsync(Look look)
+    public Task LookAsync(ProbeContext look)
     {
         var target = look.Task.Target;
         if (!WatchedCommands.IsName(target))
         {
-            throw CheckException.NotDone($"the target is {Reason.Quote(target)}; it must be the name of a program");
+            throw CheckException.NotDone($"the target is {ReasonText.Quote(target)}; it must be the name of a program");
         }
 
         var count = machine.CountProcesses(target)

@@ -5,7 +5,7 @@ internal sealed class TlsProber(Dialler dialler) : IProber
 {
     private const int DefaultPort = 443;
 
-    public async Task LookAsync(Look look)
+    public async Task LookAsync(ProbeContext look)
     {
         var (host, port) = TcpProber.Target(look, DefaultPort);
         var socket = await dialler.ConnectAsync(host, port, look).ConfigureAwait(false);

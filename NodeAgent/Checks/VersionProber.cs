@@ -10,10 +10,10 @@ internal sealed partial class VersionProber(Dialler dialler) : IProber
 {
     private readonly HttpProber _http = new(dialler);
 
-    public async Task LookAsync(Look look)
+    public async Task LookAsync(ProbeContext look)
     {
         var runs = Find(look.Task.Version)
-            ?? throw CheckException.NotDone($"the version that runs is {Reason.Quote(look.Task.Version)}; it must have a number");
+            ?? throw CheckException.NotDone($"the version that runs is {ReasonText.Quote(look.Task.Version)}; it must have a number");
         var page = await _http.VisitAsync(look, isKept: true).ConfigureAwait(false);
         var (text, hint) = page.JsonValue is { } value ? (value, "") : (page.Beginning, look.Task.Http?.Text ?? "");
         var from = Math.Max(0, text.IndexOf(hint, StringComparison.Ordinal)) + hint.Length;
@@ -47,7 +47,8 @@ internal sealed partial class VersionProber(Dialler dialler) : IProber
     /// </summary>
     public static int Compare(string left, string right)
     {
-        var (l, r) = (PartsOf(left), PartsOf(right));
+        var l = PartsOf(left);
+        var r = PartsOf(right);
         for (var i = 0; i < Math.Max(l.Numbers.Length, r.Numbers.Length); i++)
         {
             if (l.Numbers.ElementAtOrDefault(i).CompareTo(r.Numbers.ElementAtOrDefault(i)) is not 0 and var order)

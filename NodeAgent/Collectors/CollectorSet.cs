@@ -195,7 +195,8 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
 
     private void WriteRates(long[] values)
     {
-        var (next, nowMs) = (values.Length - _rates.Length, (long)_uptime.TotalMilliseconds);
+        var next = values.Length - _rates.Length;
+        var nowMs = (long)_uptime.TotalMilliseconds;
         foreach (var (source, sourceColumn, column, state) in _rates)
         {
             var total = values[column];

@@ -42,7 +42,7 @@ internal sealed class ProcessCommandLine
     /// <param name="program">The file that runs, without its folder: the command may name it without quotes, and with blanks.</param>
     public static ProcessCommandLine OfWindows(string commandLine, string program)
     {
-        string[] words = [.. WindowsWords.Split(commandLine, program).Select(Plain)];
+        string[] words = [.. WindowsCommandLine.Split(commandLine, program).Select(Plain)];
         var line = new ProcessCommandLine(string.Join(' ', words), isOfWindows: true);
         line.AddName(0, words[0], "");
         line.FindScript(words, Interpreter.FindOnWindows(FileName(words[0])));
@@ -145,7 +145,10 @@ internal sealed class ProcessCommandLine
     // The pattern, then the end or a blank.
     private bool Fits(string pattern, ReadOnlySpan<char> text)
     {
-        var (p, t, star, mark) = (0, 0, -1, 0);
+        var p = 0;
+        var t = 0;
+        var star = -1;
+        var mark = 0;
         while (true)
         {
             if (p == pattern.Length && (t == text.Length || text[t] == ' '))

@@ -69,7 +69,8 @@ internal sealed class UnitCollector(string name, IUnits source, WatchedCommands 
     private void Update(ImmutableArray<string> wanted)
     {
         _units = source.Units;
-        var (now, crashes) = ((long)_seconds, source.Crashes);
+        var now = (long)_seconds;
+        var crashes = source.Crashes;
         var failed = _units.Where(u => u.Active == "failed").Select(u => u.Name).ToHashSet(StringComparer.Ordinal);
         var isNew = _failed.Update(failed, now) | _crashing.Update([.. crashes.Keys.Where(unit => crashes[unit] >= MinCrashes)], now);
         if (isNew || _wanted != wanted || (Descriptors.IsEmpty && _units.Count > 0))

@@ -248,7 +248,8 @@ internal sealed unsafe partial class ChildProcess : IDisposable
     {
         // One block of C strings, and one table: the path, the arguments, NULL, the environment, NULL.
         byte[]?[] strings = [path, .. arguments, null, .. environment, null];
-        var (block, table) = (new byte[strings.Sum(s => (s?.Length ?? 0) + 1)], new nint[strings.Length]);
+        var block = new byte[strings.Sum(s => (s?.Length ?? 0) + 1)];
+        var table = new nint[strings.Length];
         fixed (byte* text = block)
         fixed (nint* pointers = table)
         {

@@ -20,7 +20,7 @@ internal static class ContainerEngines
     private static readonly string[] Sockets = ["docker.sock", "podman/podman.sock"];
 
     /// <exception cref="IOException">No engine answers. It is no fault if there is none.</exception>
-    public static async Task<IReadOnlyCollection<ContainerFacts>> ListAsync(string root, CancellationToken stop) =>
+    public static async Task<IReadOnlyCollection<ContainerInfo>> ListAsync(string root, CancellationToken stop) =>
         (await QueryAllAsync(SocketsOf(root), window: null, stop).ConfigureAwait(false)).Containers;
 
     /// <summary>The containers with their restart counts, the events in the window, and the names of Proxmox guests.</summary>
@@ -102,7 +102,7 @@ internal static class ContainerEngines
             ? await libpod!.Content.ReadAsByteArrayAsync(stop).ConfigureAwait(false)
             : await client.GetByteArrayAsync($"http://engine/{prefix}containers/json?all=true", stop).ConfigureAwait(false));
 
-        var containers = new List<ContainerFacts>();
+        var containers = new List<ContainerInfo>();
         foreach (var entry in list.RootElement.EnumerateArray().Where(c => !IsTrue(c, "IsInfra")))
         {
             var container = Parse(isPodman ? "podman" : "docker", entry) with { Socket = socket, ApiPrefix = prefix };
@@ -126,7 +126,7 @@ internal static class ContainerEngines
     /// <summary>
     /// The count takes a request for each container, so after the first poll it is read only for those that started or exited lately.
     /// </summary>
-    private static bool NeedsRestartCount(ContainerFacts container, JsonElement entry, EventWindow window)
+    private static bool NeedsRestartCount(ContainerInfo container, JsonElement entry, EventWindow window)
     {
         if (window.IsEmpty || container.State == "created")
         {
@@ -144,7 +144,7 @@ internal static class ContainerEngines
     }
 
     /// <summary>Null if the container has been removed since the listing.</summary>
-    private static async Task<long?> ReadRestartCountAsync(HttpClient client, ContainerFacts container, CancellationToken stop)
+    private static async Task<long?> ReadRestartCountAsync(HttpClient client, ContainerInfo container, CancellationToken stop)
     {
         using var response = await client.GetAsync($"{EngineClient.UrlOf(container)}/json", stop).ConfigureAwait(false);
         if (!response.IsSuccessStatusCode)
@@ -158,10 +158,11 @@ internal static class ContainerEngines
     }
 
     /// <summary>Reads an entry of Docker's or Podman's list.</summary>
-    private static ContainerFacts Parse(string engine, JsonElement entry)
+    private static ContainerInfo Parse(string engine, JsonElement entry)
     {
-        var (state, status) = (Text(entry, "State"), Text(entry, "Status"));
-        return new ContainerFacts(
+        var state = Text(entry, "State");
+        var status = Text(entry, "Status");
+        return new ContainerInfo(
             engine,
             entry.GetProperty("Id").GetString() ?? "",
             NameOf(entry),

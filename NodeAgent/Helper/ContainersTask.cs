@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace ClusterMonitor.NodeAgent.Helper;
 
 /// <summary>
-/// Answers with the containers of all engines on the machine, a JSON object in each line (see <see cref="ContainerFacts"/>). With the two
+/// Answers with the containers of all engines on the machine, a JSON object in each line (see <see cref="ContainerInfo"/>). With the two
 /// times of an <see cref="EventWindow"/> as arguments, the answer is a complete <see cref="EngineReport"/>.
 /// </summary>
 internal static class ContainersTask
@@ -32,7 +32,7 @@ internal static class ContainersTask
 /// <param name="Id">64 hexadecimal digits.</param>
 /// <param name="State">The engine's word: running, exited, paused, …</param>
 /// <param name="Health">healthy, unhealthy, starting, or empty: it has no health check.</param>
-internal sealed record ContainerFacts(string Engine, string Id, string Name, string Image, string State, string Health)
+internal sealed record ContainerInfo(string Engine, string Id, string Name, string Image, string State, string Health)
 {
     /// <summary>Socket of its engine; empty: not known here.</summary>
     public string Socket { get; init; } = "";
@@ -56,9 +56,9 @@ internal sealed record ContainerFacts(string Engine, string Id, string Name, str
         ["restarts"] = RestartCount,
     }.ToJsonString();
 
-    public static ContainerFacts From(JsonNode? fields)
+    public static ContainerInfo From(JsonNode? fields)
     {
-        return new ContainerFacts(Text("engine"), Text("id"), Text("name"), Text("image"), Text("state"), Text("health"))
+        return new ContainerInfo(Text("engine"), Text("id"), Text("name"), Text("image"), Text("state"), Text("health"))
         {
             RestartCount = (long?)fields?["restarts"],
         };

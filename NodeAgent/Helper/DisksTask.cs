@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace ClusterMonitor.NodeAgent.Helper;
 
 /// <summary>
-/// Answers with the health of all disks, a JSON object in each line (see <see cref="DiskFacts"/>), from smartctl(8). It doesn't wake those
+/// Answers with the health of all disks, a JSON object in each line (see <see cref="DiskHealth"/>), from smartctl(8). It doesn't wake those
 /// that sleep. Without smartctl there are none.
 /// </summary>
 internal static class DisksTask
@@ -62,7 +62,7 @@ internal static class DisksTask
                 slots.Release();
             }
         })).ConfigureAwait(false);
-        foreach (var disk in disks.OfType<DiskFacts>())
+        foreach (var disk in disks.OfType<DiskHealth>())
         {
             await request.AnswerAsync(disk.ToJson()).ConfigureAwait(false);
         }
@@ -70,7 +70,7 @@ internal static class DisksTask
 
     /// <summary>Reads smartctl's answer about one disk; null: it has no health to tell, as virtual ones.</summary>
     /// <exception cref="JsonException">It is no JSON.</exception>
-    public static DiskFacts? Parse(string disk, string json, bool isRemovable = false)
+    public static DiskHealth? Parse(string disk, string json, bool isRemovable = false)
     {
         using var parsed = JsonDocument.Parse(json);
         var root = parsed.RootElement;
@@ -93,14 +93,14 @@ internal static class DisksTask
                 .OfType<long>(),
         ];
         var model = Text(root, "model_name") ?? Text(root, "scsi_model_name") ?? "";
-        return new DiskFacts(disk, isHealthy, PercentLeft(root, attributes), errors.Count > 0 ? errors.Sum() : null)
+        return new DiskHealth(disk, isHealthy, PercentLeft(root, attributes), errors.Count > 0 ? errors.Sum() : null)
         {
             Serial = Text(root, "serial_number")?.Trim() is { Length: > 0 } serial ? serial : null,
             IsRemovable = isRemovable || VirtualModels.Any(m => model.Contains(m, StringComparison.OrdinalIgnoreCase)),
         };
     }
 
-    private static async Task<DiskFacts?> QueryAsync(MachineTool smartctl, string path, string type, HelperRequest request)
+    private static async Task<DiskHealth?> QueryAsync(MachineTool smartctl, string path, string type, HelperRequest request)
     {
         string[] device = type.Contains(',', StringComparison.Ordinal) ? ["-d", type, path] : [path];
         var disk = Path.GetFileName(path) + (device.Length > 1 ? $" {type}" : "");
@@ -115,7 +115,7 @@ internal static class DisksTask
         {
             // Some USB bridges hang on SMART commands although the disk works.
             request.Log($"smartctl timed out for {disk}");
-            return isRemovable ? null : DiskFacts.Unresponsive(disk);
+            return isRemovable ? null : DiskHealth.Unresponsive(disk);
         }
         catch (JsonException e)
         {
@@ -123,24 +123,24 @@ internal static class DisksTask
             return null;
         }
 
-        async Task<DiskFacts?> AttemptAsync(params string[] options)
+        async Task<DiskHealth?> AttemptAsync(params string[] options)
         {
             string[] arguments = ["--json=c", .. options, "-i", "-H", "-A", "-l", "devstat", .. device];
             return Parse(disk, (await smartctl.RunAsync(arguments, Timeout, request.Stop).ConfigureAwait(false)).Output, isRemovable);
         }
     }
 
-    private static DiskFacts? WithoutHealth(string disk, JsonElement root, bool isRemovable)
+    private static DiskHealth? WithoutHealth(string disk, JsonElement root, bool isRemovable)
     {
         // smartctl calls any failure of the power mode command SLEEP. USB bridges fail it while the disk is spun down.
         var hasFailedCheck = Items(root, "smartctl", "messages")
             .Exists(m => Text(m, "string")?.Contains("SLEEP mode", StringComparison.Ordinal) ?? false);
         return Number(root, "smartctl", "exit_status") switch
         {
-            LowPower => hasFailedCheck && !isRemovable ? DiskFacts.Unresponsive(disk) : new DiskFacts(disk, null, null, null),
+            LowPower => hasFailedCheck && !isRemovable ? DiskHealth.Unresponsive(disk) : new DiskHealth(disk, null, null, null),
 
             // Empty card readers and volumes of RAID controllers get this status too. They are SCSI devices, or are not opened.
-            NoResponse when Text(root, "device", "protocol") is "ATA" or "NVMe" => DiskFacts.Unresponsive(disk),
+            NoResponse when Text(root, "device", "protocol") is "ATA" or "NVMe" => DiskHealth.Unresponsive(disk),
             _ => null,
         };
     }

@@ -34,12 +34,12 @@ internal static class EngineClient
         disposeHandler: true)
     { Timeout = patience, MaxResponseContentBufferSize = longestAnswer };
 
-    public static string UrlOf(ContainerFacts container) =>
+    public static string UrlOf(ContainerInfo container) =>
         $"http://engine/{container.ApiPrefix}containers/{Uri.EscapeDataString(container.Id)}";
 
     /// <param name="verb">restart, start or stop.</param>
     /// <exception cref="IOException">The engine refuses; the message is its own.</exception>
-    public static async Task DoAsync(ContainerFacts container, string verb, CancellationToken stop)
+    public static async Task DoAsync(ContainerInfo container, string verb, CancellationToken stop)
     {
         using var client = Of(container.Socket, Patience, LongestAnswer);
         using var answer = await CallAsync(
@@ -51,7 +51,7 @@ internal static class EngineClient
     }
 
     public static async Task ReadLogAsync(
-        ContainerFacts container, int lines, bool follow, Func<string, Task> print, CancellationToken stop)
+        ContainerInfo container, int lines, bool follow, Func<string, Task> print, CancellationToken stop)
     {
         using var client = Of(container.Socket, Patience, LongestAnswer);
         var address = $"{UrlOf(container)}/logs?stdout=1&stderr=1&tail={lines}&follow={(follow ? 1 : 0)}";

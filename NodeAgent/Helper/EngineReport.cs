@@ -30,7 +30,7 @@ internal enum ContainerAction
 internal sealed record ContainerEvent(long Time, ContainerAction Action, string Id, string Name);
 
 /// <summary>The result of one poll of all container engines.</summary>
-internal sealed record EngineReport(IReadOnlyCollection<ContainerFacts> Containers)
+internal sealed record EngineReport(IReadOnlyCollection<ContainerInfo> Containers)
 {
     public static EngineReport Empty { get; } = new([]);
 
@@ -52,7 +52,7 @@ internal sealed record EngineReport(IReadOnlyCollection<ContainerFacts> Containe
     /// <exception cref="System.Text.Json.JsonException">A line is malformed.</exception>
     public static EngineReport Parse(IEnumerable<string> lines)
     {
-        var containers = new List<ContainerFacts>();
+        var containers = new List<ContainerInfo>();
         var events = new List<ContainerEvent>();
         var guests = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var fields in lines.Select(line => JsonNode.Parse(line)))
@@ -68,7 +68,7 @@ internal sealed record EngineReport(IReadOnlyCollection<ContainerFacts> Containe
             }
             else
             {
-                containers.Add(ContainerFacts.From(fields));
+                containers.Add(ContainerInfo.From(fields));
             }
         }
 

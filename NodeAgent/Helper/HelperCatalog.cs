@@ -25,7 +25,7 @@ internal static class HelperCatalog
     public static ImmutableArray<HelperTask> ForOperators { get; } =
     [
         new(ListActions, ActionsTask.RunAsync),
-        new(Act, ActTask.RunAsync) { Limit = LongestAction, GoesOn = true },
+        new(Act, RunActionTask.RunAsync) { Limit = LongestAction, GoesOn = true },
         new(ReadLog, LogTask.RunAsync) { Limit = LongestAction },
     ];
 

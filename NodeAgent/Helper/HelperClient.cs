@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
-/// <summary>The agent's side of a request to the helper; <see cref="HelperDoor"/> describes it.</summary>
+/// <summary>The agent's side of a request to the helper; <see cref="HelperServer"/> describes it.</summary>
 /// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
 internal sealed class HelperClient(string root, TimeProvider time)
 {
@@ -57,7 +57,7 @@ internal sealed class HelperClient(string root, TimeProvider time)
         using var reader = new StreamReader(stream, Encoding.UTF8);
         while (await reader.ReadLineAsync(stop).ConfigureAwait(false) is { } line)
         {
-            if (line == HelperDoor.Done)
+            if (line == HelperServer.Done)
             {
                 yield break;
             }

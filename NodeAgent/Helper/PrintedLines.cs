@@ -10,7 +10,9 @@ internal static partial class PrintedLines
 
     public static async IAsyncEnumerable<string> ReadAsync(TextReader output, [EnumeratorCancellation] CancellationToken stop)
     {
-        var (buffer, line, returned) = (new char[Longest], new StringBuilder(), false);
+        var buffer = new char[Longest];
+        var line = new StringBuilder();
+        var returned = false;
         while (await output.ReadAsync(buffer, stop).ConfigureAwait(false) is > 0 and var read)
         {
             for (var i = 0; i < read; i++)
@@ -42,7 +44,7 @@ internal static partial class PrintedLines
 
     private static string Take(StringBuilder line)
     {
-        var text = Printable.Escape(ControlSequence.Replace(line.ToString(), ""));
+        var text = ControlCharEscaper.Escape(ControlSequence.Replace(line.ToString(), ""));
         line.Clear();
         return text;
     }

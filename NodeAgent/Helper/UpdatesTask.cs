@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 namespace ClusterMonitor.NodeAgent.Helper;
 
 /// <summary>
-/// Answers with the number of updates that wait, a JSON object (see <see cref="UpdateFacts"/>). The package manager reads the lists that
+/// Answers with the number of updates that wait, a JSON object (see <see cref="UpdateStatus"/>). The package manager reads the lists that
 /// the machine has; nothing is fetched and nothing is changed.
 /// </summary>
 internal static class UpdatesTask
@@ -21,7 +21,7 @@ internal static class UpdatesTask
 
     /// <summary>Null: the machine has no package manager that is known here.</summary>
     /// <exception cref="IOException">The package manager fails.</exception>
-    public static async Task<UpdateFacts?> CountAsync(string root, CancellationToken stop)
+    public static async Task<UpdateStatus?> CountAsync(string root, CancellationToken stop)
     {
         if (MachineTool.Find(root, "apt-get") is { } apt)
         {
@@ -35,7 +35,7 @@ internal static class UpdatesTask
         {
             var all = await CountDnfAsync(dnf).ConfigureAwait(false);
             var security = all == 0 ? 0 : await CountDnfAsync(dnf, "--security").ConfigureAwait(false);
-            return new UpdateFacts(security, all - security);
+            return new UpdateStatus(security, all - security);
         }
 
         return MachineTool.Find(root, "apk") is { } apk ? ReadApk(await Run(apk, 0, "version", "-l", "<").ConfigureAwait(false)) : null;
@@ -72,11 +72,11 @@ internal static class UpdatesTask
     }
 
     /// <summary>Lines such as "Inst openssl [3.0.15-1] (3.0.16-1 Debian-Security:12/stable-security [amd64])".</summary>
-    public static UpdateFacts ReadApt(string output)
+    public static UpdateStatus ReadApt(string output)
     {
         var lines = output.Split('\n').Where(l => l.StartsWith("Inst ", StringComparison.Ordinal)).ToList();
         var security = lines.Count(l => l.IndexOf("security", l.IndexOf('(') + 1, StringComparison.OrdinalIgnoreCase) > 0);
-        return new UpdateFacts(security, lines.Count - security);
+        return new UpdateStatus(security, lines.Count - security);
     }
 
     /// <summary>
@@ -92,7 +92,7 @@ internal static class UpdatesTask
         .ToList();
 
     /// <summary>Lines such as "openssl-3.3.2-r1 &lt; 3.3.3-r0". Alpine doesn't mark what is about security.</summary>
-    public static UpdateFacts ReadApk(string output) =>
+    public static UpdateStatus ReadApk(string output) =>
         new(null, output.Split('\n').Count(l => l.Contains(" < ", StringComparison.Ordinal)));
 
     /// <summary>The name patterns of locked packages, from lines such as <c>name = "openssl"</c>. Null if there is no file.</summary>
@@ -107,14 +107,14 @@ internal static class UpdatesTask
 
 /// <param name="Security">Updates that wait and close a hole; null: the distribution doesn't mark them.</param>
 /// <param name="Other">All others.</param>
-internal sealed record UpdateFacts(int? Security, int Other)
+internal sealed record UpdateStatus(int? Security, int Other)
 {
     public string ToJson() => new JsonObject { ["security"] = Security, ["other"] = Other }.ToJsonString();
 
     /// <exception cref="System.Text.Json.JsonException">It is malformed.</exception>
-    public static UpdateFacts Parse(string json)
+    public static UpdateStatus Parse(string json)
     {
         var fields = JsonNode.Parse(json);
-        return new UpdateFacts((int?)fields?["security"], (int?)fields?["other"] ?? 0);
+        return new UpdateStatus((int?)fields?["security"], (int?)fields?["other"] ?? 0);
     }
 }

@@ -4,10 +4,10 @@ namespace ClusterMonitor.NodeAgent;
 
 /// <summary>
 /// Keeps an agent connected to all seeds of its cluster: those it was given and those that seeds report, each by its own
-/// <see cref="AgentLife"/>, so that trouble with one does not affect the others. Everything that must survive is in
+/// <see cref="SeedSession"/>, so that trouble with one does not affect the others. Everything that must survive is in
 /// <see cref="AgentState"/>.
 /// </summary>
-internal sealed class AgentHost(AgentOptions options, AgentState state, AgentSurroundings around)
+internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnvironment around)
 {
     public const string LogSource = "agent";
 
@@ -62,7 +62,7 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentSur
         foreach (var seed in seeds.Where(s => !_parts.ContainsKey(s)))
         {
             var leave = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            var life = new AgentLife(seed, options, state, around) { Renewed = Renewed };
+            var life = new SeedSession(seed, options, state, around) { Renewed = Renewed };
             _parts[seed] = new Part(life, life.RunAsync(certificate, leave.Token, stop), leave);
         }
 
@@ -122,13 +122,13 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentSur
         }
     }
 
-    private sealed record Part(AgentLife Life, Task Running, CancellationTokenSource Leave);
+    private sealed record Part(SeedSession Life, Task Running, CancellationTokenSource Leave);
 }
 
 /// <param name="Dice">For jitter; used by one thread.</param>
 /// <param name="Hear">Called with each change of a link, on an actor's thread; null = nobody.</param>
 /// <param name="Started">Called with each new actor system and its uplink; null = nobody.</param>
-internal sealed record AgentSurroundings(
+internal sealed record AgentEnvironment(
     TimeProvider Time,
     Random Dice,
     ProgramLog? Log,

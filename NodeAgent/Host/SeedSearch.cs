@@ -4,7 +4,7 @@ namespace ClusterMonitor.NodeAgent;
 
 /// <summary>Dials a seed until it answers. Samples are taken meanwhile.</summary>
 /// <param name="seed">Returns its current addresses: it may have moved.</param>
-internal sealed class SeedSearch(Func<IReadOnlyList<HostPort>> seed, AgentState state, AgentSurroundings around)
+internal sealed class SeedSearch(Func<IReadOnlyList<HostPort>> seed, AgentState state, AgentEnvironment around)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 

@@ -49,7 +49,7 @@ internal sealed record OutboxBlock(
 /// <param name="Lanes">How far each seed is.</param>
 internal sealed record OutboxState(
     long LastSequence,
-    IReadOnlyList<LaneState> Lanes,
+    IReadOnlyList<OutboxCursorState> Lanes,
     long ThinnedSamples,
     long ShedSamples,
     IReadOnlyList<OutboxBlock> Blocks);
@@ -57,14 +57,14 @@ internal sealed record OutboxState(
 /// <summary>
 /// The durable lane's memory on the agent: samples are sealed into blocks, and blocks are kept until every seed has committed them.
 /// It outlives actor systems and links. Blocks are numbered from 1, without holes, per start of the process; each seed gets them by an
-/// <see cref="OutboxLane"/> of its own.
+/// <see cref="OutboxCursor"/> of its own.
 /// When it is full, the oldest blocks become means of 10 s; when none is left to thin, means are thinned again until a day fits, and
 /// older ones are shed. All of it is counted.
 /// </summary>
 /// <remarks>Safe for several threads: the sampler adds while the uplinks send.</remarks>
 internal sealed class Outbox(OutboxLimits limits)
 {
-    private readonly Dictionary<string, OutboxLane> _lanes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, OutboxCursor> _lanes = new(StringComparer.Ordinal);
     private readonly List<Sample> _open = [];
     private MetricSchema _openSchema = MetricSchema.Empty;
     private long _bytes;
@@ -94,7 +94,7 @@ internal sealed class Outbox(OutboxLimits limits)
         _shedSamples = from.ShedSamples;
         foreach (var lane in from.Lanes)
         {
-            _lanes.Add(lane.Seed, new OutboxLane(this, lane));
+            _lanes.Add(lane.Seed, new OutboxCursor(this, lane));
         }
 
         foreach (var block in from.Blocks)
@@ -126,11 +126,11 @@ internal sealed class Outbox(OutboxLimits limits)
     private long AckedByAll => _lanes.Count == 0 ? 0 : _lanes.Values.Min(l => l.AckedSequence);
 
     /// <summary>The lane to a seed. From the first time on that it is asked for, blocks are kept for that seed too.</summary>
-    public OutboxLane To(string seed)
+    public OutboxCursor To(string seed)
     {
         lock (Gate)
         {
-            return _lanes.TryGetValue(seed, out var lane) ? lane : _lanes[seed] = new OutboxLane(this, new LaneState(seed, 0, 0));
+            return _lanes.TryGetValue(seed, out var lane) ? lane : _lanes[seed] = new OutboxCursor(this, new OutboxCursorState(seed, 0, 0));
         }
     }
 
@@ -297,7 +297,7 @@ internal sealed class Outbox(OutboxLimits limits)
             return false;
         }
 
-        Merge(first, end, (schema, samples) => Thinning.Thin(schema, samples, limits.ThinFactor));
+        Merge(first, end, (schema, samples) => Downsampler.Thin(schema, samples, limits.ThinFactor));
         return true;
     }
 
@@ -307,8 +307,9 @@ internal sealed class Outbox(OutboxLimits limits)
         var best = (First: -1, Step: double.MaxValue);
         for (var first = 0; first < Blocks.Count - 1; first++)
         {
-            var (end, step) = (EndOfRun(first, Thinning.Again, isThinned: true), Step(Blocks[first]));
-            if (end - first == Thinning.Again && step < best.Step / 2 && step * 2 > Step(Blocks[end - 1]))
+            var end = EndOfRun(first, Downsampler.Again, isThinned: true);
+            var step = Step(Blocks[first]);
+            if (end - first == Downsampler.Again && step < best.Step / 2 && step * 2 > Step(Blocks[end - 1]))
             {
                 best = (first, step);
             }
@@ -319,7 +320,7 @@ internal sealed class Outbox(OutboxLimits limits)
             return false;
         }
 
-        Merge(best.First, best.First + Thinning.Again, Thinning.ThinAgain);
+        Merge(best.First, best.First + Downsampler.Again, Downsampler.ThinAgain);
         return true;
 
         static double Step(OutboxBlock block) => (double)(block.LastMs - block.FirstMs + 1) / block.Samples;
@@ -328,8 +329,9 @@ internal sealed class Outbox(OutboxLimits limits)
     private void Merge(int first, int end, Func<MetricSchema, IReadOnlyList<Sample>, List<Sample>> thin)
     {
         var run = Blocks[first..end];
-        var (schema, last) = (Known(Thinning.Join([.. run.Select(b => b.Schema)])), run[^1]);
-        var samples = run.SelectMany(b => Thinning.As(schema, b.Schema, SampleBlock.Open(b.Bytes).ReadSamples())).ToList();
+        var schema = Known(Downsampler.Join([.. run.Select(b => b.Schema)]));
+        var last = run[^1];
+        var samples = run.SelectMany(b => Downsampler.As(schema, b.Schema, SampleBlock.Open(b.Bytes).ReadSamples())).ToList();
         var kept = thin(schema, samples);
         var merged = new OutboxBlock(
             last.Sequence, kept[0].TimeMs, last.LastMs, kept.Count, schema, SampleBlock.Encode(schema, kept), true,
@@ -348,7 +350,8 @@ internal sealed class Outbox(OutboxLimits limits)
             return false;
         }
 
-        var (first, heir) = (Blocks[0], Blocks[1]);
+        var first = Blocks[0];
+        var heir = Blocks[1];
         _shedSamples += IsSafe(first) ? 0 : first.Samples;
         _bytes -= first.Cost;
         Blocks[1] = heir with { ShedBefore = heir.ShedBefore + first.Samples + first.ShedBefore };

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 namespace ClusterMonitor.NodeAgent;
 
 /// <summary>An outbox that a process left behind, and the incarnation that its blocks are numbered for.</summary>
-internal sealed record KeptOutbox(ulong Incarnation, OutboxState State);
+internal sealed record SavedOutbox(ulong Incarnation, OutboxState State);
 
 /// <summary>
 /// Stores the outbox of an agent that is stopped while it has no seed, in its own folder. The next process loads it and continues
@@ -49,7 +49,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> wa
     }
 
     /// <summary>Takes up what is there; null when there is nothing that can be used.</summary>
-    public KeptOutbox? TakeUp()
+    public SavedOutbox? TakeUp()
     {
         try
         {
@@ -58,7 +58,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> wa
                 return null;
             }
 
-            KeptOutbox kept;
+            SavedOutbox kept;
             using (var file = new FileStream(FilePath, FileMode.Open, FileAccess.ReadWrite, FileShare.None))
             {
                 kept = Decode(Read(file));
@@ -138,7 +138,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> wa
         return content.ToArray();
     }
 
-    private KeptOutbox Decode(byte[] file)
+    private SavedOutbox Decode(byte[] file)
     {
         var content = file.AsSpan(0, file.Length - HashBytes);
         if (content.StartsWith(_taken))
@@ -166,19 +166,25 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> wa
         var last = reader.ReadInt64();
         var lanes = Enumerable
             .Range(0, reader.ReadInt32())
-            .Select(_ => new LaneState(reader.ReadString(), reader.ReadInt64(), reader.ReadInt64()))
+            .Select(_ => new OutboxCursorState(reader.ReadString(), reader.ReadInt64(), reader.ReadInt64()))
             .ToList();
-        var (thinned, shed) = (reader.ReadInt64(), reader.ReadInt64());
+        var thinned = reader.ReadInt64();
+        var shed = reader.ReadInt64();
         var schemas = Enumerable.Range(0, reader.ReadInt32())
             .Select(_ => MetricSchema.FromProto(SchemaAnnounced.Parser.ParseFrom(ReadBytes(reader)))).ToList();
         var blocks = Enumerable.Range(0, reader.ReadInt32()).Select(_ => ReadBlock(reader, schemas)).ToList();
-        return new KeptOutbox(incarnation, new OutboxState(last, lanes, thinned, shed, blocks));
+        return new SavedOutbox(incarnation, new OutboxState(last, lanes, thinned, shed, blocks));
     }
 
     private static OutboxBlock ReadBlock(BinaryReader reader, List<MetricSchema> schemas)
     {
-        var (sequence, first, last, samples) = (reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt32());
-        var (schema, thinned, shedBefore) = (schemas[reader.ReadInt32()], reader.ReadBoolean(), reader.ReadInt64());
+        var sequence = reader.ReadInt64();
+        var first = reader.ReadInt64();
+        var last = reader.ReadInt64();
+        var samples = reader.ReadInt32();
+        var schema = schemas[reader.ReadInt32()];
+        var thinned = reader.ReadBoolean();
+        var shedBefore = reader.ReadInt64();
         return new OutboxBlock(sequence, first, last, samples, schema, ReadBytes(reader), thinned, shedBefore);
     }
 

@@ -30,7 +30,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
     public WatchedCommands Watched { get; init; } = new();
 
     /// <summary>Null: it takes no reports of jobs.</summary>
-    public JobBook? Jobs { get; init; }
+    public JobRegistry? Jobs { get; init; }
 
     /// <summary>Runs the actions of operators; null: this agent has none.</summary>
     public ActionRuns? Actions { get; init; }

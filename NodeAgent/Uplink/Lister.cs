@@ -4,7 +4,7 @@ using ClusterMonitor.NodeAgent.Collectors.Jobs;
 namespace ClusterMonitor.NodeAgent;
 
 /// <summary>uplink -> lister, for a seed, which is the sender.</summary>
-internal sealed record ListWanted(ulong Ask);
+internal sealed record ListRequested(ulong Ask);
 
 /// <summary>
 /// Lists what runs on this machine for a seed that asks, because somebody looks. Between two looks it does nothing, and after some
@@ -25,7 +25,7 @@ internal sealed class Lister : ReceiveActor, IWithTimers
     {
         _table = table;
         _time = time;
-        Receive<ListWanted>(wanted =>
+        Receive<ListRequested>(wanted =>
         {
             _waiting.Add((wanted.Ask, Sender));
             if (_table.HasLooked)
@@ -46,7 +46,8 @@ internal sealed class Lister : ReceiveActor, IWithTimers
 
     public static IActorRef OfProcesses(IActorContext uplink, AgentState state, TimeProvider time)
     {
-        var (nodeId, machine) = (state.Profile.NodeId, state.Machine!);
+        var nodeId = state.Profile.NodeId;
+        var machine = state.Machine!;
         return Of(uplink, "processes", time, machine.Processes, (ask, list) =>
             new ProcessesSeen { NodeId = nodeId, Ask = ask, List = (ProcessList)list });
     }

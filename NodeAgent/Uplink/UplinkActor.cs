@@ -10,9 +10,9 @@ namespace ClusterMonitor.NodeAgent;
 internal sealed class UplinkActor : ReceiveActor, IWithTimers
 {
     private readonly AgentState _state;
-    private readonly OutboxLane _outbox;
+    private readonly OutboxCursor _outbox;
     private readonly UplinkSettings _settings;
-    private readonly CheckNews _checks;
+    private readonly CheckResultSender _checks;
     private readonly TimeProvider _time;
     private readonly Random _dice;
     private readonly Action<UplinkReport> _report;
@@ -37,7 +37,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         _state = state;
         _outbox = state.Outbox.To(settings.Seed);
         _settings = settings;
-        _checks = new CheckNews(state, settings);
+        _checks = new CheckResultSender(state, settings);
         _time = time;
         _dice = dice;
         _report = report;
@@ -64,9 +64,9 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
                 _settings.Move(address);
             }
         });
-        Receive<ProcessesWanted>(wanted => Lister.OfProcesses(Context, _state, _time).Forward(new ListWanted(wanted.Ask)));
+        Receive<ProcessesWanted>(wanted => Lister.OfProcesses(Context, _state, _time).Forward(new ListRequested(wanted.Ask)));
         Receive<WorkloadsWanted>(
-            wanted => Lister.OfWorkloads(Context, _state, _time, wanted.Kind).Forward(new ListWanted(wanted.Ask)),
+            wanted => Lister.OfWorkloads(Context, _state, _time, wanted.Kind).Forward(new ListRequested(wanted.Ask)),
             _ => _state.Machine is not null);
         Receive<JobReported>(
             reported =>
@@ -326,7 +326,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
     private void Act(ActionAsked asked)
     {
-        var (nodeId, ask) = (_state.Profile.NodeId, asked.Ask);
+        var nodeId = _state.Profile.NodeId;
+        var ask = asked.Ask;
         _state.Actions!.AnswerAsync(asked).PipeTo(Sender, Self, answer =>
         {
             answer.NodeId = nodeId;

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Alerts;
 
 /// <summary>
 /// All of alerting except time, files and actors: turns news of nodes and receivers into events, which change the book at once and have to
-/// be journalled. Pages are among them. Pure: its parts are <see cref="Evaluation.Evaluator"/>, <see cref="AlertLife"/> and
+/// be journalled. Pages are among them. Pure: its parts are <see cref="Evaluation.Evaluator"/>, <see cref="AlertLifecycle"/> and
 /// <see cref="NotificationPlanner"/>.
 /// </summary>
 internal sealed class AlertEngine
@@ -21,12 +21,12 @@ internal sealed class AlertEngine
     private bool _isChanged;
     private long _lagMs;
 
-    public AlertEngine(AlertBook book, Moment now) => GoOn(book, now);
+    public AlertEngine(AlertsState book, ClockReading now) => GoOn(book, now);
 
-    public AlertBook Book { get; private set; } = null!;
-    public AlertLife Life { get; private set; } = null!;
+    public AlertsState Book { get; private set; } = null!;
+    public AlertLifecycle Life { get; private set; } = null!;
     public Evaluator Evaluator { get; private set; } = null!;
-    public Situation Situation { get; private set; } = null!;
+    public AlertSuppressions Situation { get; private set; } = null!;
 
     public IReadOnlyCollection<ReceiverTrouble> Troubles => _troubles.Values;
 
@@ -38,11 +38,11 @@ internal sealed class AlertEngine
     private bool HasRepairs => Evaluator.Rules.Rules.Any(r => r.Repair is not null);
 
     /// <summary>Continues from another book; rules and receivers' faults stay.</summary>
-    public void GoOn(AlertBook book, Moment now)
+    public void GoOn(AlertsState book, ClockReading now)
     {
         var rules = Evaluator?.Rules ?? RuleSet.Empty;
         Book = book;
-        Life = new AlertLife(book);
+        Life = new AlertLifecycle(book);
         _planner = new NotificationPlanner(book, Life);
         Evaluator = new Evaluator(key => book.Find(key) is { } open ? open.State != AlertState.Unknown : null);
         Evaluator.Use(rules, now);
@@ -51,7 +51,7 @@ internal sealed class AlertEngine
     }
 
     /// <summary>The seed was away: the next samples of their nodes will show whether alerts about metrics still fire.</summary>
-    public void Doubt(Moment now)
+    public void Doubt(ClockReading now)
     {
         foreach (var alert in Book.Open.Values
             .Where(a => a is { State: AlertState.Firing, Metric.Length: > 0 } && a.NodeId != AlertKey.SeedNode)
@@ -62,24 +62,24 @@ internal sealed class AlertEngine
     }
 
     /// <summary>The rules have changed: ends alerts whose rule, node or receiver no longer fits.</summary>
-    public void EndWhatNoRuleIsAbout(Moment now)
+    public void EndWhatNoRuleIsAbout(ClockReading now)
     {
         var rules = Evaluator.Rules;
         End(a => a.Rule != Rule.ReceiverBroken && rules.Find(a.Rule) is null, "the rule was removed", now);
         End(a => a.Rule != Rule.ReceiverBroken && !Evaluator.Covers(a), NotCovered, now);
         End(
-            a => a.Rule == Rule.ReceiverBroken && !rules.Receivers.ContainsKey(a.Attributes.GetValueOrDefault(AlertLife.Receiver, "")),
+            a => a.Rule == Rule.ReceiverBroken && !rules.Receivers.ContainsKey(a.Attributes.GetValueOrDefault(AlertLifecycle.Receiver, "")),
             "the receiver was removed",
             now);
     }
 
-    public void Take(NodeSampled sampled, Moment now)
+    public void Take(NodeSampled sampled, ClockReading now)
     {
         _lagMs = Math.Max(_lagMs, now.WallMs - sampled.AtMs);
         Evaluator.Sample(sampled, now);
     }
 
-    public void Take(StandingChanged changed, Moment now)
+    public void Take(NodeStatusChanged changed, ClockReading now)
     {
         if (changed.Identity is { } identity)
         {
@@ -93,24 +93,24 @@ internal sealed class AlertEngine
         }
     }
 
-    public void Take(ServiceStands service, Moment now) => _isChanged |= Evaluator.Service(service, now);
+    public void Take(ServiceStatusChanged service, ClockReading now) => _isChanged |= Evaluator.Service(service, now);
 
     /// <summary>These services are checked, and no others.</summary>
-    public void Take(ServicesKnown known, Moment now)
+    public void Take(ServicesKnown known, ClockReading now)
     {
-        var ids = known.Names.Select(n => NodeFace.ServicePrefix + n).ToHashSet(StringComparer.Ordinal);
+        var ids = known.Names.Select(n => AlertSubject.ServicePrefix + n).ToHashSet(StringComparer.Ordinal);
         foreach (var gone in Evaluator.Services.Where(id => !ids.Contains(id)).ToList())
         {
             Evaluator.Forget(gone);
         }
 
         End(
-            a => a.NodeId.StartsWith(NodeFace.ServicePrefix, StringComparison.Ordinal) && !ids.Contains(a.NodeId),
+            a => a.NodeId.StartsWith(AlertSubject.ServicePrefix, StringComparison.Ordinal) && !ids.Contains(a.NodeId),
             "its check was removed",
             now);
     }
 
-    public void Forget(string nodeId, Moment now)
+    public void Forget(string nodeId, ClockReading now)
     {
         Evaluator.Forget(nodeId);
         _bootTimes.Remove(nodeId);
@@ -118,16 +118,16 @@ internal sealed class AlertEngine
     }
 
     /// <param name="diskUsed">How full its disk is, 0 to 1; NaN = not known.</param>
-    public void Measure(double diskUsed, Moment now, bool isDatabaseUp = true)
+    public void Measure(double diskUsed, ClockReading now, bool isDatabaseUp = true)
     {
         Evaluator.Seed(SeedMetrics.Seed(now.WallMs, diskUsed, _lagMs, isDatabaseUp), now);
         _lagMs = 0;
         _isChanged |= Evaluator.AnyHeld; // a maintenance may be over: alerts that outlast it are sent
     }
 
-    public void PlanReports(Moment now) => ReportPlanner.Plan(Book, Life, Evaluator.Rules, now);
+    public void PlanReports(ClockReading now) => ReportPlanner.Plan(Book, Life, Evaluator.Rules, now);
 
-    public IMessage Operate(IMessage request, Moment now)
+    public IMessage Operate(IMessage request, ClockReading now)
     {
         _isChanged = true;
         return request switch
@@ -140,17 +140,17 @@ internal sealed class AlertEngine
     }
 
     /// <summary>A receiver can't be reached: that is an alert to the others.</summary>
-    public void Break(string receiver, string error, long sinceMs, Moment now)
+    public void Break(string receiver, string error, long sinceMs, ClockReading now)
     {
         _troubles[receiver] = new ReceiverTrouble { Receiver = receiver, Error = error, SinceMs = sinceMs };
         Life.Break(receiver, error, sinceMs, now);
         _isChanged = true;
     }
 
-    public void Mend(string receiver, Moment now)
+    public void Mend(string receiver, ClockReading now)
     {
         _isChanged |= _troubles.Remove(receiver);
-        if (Book.Find(AlertLife.BrokenKey(receiver)) is { } broken)
+        if (Book.Find(AlertLifecycle.BrokenKey(receiver)) is { } broken)
         {
             Life.End(broken, "it works again", now);
             _isChanged = true;
@@ -158,13 +158,13 @@ internal sealed class AlertEngine
     }
 
     /// <summary>Ends alerts whose subject disappeared while the seed was away, as no condition watches them.</summary>
-    public void Sweep(Moment now)
+    public void Sweep(ClockReading now)
     {
         _isChanged |= Evaluator.AnyHeld;
         Evaluator.Sweep(now);
         foreach (var alert in Book.Open.Values.Where(a => a.Rule != Rule.ReceiverBroken).ToList())
         {
-            var isEvaluated = Evaluator.IsEvaluated(AlertBook.KeyOf(alert));
+            var isEvaluated = Evaluator.IsEvaluated(AlertsState.KeyOf(alert));
             if (isEvaluated is not true && !Evaluator.Covers(alert))
             {
                 // The node has another name or other labels now.
@@ -189,7 +189,7 @@ internal sealed class AlertEngine
     public void Touch() => _isChanged = true;
 
     /// <summary>Time has passed. True when <see cref="Plan"/> has something to do.</summary>
-    public bool Pass(Moment now)
+    public bool Pass(ClockReading now)
     {
         Evaluator.Tick(now);
         foreach (var finding in Evaluator.Take())
@@ -203,16 +203,16 @@ internal sealed class AlertEngine
     }
 
     /// <summary>Starts the repairs of alerts that have just fired. The events come first, then the actions that they allow.</summary>
-    public IReadOnlyList<MachineAction> Repair(Moment now) => HasRepairs ? Repairs.Begin(Look(now), Evaluator.NameOf, now) : [];
+    public IReadOnlyList<MachineAction> Repair(ClockReading now) => HasRepairs ? AutoRemediation.Begin(Look(now), Evaluator.NameOf, now) : [];
 
-    public void Plan(Moment now)
+    public void Plan(ClockReading now)
     {
         if (HasRepairs)
         {
             var situation = Look(now);
             foreach (var alert in Book.Open.Values.ToList())
             {
-                if (Repairs.Remark(alert, situation, now) is { } remark && !alert.Text.EndsWith(remark, StringComparison.Ordinal))
+                if (AutoRemediation.Remark(alert, situation, now) is { } remark && !alert.Text.EndsWith(remark, StringComparison.Ordinal))
                 {
                     Life.Remark(alert, remark, now);
                 }
@@ -223,7 +223,7 @@ internal sealed class AlertEngine
         _isChanged = false;
     }
 
-    public Situation Look(Moment now) => Situation = new Situation(
+    public AlertSuppressions Look(ClockReading now) => Situation = new AlertSuppressions(
         Book,
         Evaluator.Rules,
         [.. Evaluator.Pending.Select(f => (f.ToAlert(AlertState.Pending, now.WallOf(f.SinceMonoMs)), f.Progress.DueMs))],
@@ -235,7 +235,7 @@ internal sealed class AlertEngine
     public IReadOnlyList<IMessage> TakeEvents() => Life.Take();
 
     /// <summary>A silence that matches nothing is still set: it may be meant for a node that is about to join.</summary>
-    private IMessage Silence(SetSilence set, Moment now)
+    private IMessage Silence(SetSilence set, ClockReading now)
     {
         var answer = Life.Silence(set, now);
         if (answer is OperatorDone done)
@@ -246,7 +246,7 @@ internal sealed class AlertEngine
         return answer;
     }
 
-    private void End(Func<AlertInfo, bool> which, string why, Moment now)
+    private void End(Func<AlertInfo, bool> which, string why, ClockReading now)
     {
         foreach (var alert in Book.Open.Values.Where(which).ToList())
         {

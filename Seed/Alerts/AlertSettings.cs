@@ -22,7 +22,7 @@ internal sealed record AlertSettings(ulong SeedIncarnation)
     public TimeSpan WritePatience { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Limits for writing alerts; ten thousand may start at once.</summary>
-    public BookPace Pace { get; init; } = new() { SnapshotEvery = 2_000 };
+    public PersistenceOptions Pace { get; init; } = new() { SnapshotEvery = 2_000 };
 
     /// <summary>Reads <see cref="Pages"/>: without a configured address, a link would lead to the reader's own machine.</summary>
     public static string PagesOf(MonitorSettings settings) =>

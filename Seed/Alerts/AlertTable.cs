@@ -21,10 +21,10 @@ internal sealed class AlertTable(ulong seedIncarnation)
     public long Version { get; private set; } = 1;
 
     /// <summary>How an alert is called among the rows: by its id, or while it is pending by what it is about.</summary>
-    public static string KeyOf(AlertInfo alert) => alert.Id.Length > 0 ? alert.Id : AlertBook.KeyOf(alert).ToString();
+    public static string KeyOf(AlertInfo alert) => alert.Id.Length > 0 ? alert.Id : AlertsState.KeyOf(alert).ToString();
 
     /// <param name="rulesProblem">The fault of the rules file; empty: none.</param>
-    public bool Show(Situation situation, IEnumerable<ReceiverTrouble> troubles, string rulesProblem, long nowMs)
+    public bool Show(AlertSuppressions situation, IEnumerable<ReceiverTrouble> troubles, string rulesProblem, long nowMs)
     {
         var book = situation.Book;
         var open = book.Open.Values.Select(situation.Show).ToList();

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Alerts;
 /// <summary>
 /// alerts -> reports: write this report into the notification. Answered with <see cref="Notify.Sending.SendNotification"/>.
 /// </summary>
-internal sealed record ReportWanted(Notification Notification, ReportQuery Report);
+internal sealed record GenerateReport(Notification Notification, ReportQuery Report);
 
 /// <summary>alerts -> reports: the quotas of the rules' file.</summary>
 internal sealed record QuotasKnown(ImmutableArray<TrafficQuota> Quotas);

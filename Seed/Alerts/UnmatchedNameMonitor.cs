@@ -14,14 +14,14 @@ internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> s
     private long _nextMs;
 
     /// <summary>Starts over with a new evaluator.</summary>
-    public void Reset(Moment now)
+    public void Reset(ClockReading now)
     {
         _revision = -1;
         _nextMs = now.MonoMs + IntervalMs;
         Report([]);
     }
 
-    public void Check(Evaluator evaluator, Moment now)
+    public void Check(Evaluator evaluator, ClockReading now)
     {
         if (evaluator.Revision != _revision && now.MonoMs >= _nextMs)
         {

@@ -10,11 +10,11 @@ namespace ClusterMonitor.Seed.Alerts;
 /// join later. Patterns that exclude are not checked.
 /// </summary>
 /// <param name="subjects">All known nodes and services.</param>
-internal sealed class UnmatchedNames(RuleSet rules, IReadOnlyList<NodeFace> subjects)
+internal sealed class UnmatchedNames(RuleSet rules, IReadOnlyList<AlertSubject> subjects)
 {
-    private readonly Scope _nodes = new("node", [NodeFace.Seed, .. subjects.Where(s => !s.IsService)]);
+    private readonly Scope _nodes = new("node", [AlertSubject.Seed, .. subjects.Where(s => !s.IsService)]);
     private readonly Scope _services = new("service", [.. subjects.Where(s => s.IsService)]);
-    private readonly Scope _all = new("node or service", [NodeFace.Seed, .. subjects]);
+    private readonly Scope _all = new("node or service", [AlertSubject.Seed, .. subjects]);
 
     /// <summary>Asks a running seed for its nodes and services.</summary>
     /// <exception cref="UserError">It does not answer.</exception>
@@ -27,9 +27,9 @@ internal sealed class UnmatchedNames(RuleSet rules, IReadOnlyList<NodeFace> subj
             rules,
             [
                 .. fleet.Rows.Select(n =>
-                    new NodeFace(n.Id, n.Name, n.Identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal))),
+                    new AlertSubject(n.Id, n.Name, n.Identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal))),
                 .. checks.Services.Select(s =>
-                    new NodeFace(NodeFace.ServicePrefix + s.Name, s.Name, s.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal))),
+                    new AlertSubject(AlertSubject.ServicePrefix + s.Name, s.Name, s.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal))),
             ]);
     }
 
@@ -55,14 +55,15 @@ internal sealed class UnmatchedNames(RuleSet rules, IReadOnlyList<NodeFace> subj
         warnings.OfType<string>().Select(warning => $"{path}: {warning}");
 
     private static string? Unmatched(string warning, string pattern, IEnumerable<string> values, Func<string, string, bool> matches) =>
-        values.Any(value => matches(pattern, value)) ? null : warning + Nearest.Hint(pattern, values.Where(v => v.Length > 0).Distinct());
+        values.Any(value => matches(pattern, value)) ? null : warning + DidYouMean.Hint(pattern, values.Where(v => v.Length > 0).Distinct());
 
     private static string? OfLabel(string noun, string key, string pattern, IEnumerable<string> values) =>
         Unmatched($"no {noun} has the label {key}={pattern}", pattern, values, NamePattern.Matches);
 
     private IEnumerable<string> In(Rule rule)
     {
-        var (path, scope) = ($"rules.{HoconPath.Render([rule.Name])}", rule.Condition is ServiceCondition ? _services : _nodes);
+        var path = $"rules.{HoconPath.Render([rule.Name])}";
+        var scope = rule.Condition is ServiceCondition ? _services : _nodes;
         return At($"{path}.nodes", scope.Of(rule.Nodes)).Concat(rule.Overrides.SelectMany(o => At($"{path}.overrides", scope.Of(o.Nodes))));
     }
 
@@ -83,14 +84,14 @@ internal sealed class UnmatchedNames(RuleSet rules, IReadOnlyList<NodeFace> subj
         var labels = _all.Subjects.Select(s => s.Labels).Concat(rules.Rules.Select(r => r.Labels)).ToList();
 
         // The attributes of custom metrics are not known here.
-        var mayBeAttribute = key == AlertLife.Receiver
+        var mayBeAttribute = key == AlertLifecycle.Receiver
             || KnownMetric.All.Values.Any(m => m.Attributes.Contains(key))
             || (!labels.Exists(l => l.ContainsKey(key))
                 && rules.Rules.Any(r => r.Metric.Length > 0 && !KnownMetric.All.ContainsKey(r.Metric)));
         return mayBeAttribute ? null : OfLabel("node, service or rule", key, pattern, labels.Select(l => l.GetValueOrDefault(key, "")));
     }
 
-    private sealed record Scope(string Noun, IReadOnlyList<NodeFace> Subjects)
+    private sealed record Scope(string Noun, IReadOnlyList<AlertSubject> Subjects)
     {
         public string? OfName(string pattern) =>
             Unmatched($"no {Noun} matches \"{pattern}\"", pattern, Subjects.Select(s => s.Name), NamePattern.MatchesHost);

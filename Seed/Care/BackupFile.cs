@@ -73,7 +73,7 @@ internal static class BackupFile
     /// <summary>Writes a backup of what a connection sees, and of these files; it takes the place of one that is there.</summary>
     /// <exception cref="SqliteException">It can't be written; as <see cref="IOException"/> and
     /// <see cref="UnauthorizedAccessException"/>.</exception>
-    public static void Write(SqliteConnection connection, IEnumerable<KeptFile> files, string file)
+    public static void Write(SqliteConnection connection, IEnumerable<BackupEntry> files, string file)
     {
         var part = PartOf(file);
         try
@@ -233,7 +233,7 @@ internal static class BackupFile
 
     private static string PartOf(string file) => file + ".part";
 
-    private static void AddFiles(IEnumerable<KeptFile> files, string part)
+    private static void AddFiles(IEnumerable<BackupEntry> files, string part)
     {
         using var connection = Open(part, SqliteOpenMode.ReadWrite);
         HistoryDatabase.Execute(connection, "PRAGMA journal_mode = DELETE");
@@ -254,16 +254,16 @@ internal static class BackupFile
         transaction.Commit();
     }
 
-    private static List<KeptFile> ReadFiles(string file)
+    private static List<BackupEntry> ReadFiles(string file)
     {
         using var connection = Open(file, SqliteOpenMode.ReadOnly);
         using var command = connection.CreateCommand();
         command.CommandText = $"SELECT * FROM {Table} ORDER BY path";
         using var reader = command.ExecuteReader();
-        var files = new List<KeptFile>();
+        var files = new List<BackupEntry>();
         while (reader.Read())
         {
-            var kept = new KeptFile(reader.GetString(0), reader.GetInt32(1), (byte[])reader.GetValue(2));
+            var kept = new BackupEntry(reader.GetString(0), reader.GetInt32(1), (byte[])reader.GetValue(2));
 
             // Older backups have no checksums. Without one, a damaged key would replace the intact key in the folder.
             if (reader.FieldCount > 3 && reader.GetValue(3) is byte[] checksum && !checksum.SequenceEqual(SHA256.HashData(kept.Data)))

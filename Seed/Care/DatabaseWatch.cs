@@ -7,13 +7,13 @@ internal sealed class DatabaseWatch : ReceiveActor, IWithTimers
 
     private const string Source = "database";
 
-    private readonly LostDatabase _database;
+    private readonly DeletedDatabaseRecovery _database;
     private readonly DataFolder _folder;
     private readonly ICanTell _fleet;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private bool _saidUnreadable;
 
-    public DatabaseWatch(LostDatabase database, DataFolder folder, ICanTell fleet, TimeSpan every)
+    public DatabaseWatch(DeletedDatabaseRecovery database, DataFolder folder, ICanTell fleet, TimeSpan every)
     {
         _database = database;
         _folder = folder;
@@ -30,7 +30,7 @@ internal sealed class DatabaseWatch : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static string Remedy(DataFolder folder, string file) =>
-        $"run `Seed restore {ShellWord.Of(file)} {folder.Option}`, and start the seed again";
+        $"run `Seed restore {ShellQuoting.Of(file)} {folder.Option}`, and start the seed again";
 
     protected override void PreStart() => Self.Tell(default(Look));
 

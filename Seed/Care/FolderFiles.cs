@@ -3,7 +3,7 @@ using System.IO.Enumeration;
 namespace ClusterMonitor.Seed.Care;
 
 /// <summary>A small file of the data folder in a backup: its path below that folder, its Unix mode, its bytes.</summary>
-internal sealed record KeptFile(string Path, int Mode, byte[] Data);
+internal sealed record BackupEntry(string Path, int Mode, byte[] Data);
 
 /// <summary>
 /// Files of a data folder that a backup contains besides the database. Every file is included unless it is listed here as not needed, so
@@ -11,7 +11,7 @@ internal sealed record KeptFile(string Path, int Mode, byte[] Data);
 /// </summary>
 /// <param name="LeftOut">Files of people that are too large or can't be read, each with the reason.</param>
 /// <param name="IsComplete">False if anything is left out other than files above the size limit, which are excluded by design.</param>
-internal sealed record FolderFiles(IReadOnlyList<KeptFile> Files, IReadOnlyList<string> LeftOut, bool IsComplete)
+internal sealed record FolderFiles(IReadOnlyList<BackupEntry> Files, IReadOnlyList<string> LeftOut, bool IsComplete)
 {
     /// <summary>Starts the name of a folder with files that a restore replaced. Such folders are not backed up.</summary>
     public const string AsidePrefix = "before-restore-";
@@ -41,7 +41,9 @@ internal sealed record FolderFiles(IReadOnlyList<KeptFile> Files, IReadOnlyList<
     /// <exception cref="IOException">A file of the seed itself can't be read; as <see cref="UnauthorizedAccessException"/>.</exception>
     public static FolderFiles Read(DataFolder folder, string database)
     {
-        var (files, leftOut, room) = (new List<KeptFile>(), new List<string>(), (long)MostBytes);
+        var files = new List<BackupEntry>();
+        var leftOut = new List<string>();
+        var room = (long)MostBytes;
         var oversized = 0;
         foreach (var path in List(folder.Path, 0, leftOut).Where(p => IsNeeded(p) && !IsPartOf(database, p)))
         {
@@ -120,7 +122,7 @@ internal sealed record FolderFiles(IReadOnlyList<KeptFile> Files, IReadOnlyList<
     private static bool IsPartOf(string database, string path) =>
         path == database || path.StartsWith(database + "-", StringComparison.Ordinal);
 
-    private static KeptFile Take(DataFolder folder, string path) => new(
+    private static BackupEntry Take(DataFolder folder, string path) => new(
         Path.GetRelativePath(folder.Path, path),
         OperatingSystem.IsWindows() ? 0 : (int)File.GetUnixFileMode(path),
         ReadBytes(path));

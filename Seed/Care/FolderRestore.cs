@@ -15,13 +15,13 @@ internal sealed partial class FolderRestore
 {
     private readonly DataFolder _folder;
     private readonly string _asideFolder;
-    private readonly Dictionary<string, KeptFile> _files;
+    private readonly Dictionary<string, BackupEntry> _files;
     private readonly string[] _identityFiles;
     private readonly List<string> _messages = [];
 
     /// <param name="timestamp">Names the folder that replaced files are moved to.</param>
     /// <exception cref="IOException">A path in the backup leads out of the data folder.</exception>
-    public FolderRestore(DataFolder folder, IEnumerable<KeptFile> files, string timestamp)
+    public FolderRestore(DataFolder folder, IEnumerable<BackupEntry> files, string timestamp)
     {
         _folder = folder;
         _asideFolder = Path.Combine(folder.Path, FolderFiles.AsidePrefix + timestamp);
@@ -65,7 +65,7 @@ internal sealed partial class FolderRestore
         """)]
     private static partial Regex SecretReference();
 
-    private string FullPath(KeptFile file)
+    private string FullPath(BackupEntry file)
     {
         var path = Path.GetFullPath(Path.Combine(_folder.Path, file.Path));
         return FolderFiles.IsInside(_folder.Path, path)

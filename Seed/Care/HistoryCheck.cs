@@ -68,7 +68,9 @@ internal sealed class HistoryCheck(SqliteConnection connection)
 
     private void Event(SqliteDataReader row)
     {
-        var (id, nr, deleted) = (row.GetString(0), row.GetInt64(1), row.GetBoolean(2));
+        var id = row.GetString(0);
+        var nr = row.GetInt64(1);
+        var deleted = row.GetBoolean(2);
         if (id != _lastId)
         {
             _lastId = id;
@@ -86,7 +88,8 @@ internal sealed class HistoryCheck(SqliteConnection connection)
             _events++;
             if (!row.IsDBNull(3) && row.GetInt64(3) == MonitorSerializer.SerializerIdentifier)
             {
-                var (manifest, data) = (row.GetString(4), (byte[])row.GetValue(5));
+                var manifest = row.GetString(4);
+                var data = (byte[])row.GetValue(5);
                 Decode($"event {nr} of {id}", () =>
                 {
                     var message = MonitorSerializer.ParserOf(manifest).ParseFrom(data);
@@ -146,7 +149,8 @@ internal sealed class HistoryCheck(SqliteConnection connection)
 
     private void Schema(SqliteDataReader row)
     {
-        var (hash, data) = (row.GetInt64(0), (byte[])row.GetValue(1));
+        var hash = row.GetInt64(0);
+        var data = (byte[])row.GetValue(1);
         Decode($"schema {hash:x16}", () =>
         {
             var schema = MetricSchema.FromProto(SchemaAnnounced.Parser.ParseFrom(data));
@@ -156,7 +160,10 @@ internal sealed class HistoryCheck(SqliteConnection connection)
 
     private void Archived(SqliteDataReader row)
     {
-        var (id, tier, start, data) = (row.GetString(0), (ArchiveTier)row.GetInt32(1), row.GetInt64(2), (byte[])row.GetValue(3));
+        var id = row.GetString(0);
+        var tier = (ArchiveTier)row.GetInt32(1);
+        var start = row.GetInt64(2);
+        var data = (byte[])row.GetValue(3);
         _rows++;
         Decode(
             $"archive of {id}, {Resolution(tier)} from "

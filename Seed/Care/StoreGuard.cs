@@ -16,7 +16,7 @@ internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, Ti
 {
     /// <summary>The error for a database that cannot be used. It names where the address is set, as that may be a generated file.</summary>
     public static UserError Unusable(MonitorSettings settings, Exception cause) => new(
-        $"can't use the PostgreSQL database of {SeedStorage.StoreKey}: {DatabaseTrouble.Explain(cause)} "
+        $"can't use the PostgreSQL database of {SeedStorage.StoreKey}: {DatabaseErrors.Explain(cause)} "
             + $"(the address is set in {settings.Origin(SeedStorage.StoreKey)})",
         cause);
 

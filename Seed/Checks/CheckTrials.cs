@@ -16,9 +16,9 @@ internal sealed class CheckTrials
     private int _last;
 
     /// <summary>The checks to run, and their places.</summary>
-    public IEnumerable<(CheckTask Task, IReadOnlyList<Place> Places)> Tasks => _trials.Values.Select(t => (t.Task, t.Places));
+    public IEnumerable<(CheckTask Task, IReadOnlyList<ProbeLocation> Places)> Tasks => _trials.Values.Select(t => (t.Task, t.Places));
 
-    public void Begin(Check check, IReadOnlyList<Place> places, Action<CheckTried> answer, Moment now)
+    public void Begin(Check check, IReadOnlyList<ProbeLocation> places, Action<CheckTried> answer, ClockReading now)
     {
         var task = new CheckTask(check.Task) { Check = $"{check.Name}?{++_last}", Once = true }; // no check of the file can be called so
         _trials.Add(task.Check, new Trial(task, places, answer, now.MonoMs + task.TimeoutMs + WayMs));
@@ -36,7 +36,7 @@ internal sealed class CheckTrials
     }
 
     /// <summary>Answers those whose time has come. True when any ended: agents can forget them.</summary>
-    public bool Pass(Moment now)
+    public bool Pass(ClockReading now)
     {
         var over = _trials.Values.Where(t => now.MonoMs >= t.UntilMonoMs || t.Places.All(p => t.Seen.ContainsKey(p.NodeId))).ToList();
         foreach (var trial in over)
@@ -61,7 +61,7 @@ internal sealed class CheckTrials
         return over.Count > 0;
     }
 
-    private sealed record Trial(CheckTask Task, IReadOnlyList<Place> Places, Action<CheckTried> Answer, long UntilMonoMs)
+    private sealed record Trial(CheckTask Task, IReadOnlyList<ProbeLocation> Places, Action<CheckTried> Answer, long UntilMonoMs)
     {
         public Dictionary<string, CheckResult> Seen { get; } = new(StringComparer.Ordinal);
     }

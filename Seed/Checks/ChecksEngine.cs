@@ -12,17 +12,17 @@ namespace ClusterMonitor.Seed.Checks;
 /// <param name="seedName">The observer in the evidence.</param>
 /// <param name="ownNode">Name of the node on the seed's own machine; empty: it has none.</param>
 /// <param name="mesh">Distances between agents; null: they are not measured.</param>
-internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownNode, AgentMesh? mesh = null)
+internal sealed class ChecksEngine(ChecksState book, string seedName, string ownNode, AgentMesh? mesh = null)
 {
     /// <summary>Limits how often the mesh is planned, as a plan visits every agent: with 5,000 agents, every 10 s at most.</summary>
     private const int MeshAgentsPerSecond = 500;
 
     private readonly SortedDictionary<string, Service> _services = new(StringComparer.Ordinal);
-    private readonly PlaceList _places = new(ownNode);
+    private readonly ProbeLocations _places = new(ownNode);
     private readonly List<IMessage> _events = [];
     private readonly HashSet<Service> _changed = [];
     private IReadOnlyList<Check> _checks = [];
-    private Dictionary<string, ImmutableArray<Place>> _plan = new(StringComparer.Ordinal);
+    private Dictionary<string, ImmutableArray<ProbeLocation>> _plan = new(StringComparer.Ordinal);
     private bool _isPlanDue;
     private bool _isMeshDue;
     private long _meshAfterMs = long.MinValue; // steady clock
@@ -37,7 +37,7 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
     public ulong Hash { get; private set; } = HashOf([]);
 
     /// <summary>After recovery: the time since a seed last watched is unknown, for all that were watched then.</summary>
-    public void Start(Moment now)
+    public void Start(ClockReading now)
     {
         foreach (var (name, _) in book.Services
             .Where(s => s.Value.State is not (AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityLeft))
@@ -48,7 +48,7 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
     }
 
     /// <summary>Replaces the checks. One that keeps its name keeps its verdict.</summary>
-    public void Use(IReadOnlyList<Check> checks, Moment now)
+    public void Use(IReadOnlyList<Check> checks, ClockReading now)
     {
         _checks = checks;
         Hash = HashOf(checks);
@@ -89,7 +89,7 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
     }
 
     /// <summary>A node's name or state has changed.</summary>
-    public void Take(StandingChanged changed) => _isPlanDue |= _places.Take(changed);
+    public void Take(NodeStatusChanged changed) => _isPlanDue |= _places.Take(changed);
 
     public void Forget(string nodeId)
     {
@@ -97,7 +97,7 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
         _isPlanDue |= _places.Forget(nodeId);
     }
 
-    public void Take(ChecksSeen seen, Moment now)
+    public void Take(ChecksSeen seen, ClockReading now)
     {
         _isPlanDue |= mesh?.Take(seen, now) ?? false;
         foreach (var result in seen.Results)
@@ -124,7 +124,7 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
         }
     }
 
-    public void Expect(Service service, SetMaintenance set, Moment now) => Expect(
+    public void Expect(Service service, SetMaintenance set, ClockReading now) => Expect(
         service,
         new MaintenanceSet
         {
@@ -137,7 +137,7 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
         now);
 
     /// <summary>The calendar announces an absence.</summary>
-    public void Expect(MaintenanceDue due, Moment now)
+    public void Expect(MaintenanceDue due, ClockReading now)
     {
         foreach (var service in _services.Values)
         {
@@ -148,7 +148,7 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
         }
     }
 
-    private void Expect(Service service, MaintenanceSet set, Moment now)
+    private void Expect(Service service, MaintenanceSet set, ClockReading now)
     {
         Do(set, now);
         Touch(service);
@@ -156,7 +156,7 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
     }
 
     /// <summary>Time has passed. True when agents are to look at other things than before.</summary>
-    public bool Pass(Moment now)
+    public bool Pass(ClockReading now)
     {
         foreach (var service in _services.Values)
         {
@@ -184,7 +184,7 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
 
     /// <summary>The checks of each agent, by the id of its node.</summary>
     /// <param name="trials">Checks that somebody tries now, with the places that run them once.</param>
-    public IReadOnlyDictionary<string, ChecksAssigned> Assigned(IEnumerable<(CheckTask Task, IReadOnlyList<Place> Places)> trials)
+    public IReadOnlyDictionary<string, ChecksAssigned> Assigned(IEnumerable<(CheckTask Task, IReadOnlyList<ProbeLocation> Places)> trials)
     {
         var tasks = _checks
             .SelectMany(check => CheckPlan.TasksOf(check, _plan[check.Name]).Concat(CheckPlan.TasksOf(check, Retrying(check))))
@@ -197,7 +197,7 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
     }
 
     /// <summary>The agents that are assigned a check.</summary>
-    public IReadOnlyList<Place> PlacesOf(Check check) => [.. _plan.GetValueOrDefault(check.Name, []), .. Retrying(check)];
+    public IReadOnlyList<ProbeLocation> PlacesOf(Check check) => [.. _plan.GetValueOrDefault(check.Name, []), .. Retrying(check)];
 
     /// <summary>Events since this was last called, to be journalled in this order.</summary>
     public IReadOnlyList<IMessage> TakeEvents()
@@ -237,7 +237,7 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
     private static ulong HashOf(IReadOnlyList<Check> checks) =>
         StableHash.Of(string.Join('\n', checks.Select(c => $"{c.Name} {c.Task.Revision}")));
 
-    private void PassOver(Service service, PlaceView view, Moment now)
+    private void PassOver(Service service, LocationState view, ClockReading now)
     {
         var seen = view.ToSeen();
         if (view.Says != PlaceSays.NotDone)
@@ -256,14 +256,14 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
     /// Agents that could not run a check and that no other agent replaces. They keep the check, so that it starts to work as soon as the
     /// cause is fixed.
     /// </summary>
-    private ImmutableArray<Place> Retrying(Check check) =>
+    private ImmutableArray<ProbeLocation> Retrying(Check check) =>
         _plan.TryGetValue(check.Name, out var planned) && planned.Length < check.Places
             ? [.. _places.Refusing(check).ExceptBy(planned.Select(p => p.NodeId), p => p.NodeId).Take(check.Places - planned.Length)]
             : [];
 
-    private List<Place> Looking() => [.. _places.All.Where(p => p.CanLook).OrderBy(p => p.NodeId, StringComparer.Ordinal)];
+    private List<ProbeLocation> Looking() => [.. _places.All.Where(p => p.CanLook).OrderBy(p => p.NodeId, StringComparer.Ordinal)];
 
-    private bool PlanMesh(Moment now)
+    private bool PlanMesh(ClockReading now)
     {
         if (mesh is null || !_isMeshDue || now.MonoMs < _meshAfterMs)
         {
@@ -277,7 +277,7 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
         return true;
     }
 
-    private void Plan(Moment now)
+    private void Plan(ClockReading now)
     {
         _isPlanDue = false;
         _isMeshDue = true;
@@ -285,7 +285,7 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
         foreach (var service in _services.Values)
         {
             var before = service.Views.ToDictionary(v => v.Place.NodeId, StringComparer.Ordinal);
-            service.Views = [.. _plan[service.Check.Name].Select(p => before.GetValueOrDefault(p.NodeId) ?? new PlaceView(p, now))];
+            service.Views = [.. _plan[service.Check.Name].Select(p => before.GetValueOrDefault(p.NodeId) ?? new LocationState(p, now))];
             foreach (var view in service.Views)
             {
                 view.Place = _places.Find(view.Place.NodeId)!;
@@ -296,10 +296,10 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
         }
     }
 
-    private void Judge(Service service, Moment now)
+    private void Judge(Service service, ClockReading now)
     {
-        var verdict = ServiceVerdict.Of(service, _places, now.WallMs);
-        var warning = ServiceVerdict.WarningOf(service);
+        var verdict = QuorumResult.Of(service, _places, now.WallMs);
+        var warning = QuorumResult.WarningOf(service);
         if (verdict.State != service.Ledger.State)
         {
             var evidence = string.Join(
@@ -336,7 +336,7 @@ internal sealed class ChecksEngine(ChecksBook book, string seedName, string ownN
         Do(change, default);
     }
 
-    private void Do(IMessage e, Moment now)
+    private void Do(IMessage e, ClockReading now)
     {
         book.Apply(e, now);
         _events.Add(e);

@@ -68,7 +68,7 @@ internal static class ChecksFileCommand
 
         if (!Directory.Exists(folder.Seed))
         {
-            await run.Context.Error.WriteLineAsync(Printable.Escape(
+            await run.Context.Error.WriteLineAsync(ControlCharEscaper.Escape(
                 $"no seed has used {folder.Path} so far: if yours runs with another folder, name that with --data")).ConfigureAwait(false);
         }
 
@@ -96,7 +96,7 @@ internal static class ChecksFileCommand
         {
             if (!ChecksFile.Remove(path, name, run.Context.Environment.GetValueOrDefault, out var others))
             {
-                throw new UserError($"{path} has no check {name}{Nearest.Hint(name, others)}");
+                throw new UserError($"{path} has no check {name}{DidYouMean.Hint(name, others)}");
             }
         }
         catch (HoconException e)
@@ -124,7 +124,7 @@ internal static class ChecksFileCommand
         try
         {
             folder.Create(folder.Path);
-            SharedFile.Add(path, Heading, line, proposed => new ChecksFile(proposed, run.Context.Environment.GetValueOrDefault).Read());
+            ConfigFileEditor.Add(path, Heading, line, proposed => new ChecksFile(proposed, run.Context.Environment.GetValueOrDefault).Read());
         }
         catch (HoconException e)
         {

@@ -23,7 +23,7 @@ internal sealed record ChecksSettings(string SeedName, ulong SeedIncarnation, st
     /// <summary>After a change this is written down sooner.</summary>
     public TimeSpan WatchedAfterChange { get; init; } = TimeSpan.FromSeconds(1);
 
-    public BookPace Pace { get; init; } = new();
+    public PersistenceOptions Pace { get; init; } = new();
 }
 
 /// <summary>The actors that checks use.</summary>

@@ -152,9 +152,9 @@ internal sealed record CalendarHours(CalendarDays Days, TimeOnly From, TimeOnly 
     /// <summary>Of a time that clocks show twice, the first one begins and the second one ends them.</summary>
     private (long FromMs, long ToMs) Of(DateOnly day)
     {
-        var from = Moments.FirstAt(day.ToDateTime(From), Zone).ToUnixTimeMilliseconds();
+        var from = TimeParser.FirstAt(day.ToDateTime(From), Zone).ToUnixTimeMilliseconds();
         var length = Length ?? (To == From ? TimeSpan.FromDays(1) : To - From);
-        var to = Moments.LastAt(day.ToDateTime(From) + length, Zone).ToUnixTimeMilliseconds();
+        var to = TimeParser.LastAt(day.ToDateTime(From) + length, Zone).ToUnixTimeMilliseconds();
         return (from, to > from ? to : from + (long)length.TotalMilliseconds);
     }
 }

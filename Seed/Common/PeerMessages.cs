@@ -29,4 +29,4 @@ internal sealed record SeedsGone(IReadOnlyList<string> Names);
 /// <summary>peers -> alerts: the seed that speaks to people from now on.</summary>
 /// <param name="Name">What it is called; empty: it is not decided yet.</param>
 /// <param name="Address">Of its actor system; null: it is this one.</param>
-internal sealed record SpeakerChosen(string Name, Address? Address);
+internal sealed record LeaderElected(string Name, Address? Address);

@@ -17,9 +17,9 @@ internal sealed record ReportPeriod(ReportLength Length, DateOnly First, TimeZon
     /// <summary>The day after its last one.</summary>
     public DateOnly End => Length == ReportLength.Month ? First.AddMonths(1) : First.AddDays(7);
 
-    public long FromMs => Moments.BeginOf(First, Zone).ToUnixTimeMilliseconds();
+    public long FromMs => TimeParser.BeginOf(First, Zone).ToUnixTimeMilliseconds();
 
-    public long ToMs => Moments.BeginOf(End, Zone).ToUnixTimeMilliseconds();
+    public long ToMs => TimeParser.BeginOf(End, Zone).ToUnixTimeMilliseconds();
 
     public ReportPeriod Before => this with { First = Length == ReportLength.Month ? First.AddMonths(-1) : First.AddDays(-7) };
 

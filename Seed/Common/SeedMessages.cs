@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Common;
 /// NodeRegistry -> membership: may this agent stream? Answered with <see cref="AgentAdmitted"/> or <see cref="AgentRefused"/>.
 /// </summary>
 /// <param name="Agent">Its sender; the address in its path is the node's address.</param>
-internal sealed record AgentClaims(NodeHello Hello, IActorRef Agent);
+internal sealed record AdmitAgent(NodeHello Hello, IActorRef Agent);
 
 /// <summary>membership -> nodes: the agent may stream.</summary>
 internal sealed record AgentAdmitted(NodeHello Hello, IActorRef Agent)
@@ -37,7 +37,7 @@ internal sealed record NodeSampled(string NodeId, ulong Incarnation, MetricSchem
 /// membership -> nodes: samples of this agent arrive, and membership has forgotten its hello, as an actor does that failed: claim again
 /// what was admitted.
 /// </summary>
-internal sealed record ClaimWanted(string NodeId, ulong Incarnation);
+internal sealed record ResendClaim(string NodeId, ulong Incarnation);
 
 /// <summary>membership -> nodes: these nodes are known (after recovery, and when one is new); each has its aggregate from now on.</summary>
 internal sealed record NodesKnown(IReadOnlyList<NodeHello> Nodes);
@@ -68,7 +68,7 @@ internal sealed record ReadyQuery;
 internal sealed record NodeRemoved(string NodeId);
 
 /// <summary>membership -> fleet: identity or standing changed; null parts are unchanged.</summary>
-internal sealed record StandingChanged(string NodeId, NodeIdentity? Identity, NodeStanding? Standing)
+internal sealed record NodeStatusChanged(string NodeId, NodeIdentity? Identity, NodeStanding? Standing)
 {
     /// <summary>The node left before the upgrade to a release that alerts on departures, and has not been back since.</summary>
     public bool LeftBeforeUpgrade { get; init; }
@@ -77,44 +77,44 @@ internal sealed record StandingChanged(string NodeId, NodeIdentity? Identity, No
 /// <summary>NodeAggregate -> fleet: the node's journal was read for the first time, so its history can be asked for.</summary>
 internal sealed record HistoryReadable(string NodeId);
 
-/// <summary>dashboards -> membership: the ledger of a node. Answered with <see cref="LedgerAnswer"/>.</summary>
-internal sealed record LedgerQuery(string NodeId);
+/// <summary>dashboards -> membership: the ledger of a node. Answered with <see cref="AvailabilityResponse"/>.</summary>
+internal sealed record AvailabilityQuery(string NodeId);
 
 /// <summary>
 /// Evidence, the newest transitions and outages (newest first, at most 100 each; outages of 30 days) and the maintenance of a node.
 /// </summary>
-internal sealed record LedgerAnswer(
+internal sealed record AvailabilityResponse(
     Evidence Evidence,
     IReadOnlyList<StateChanged> Transitions,
     IReadOnlyList<MaintenanceSet> Maintenance,
     long FirstSeenMs,
     IReadOnlyList<Outage> Outages);
 
-/// <summary>dashboards -> membership: the state of every node at an instant. Answered with <see cref="FleetStandings"/>.</summary>
-internal sealed record FleetStandingsQuery(long TimeMs);
+/// <summary>dashboards -> membership: the state of every node at an instant. Answered with <see cref="FleetStatus"/>.</summary>
+internal sealed record FleetStatusQuery(long TimeMs);
 
 /// <summary>The nodes that were known then, with their current identity and their standing at that time.</summary>
-internal sealed record FleetStandings(IReadOnlyList<FleetNode> Nodes);
+internal sealed record FleetStatus(IReadOnlyList<FleetNode> Nodes);
 
 /// <summary>
-/// reports -> membership and checks: the states of every node, or service, in a range. Answered with <see cref="FleetLives"/>.
+/// reports -> membership and checks: the states of every node, or service, in a range. Answered with <see cref="StateTimelines"/>.
 /// </summary>
 /// <param name="AsThen">
 /// Under the names and labels that they had then, also if they were removed since. A service keeps its newest name.
 /// </param>
-internal sealed record LivesQuery(long FromMs, long ToMs, bool AsThen = false);
+internal sealed record StateTimelinesQuery(long FromMs, long ToMs, bool AsThen = false);
 
-internal sealed record FleetLives(IReadOnlyList<Life> Lives);
+internal sealed record StateTimelines(IReadOnlyList<StateTimeline> Lives);
 
 /// <summary>The states of a node or service one after the other, without the time before it was there.</summary>
-internal sealed record Life(string Id, string Name, IReadOnlyList<LedgerSpan> Spans)
+internal sealed record StateTimeline(string Id, string Name, IReadOnlyList<StateInterval> Spans)
 {
     /// <summary>Of a node, if it was asked for as it was then.</summary>
     public NodeIdentity? Identity { get; init; }
 }
 
 /// <param name="ToMs">Exclusive.</param>
-internal readonly record struct LedgerSpan(AvailabilityState State, long FromMs, long ToMs, string Reason);
+internal readonly record struct StateInterval(AvailabilityState State, long FromMs, long ToMs, string Reason);
 
 /// <summary>
 /// dashboards -> nodes: current values of a node. Answered with <see cref="NodeDetail"/> with the aggregate's part filled in.
@@ -125,7 +125,7 @@ internal sealed record AggregateQuery(string NodeId);
 internal sealed record WarningRaised(string Source, string Text);
 
 /// <summary>fleet -> membership: the projection was restarted; publish everything again.</summary>
-internal sealed record ShowAll;
+internal sealed record RepublishState;
 
 /// <summary>trust -> membership: a peer was refused; it belongs into the events.</summary>
 /// <param name="Name">What it is called, as far as that is known.</param>
@@ -175,11 +175,11 @@ internal sealed record ServicesKnown(IReadOnlyCollection<string> Names);
 
 /// <summary>checks -> alerts: a service's state, whenever it changes.</summary>
 /// <param name="MachineId">Id of the node it runs on; empty: unknown.</param>
-internal sealed record ServiceStands(string Name, IReadOnlyDictionary<string, string> Labels, string MachineId, NodeStanding Standing)
+internal sealed record ServiceStatusChanged(string Name, IReadOnlyDictionary<string, string> Labels, string MachineId, NodeStanding Standing)
 {
     /// <summary>The warning of its check: one without a kind if there is none, null if that is not known.</summary>
     public CheckWarning? Warning { get; init; }
 }
 
 /// <summary>alerts -> dashboards: a rule acts on a machine. It is written down already, unlike what operators ask for.</summary>
-internal sealed record RepairBegun(MachineAction Action);
+internal sealed record RemediationStarted(MachineAction Action);

@@ -32,7 +32,7 @@ internal static class SeedVerbs
     public static async Task<int> CommandAsync(this ProgramRun run, Func<string, object> request)
     {
         await using var link = run.OpenLink();
-        var done = await link.AskAsync<OperatorDone>(request(Viewer.Name(run.Context.Environment.GetValueOrDefault))).ConfigureAwait(false);
+        var done = await link.AskAsync<OperatorDone>(request(CurrentUser.Name(run.Context.Environment.GetValueOrDefault))).ConfigureAwait(false);
         return await run.PrintAsync(done.Text).ConfigureAwait(false);
     }
 
@@ -40,7 +40,7 @@ internal static class SeedVerbs
     /// <returns>The exit code of a verb that has nothing else to do.</returns>
     public static async Task<int> PrintAsync(this ProgramRun run, string line)
     {
-        await run.Context.Out.WriteLineAsync(Printable.Escape(line)).ConfigureAwait(false);
+        await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
         return ExitCodes.Done;
     }
 }

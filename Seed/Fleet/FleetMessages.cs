@@ -14,7 +14,7 @@ internal sealed record NodeRequest(string NameOrId, Func<string, object> WithId,
 internal sealed record ViewersCounted(int Count);
 
 /// <summary>host -> dashboards -> fleet: who would notice if the seed stopped? Answered with <see cref="ConnectedPeers"/>.</summary>
-internal sealed record WhoIsConnected;
+internal sealed record GetConnectedPeers;
 
 /// <summary>Names of connected agents (except the seed's own) and of viewers on other terminals.</summary>
 internal sealed record ConnectedPeers(IReadOnlyList<string> Agents, IReadOnlyList<string> Viewers);

@@ -10,11 +10,11 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     /// <summary>Journals are read one after the other when a seed starts; the last minutes of many nodes are read together.</summary>
     private static readonly TimeSpan GatherReadable = TimeSpan.FromMilliseconds(200);
 
-    private readonly SeedFacts _seed;
+    private readonly SeedIdentity _seed;
     private readonly ICanTell _membership;
     private readonly TimeProvider _clock;
     private readonly FleetTable _table = new();
-    private readonly WaitingViewers<FleetFrame> _viewers;
+    private readonly LongPollSubscribers<FleetFrame> _viewers;
     private readonly SortedDictionary<string, string> _warnings = new(StringComparer.Ordinal);
     private readonly ShedCount _shed = new();
     private readonly TrailReader? _trails;
@@ -27,21 +27,21 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     private int _viewerCount;
 
     /// <param name="history">Source for the last minute of CPU when the seed starts; null: trails start with the first samples.</param>
-    public FleetProjection(SeedFacts seed, ICanTell membership, TimeProvider clock, INodeHistory? history)
+    public FleetProjection(SeedIdentity seed, ICanTell membership, TimeProvider clock, INodeHistory? history)
         : this(seed, membership, clock, history, members: null)
     {
     }
 
     /// <param name="members">Lists the cluster members of all seeds; null: this seed has them all.</param>
     public FleetProjection(
-        SeedFacts seed, ICanTell membership, TimeProvider clock, INodeHistory? history, Func<IEnumerable<ClusterMember>>? members)
+        SeedIdentity seed, ICanTell membership, TimeProvider clock, INodeHistory? history, Func<IEnumerable<ClusterMember>>? members)
     {
         _members = members;
         _trails = history is null ? null : new TrailReader(history);
         _seed = seed;
         _membership = membership;
         _clock = clock;
-        _viewers = new WaitingViewers<FleetFrame>(seed.Incarnation, Frame, this, Fit);
+        _viewers = new LongPollSubscribers<FleetFrame>(seed.Incarnation, Frame, this, Fit);
         _mostBytes = FleetParts.MostBytes(Context.System.Settings.Config);
         Receive<NodeSampled>(sampled =>
         {
@@ -49,7 +49,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
             _shed.Note(sampled.NodeId, sampled.Shed, NowMs);
             Changed();
         });
-        Receive<StandingChanged>(s =>
+        Receive<NodeStatusChanged>(s =>
         {
             _table.Apply(s);
             Changed();
@@ -83,12 +83,12 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         Receive<FleetPull>(Pull);
         Receive<FleetNodeQuery>(q => Sender.Tell((object?)_table.Find(q.NameOrId) ?? MembershipQueries.Unknown(q.NameOrId)));
         Receive<NodeRequest>(PassOn);
-        Receive<WhoIsConnected>(_ => Sender.Tell(new ConnectedPeers(_table.ConnectedNames, [])));
+        Receive<GetConnectedPeers>(_ => Sender.Tell(new ConnectedPeers(_table.ConnectedNames, [])));
         Receive<ViewersCounted>(v => _viewerCount = v.Count);
         Receive<WarningRaised>(Warn);
         Receive<HistorySized>(sized => _history = sized);
         Receive<Flush>(_ => _viewers.AnswerAll());
-        Receive<PatienceEnded>(ended => _viewers.Answer(ended.Viewer));
+        Receive<LongPollExpired>(ended => _viewers.Answer(ended.Viewer));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -96,7 +96,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     protected override void PostRestart(Exception reason)
     {
         base.PostRestart(reason);
-        _membership.Tell(new ShowAll(), Self);
+        _membership.Tell(new RepublishState(), Self);
     }
 
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();

@@ -19,7 +19,7 @@ internal sealed class FleetTable
 
     public int Count => _rows.Count;
 
-    public void Apply(StandingChanged change)
+    public void Apply(NodeStatusChanged change)
     {
         var row = RowOf(change.NodeId);
         Version++;

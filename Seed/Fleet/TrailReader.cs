@@ -15,14 +15,14 @@ internal sealed class TrailReader(INodeHistory history)
         return history.EachAsync(nodeIds, from, to, past => Trail(past, from, to));
     }
 
-    private static CpuTrail? Trail(NodePast past, long fromMs, long toMs)
+    private static CpuTrail? Trail(NodeHistoryReader past, long fromMs, long toMs)
     {
         if (past.Schemas.SelectMany(s => s.Descriptors).FirstOrDefault(SummaryColumn.Cpu.Counts) is not { } metric)
         {
             return null;
         }
 
-        var wanted = new PastSeries(SummaryColumn.Cpu.ColumnsOf, metric);
+        var wanted = new SeriesSelection(SummaryColumn.Cpu.ColumnsOf, metric);
         var trail = new CpuTrail();
         foreach (var point in past.Read([wanted], fromMs, toMs, SecondMs, CancellationToken.None)[0])
         {

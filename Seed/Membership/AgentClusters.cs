@@ -58,7 +58,7 @@ internal sealed class AgentClusters : IExtension
     public async Task<Cluster> OpenAsync()
     {
         // Akka waits for actors of its own while it starts: on a thread of the pool it would take from them what they need.
-        var system = await OwnThread.Run(() => MonitorSystem.Start(AkkaConfig.ForAgentCluster(_config), null, PeerLinks.Of(_own)))
+        var system = await DedicatedThread.Run(() => MonitorSystem.Start(AkkaConfig.ForAgentCluster(_config), null, PeerLinks.Of(_own)))
             .ConfigureAwait(false);
         _own.RegisterOnTermination(() => _ = system.Terminate());
         var cluster = Cluster.Get(system);

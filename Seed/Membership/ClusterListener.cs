@@ -17,7 +17,7 @@ internal sealed class ClusterListener : ReceiveActor
     public ClusterListener(string seedRole)
     {
         _seedRole = seedRole;
-        Receive<JoinAsked>(_ => Place(Sender));
+        Receive<JoinRequested>(_ => Place(Sender));
         Receive<Cluster>(Opened);
         Receive<Status.Failure>(failure =>
         {
@@ -35,15 +35,15 @@ internal sealed class ClusterListener : ReceiveActor
             Hear(e.Member);
         });
         Receive<ClusterEvent.IMemberEvent>(e => Hear(e.Member));
-        Receive<ClusterEvent.UnreachableMember>(e => Tell(new ReachabilityNews(e.Member.Address, IsReachable: false)));
-        Receive<ClusterEvent.ReachableMember>(e => Tell(new ReachabilityNews(e.Member.Address, IsReachable: true)));
-        Receive<LinkMade>(e => Tell(new LinkNews(e.Address, Open: true, "")));
+        Receive<ClusterEvent.UnreachableMember>(e => Tell(new ReachabilityChanged(e.Member.Address, IsReachable: false)));
+        Receive<ClusterEvent.ReachableMember>(e => Tell(new ReachabilityChanged(e.Member.Address, IsReachable: true)));
+        Receive<LinkEstablished>(e => Tell(new LinkStateChanged(e.Address, Open: true, "")));
         Receive<LinkEnded>(e => Tell(
-            new LinkNews(e.Address, Open: false, e.End.Why, Left: e is { End.Left: true, Peer.Role: PeerRoles.Agent })
+            new LinkStateChanged(e.Address, Open: false, e.End.Why, Left: e is { End.Left: true, Peer.Role: PeerRoles.Agent })
             {
                 StartsAnew = e.End.StartsAnew,
             }));
-        Receive<QuarantinedEvent>(e => Tell(new LinkNews(e.Address, Open: false, "quarantined: system messages were lost")));
+        Receive<QuarantinedEvent>(e => Tell(new LinkStateChanged(e.Address, Open: false, "quarantined: system messages were lost")));
         Receive<LogEvent>(Context.System.EventStream.Publish);
     }
 
@@ -56,7 +56,7 @@ internal sealed class ClusterListener : ReceiveActor
         }
 
         PeerLinks.Of(Context.System).Joins = Self;
-        Context.System.EventStream.Subscribe(Self, typeof(LinkMade));
+        Context.System.EventStream.Subscribe(Self, typeof(LinkEstablished));
         Context.System.EventStream.Subscribe(Self, typeof(LinkEnded));
         Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
     }
@@ -86,7 +86,7 @@ internal sealed class ClusterListener : ReceiveActor
         }
     }
 
-    private void Hear(Member member) => Tell(new MemberNews(member.Address, member.Status, member.HasRole(_seedRole)));
+    private void Hear(Member member) => Tell(new MemberStatusChanged(member.Address, member.Status, member.HasRole(_seedRole)));
 
     private void Place(IActorRef agent)
     {

@@ -13,7 +13,7 @@ internal sealed class MemberTable
     /// <param name="IsSeed">A seed is never removed by another.</param>
     /// <param name="UnreachableMono">Since when its failure detector reports it, steady clock; null: reachable.</param>
     /// <param name="AskedMono">Time of the last request to remove it.</param>
-    private sealed record Member(MemberStatus Status, bool IsSeed, long? UnreachableMono = null, long AskedMono = NodeFacts.Never);
+    private sealed record Member(MemberStatus Status, bool IsSeed, long? UnreachableMono = null, long AskedMono = NodeObservations.Never);
 
     /// <summary>The node that speaks from this address, or null.</summary>
     public string? NodeOf(Address address) => _nodeOf.GetValueOrDefault(address);
@@ -70,7 +70,7 @@ internal sealed class MemberTable
 
     /// <summary>Whether to ask the cluster to remove the member at an address. True again only after a while.</summary>
     /// <param name="node">The node that speaks from there, or null.</param>
-    public bool IsDead(Address address, NodeFacts? node, long monoMs, AvailabilityTiming timing)
+    public bool IsDead(Address address, NodeObservations? node, long monoMs, AvailabilityTiming timing)
     {
         // One that is down stays a member until all others have heard of it, which takes minutes.
         if (!_members.TryGetValue(address, out var member) || member.IsSeed || member.Status == MemberStatus.Down
@@ -84,7 +84,7 @@ internal sealed class MemberTable
             AvailabilityState.AvailabilityDown => !node.IsReturning(monoMs, timing),
 
             // It closed its link after its goodbye: there is nothing to wait for.
-            AvailabilityState.AvailabilityLeft when node.BrokenMono != NodeFacts.Never => monoMs - node.JudgedMono >= timing.BrokenAfterMs,
+            AvailabilityState.AvailabilityLeft when node.BrokenMono != NodeObservations.Never => monoMs - node.JudgedMono >= timing.BrokenAfterMs,
             _ => monoMs - member.UnreachableMono >= timing.DownAfterMs && node?.IsAlive(monoMs, timing) != true,
         };
         if (isDead)

@@ -3,13 +3,13 @@ namespace ClusterMonitor.Seed.Membership;
 // From ClusterListener to MembershipSupervisor, in the supervisor's own terms.
 
 /// <summary>A member's status changed; <see cref="MemberStatus.Removed"/>: it was removed.</summary>
-internal sealed record MemberNews(Address Address, MemberStatus Status, bool IsSeed);
+internal sealed record MemberStatusChanged(Address Address, MemberStatus Status, bool IsSeed);
 
 /// <summary>A failure detector reports a member unreachable, or reachable again.</summary>
-internal sealed record ReachabilityNews(Address Address, bool IsReachable);
+internal sealed record ReachabilityChanged(Address Address, bool IsReachable);
 
 /// <summary>A link to a peer was opened, or broke with <paramref name="Detail"/>, maybe after a goodbye.</summary>
-internal sealed record LinkNews(Address Address, bool Open, string Detail, bool Left = false)
+internal sealed record LinkStateChanged(Address Address, bool Open, string Detail, bool Left = false)
 {
     /// <summary>The peer said that it comes back, maybe at another seed.</summary>
     public bool StartsAnew { get; init; }

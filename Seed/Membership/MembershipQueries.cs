@@ -1,14 +1,14 @@
 namespace ClusterMonitor.Seed.Membership;
 
 /// <summary>Answers queries about membership.</summary>
-internal sealed class MembershipQueries(AvailabilityJudge watch)
+internal sealed class MembershipQueries(AvailabilityTracker watch)
 {
     private const int MaxTransitions = 100;
     private const int MaxOutages = 100;
     private const long LongestMaintenanceMs = 366L * 24 * 3_600_000;
 
     /// <summary>Why a node has its state.</summary>
-    public object Ledger(LedgerQuery query, Moment now)
+    public object Ledger(AvailabilityQuery query, ClockReading now)
     {
         if (watch.Book.Find(query.NodeId) is not { } node)
         {
@@ -16,12 +16,12 @@ internal sealed class MembershipQueries(AvailabilityJudge watch)
         }
 
         var transitions = node.Ledger.Transitions;
-        return new LedgerAnswer(
+        return new AvailabilityResponse(
             watch.EvidenceOf(node, now),
             [.. transitions.Skip(transitions.Count - MaxTransitions).Reverse()],
             [.. node.Ledger.Maintenance],
             node.FirstSeenMs,
-            [.. node.Ledger.Outages(Membership.Ledger.WindowsMs[^1], now.WallMs).Reverse().Take(MaxOutages)]);
+            [.. node.Ledger.Outages(Membership.AvailabilityHistory.WindowsMs[^1], now.WallMs).Reverse().Take(MaxOutages)]);
     }
 
     /// <summary>Transitions and refusals of a range, oldest first.</summary>
@@ -39,7 +39,7 @@ internal sealed class MembershipQueries(AvailabilityJudge watch)
 
         var ledgers = query.Node.Length > 0 ? [watch.Book.Find(query.Node)!] : watch.Book.Nodes.Values.ToList();
         var answer = new EventsAnswer();
-        answer.Transitions.Add(Membership.Ledger.Find(query, ledgers.Select(n => n.Ledger)));
+        answer.Transitions.Add(Membership.AvailabilityHistory.Find(query, ledgers.Select(n => n.Ledger)));
         answer.Maintenance.Add(ledgers
             .SelectMany(n => n.Ledger.Maintenance)
             .Where(m => m.FromMs >= query.FromMs && m.FromMs < query.ToMs)
@@ -53,7 +53,7 @@ internal sealed class MembershipQueries(AvailabilityJudge watch)
     }
 
     /// <summary>Every node that was known at an instant, as it stood.</summary>
-    public FleetStandings At(FleetStandingsQuery query)
+    public FleetStatus At(FleetStatusQuery query)
     {
         var nodes = new List<FleetNode>(watch.Book.Nodes.Count);
         foreach (var (id, node) in watch.Book.Nodes)
@@ -64,7 +64,7 @@ internal sealed class MembershipQueries(AvailabilityJudge watch)
             }
         }
 
-        return new FleetStandings(nodes);
+        return new FleetStatus(nodes);
     }
 
     /// <summary>Can this be announced?</summary>
@@ -73,7 +73,7 @@ internal sealed class MembershipQueries(AvailabilityJudge watch)
         : null;
 
     /// <summary>Can this node be forgotten?</summary>
-    public QueryRefused? Refusal(NodeRecord node, Moment now) => watch.IsAlive(node, now)
+    public QueryRefused? Refusal(NodeRecord node, ClockReading now) => watch.IsAlive(node, now)
         ? new QueryRefused
         {
             Reason = QueryRefusal.NotAuthorized,
@@ -84,7 +84,7 @@ internal sealed class MembershipQueries(AvailabilityJudge watch)
     /// <summary>Says what was announced.</summary>
     public static string Announced(string name, SetMaintenance set, long nowMs) => set.ForMs == 0
         ? $"the maintenance of {name} is over"
-        : $"{name} is expected off until {Words.Time(nowMs + set.ForMs)} UTC";
+        : $"{name} is expected off until {TimestampFormat.Time(nowMs + set.ForMs)} UTC";
 
     /// <summary>There is no such node.</summary>
     public static QueryRefused Unknown(string node) => new()

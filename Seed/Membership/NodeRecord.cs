@@ -11,7 +11,7 @@ internal sealed class NodeRecord
         Hello = hello;
         Address = ParseAddress(hello.Address);
         FirstSeenMs = firstSeenMs;
-        Facts = new NodeFacts { NodeId = hello.NodeId, Name = hello.Name };
+        Facts = new NodeObservations { NodeId = hello.NodeId, Name = hello.Name };
     }
 
     /// <summary>Reads it from a snapshot.</summary>
@@ -40,10 +40,10 @@ internal sealed class NodeRecord
     public long UntilMs { get; init; }
 
     /// <summary>The history of its states.</summary>
-    public Ledger Ledger { get; } = new();
+    public AvailabilityHistory Ledger { get; } = new();
 
     /// <summary>Everything that its state is computed from.</summary>
-    public NodeFacts Facts { get; set; }
+    public NodeObservations Facts { get; set; }
 
     /// <summary>The agent's clock minus the seed's, milliseconds, from the last sample.</summary>
     public long SkewMs { get; set; }

@@ -2,7 +2,7 @@ namespace ClusterMonitor.Seed.Membership;
 
 /// <summary>The result of one input.</summary>
 /// <param name="Change">The transition, if the state changed.</param>
-internal readonly record struct Step(NodeFacts Facts, StateChanged? Change);
+internal readonly record struct NodeTransition(NodeObservations Facts, StateChanged? Change);
 
 /// <summary>
 /// Membership as availability, for one node. An input changes the facts; the state follows from the facts by
@@ -23,7 +23,7 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
     public AvailabilityTiming Timing => timing;
 
     /// <summary>Takes one input in.</summary>
-    public Step Step(NodeFacts facts, NodeInput input, Moment now)
+    public NodeTransition NodeTransition(NodeObservations facts, NodeInput input, ClockReading now)
     {
         if (input is NodeInput.SeedAbsent absent)
         {
@@ -32,13 +32,13 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
 
         if (input is NodeInput.TakenOver)
         {
-            return new Step(TakeOver(facts, now), null);
+            return new NodeTransition(TakeOver(facts, now), null);
         }
 
         var known = Learn(facts, input, now);
         if (known.Incarnation == 0 && known.State == AvailabilityState.AvailabilityUnspecified)
         {
-            return new Step(known, null);
+            return new NodeTransition(known, null);
         }
 
         var (judged, reason) = StateRules.Of(known, now, timing);
@@ -67,28 +67,28 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
         }
 
         return shown == known.State
-            ? new Step(known, null)
+            ? new NodeTransition(known, null)
             : Change(known, shown, shownReason, now, now.WallMs);
     }
 
     /// <summary>The current evidence.</summary>
-    public Evidence EvidenceOf(NodeFacts facts, long monoMs) => new()
+    public Evidence EvidenceOf(NodeObservations facts, long monoMs) => new()
     {
         Observer = facts.SeenBy is { } other && !facts.IsAlive(monoMs, timing) ? other : seedName,
         LastHeartbeatMs = facts.HeardMs,
         LastSampleMs = facts.SampleMs,
         Link = LinkOf(facts, monoMs),
-        Detail = facts.BrokenMono != NodeFacts.Never ? facts.LinkDetail : "",
+        Detail = facts.BrokenMono != NodeObservations.Never ? facts.LinkDetail : "",
     };
 
-    private LinkState LinkOf(NodeFacts facts, long monoMs)
+    private LinkState LinkOf(NodeObservations facts, long monoMs)
     {
-        if (facts.BrokenMono != NodeFacts.Never)
+        if (facts.BrokenMono != NodeObservations.Never)
         {
             return facts.Link;
         }
 
-        if (facts.HeardMono == NodeFacts.Never || facts.Awaited)
+        if (facts.HeardMono == NodeObservations.Never || facts.Awaited)
         {
             return LinkState.LinkUnknown;
         }
@@ -97,14 +97,14 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
     }
 
     /// <summary>Clears the facts that the new state makes obsolete.</summary>
-    private static NodeFacts Settle(NodeFacts f) => f.Judged switch
+    private static NodeObservations Settle(NodeObservations f) => f.Judged switch
     {
         AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityJoining when f.Restarted => f with { Restarted = false },
         AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft when f.Confirmed => f with { Confirmed = false },
         _ => f,
     };
 
-    private Step Change(NodeFacts facts, AvailabilityState to, string reason, Moment now, long atMs)
+    private NodeTransition Change(NodeObservations facts, AvailabilityState to, string reason, ClockReading now, long atMs)
     {
         // A clock that was stepped back must not put a transition before the last one.
         var at = Math.Max(atMs, facts.SinceMs);
@@ -118,31 +118,31 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
             Reason = reason,
             Evidence = EvidenceOf(facts, now.MonoMs),
         };
-        return new Step(facts with { State = to, SinceMs = at, Reason = reason }, change);
+        return new NodeTransition(facts with { State = to, SinceMs = at, Reason = reason }, change);
     }
 
     /// <summary>
     /// No seed was watching: the facts from before are neither true nor false. Only a goodbye keeps its meaning.
     /// </summary>
-    private Step Miss(NodeFacts facts, NodeInput.SeedAbsent absent, Moment now)
+    private NodeTransition Miss(NodeObservations facts, NodeInput.SeedAbsent absent, ClockReading now)
     {
         var left = facts.Judged == AvailabilityState.AvailabilityLeft;
-        var reason = $"no seed was watching from {Words.Time(absent.FromMs)} to {Words.Time(absent.ToMs)} UTC";
+        var reason = $"no seed was watching from {TimestampFormat.Time(absent.FromMs)} to {TimestampFormat.Time(absent.ToMs)} UTC";
         var known = Await(facts, now);
         if (left)
         {
-            return new Step(known, null);
+            return new NodeTransition(known, null);
         }
 
         known = known with { Judged = AvailabilityState.AvailabilityUnknown, JudgedReason = reason, JudgedMono = now.MonoMs };
         var expected = facts.State == AvailabilityState.AvailabilityExpectedOff && facts.InMaintenance(now.WallMs);
         return expected || facts.State is AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityUnspecified
-            ? new Step(known, null)
+            ? new NodeTransition(known, null)
             : Change(known, AvailabilityState.AvailabilityUnknown, reason, now, absent.FromMs);
     }
 
     /// <summary>Seeds watched, so the state stays as it is until the node is heard, or has had time for that.</summary>
-    private static NodeFacts TakeOver(NodeFacts facts, Moment now)
+    private static NodeObservations TakeOver(NodeObservations facts, ClockReading now)
     {
         var since = now.MonoMs - Math.Max(0, now.WallMs - facts.SinceMs);
         return Await(facts, now) with
@@ -155,27 +155,27 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
     }
 
     /// <summary>Nothing that was seen before holds any longer, except a goodbye.</summary>
-    private static NodeFacts Await(NodeFacts f, Moment now) => f with
+    private static NodeObservations Await(NodeObservations f, ClockReading now) => f with
     {
         Awaited = f.Judged != AvailabilityState.AvailabilityLeft,
         WatchedSinceMono = now.MonoMs,
-        HeardMono = NodeFacts.Never,
-        SampleMono = NodeFacts.Never,
+        HeardMono = NodeObservations.Never,
+        SampleMono = NodeObservations.Never,
         Link = LinkState.LinkUnknown,
-        BrokenMono = NodeFacts.Never,
+        BrokenMono = NodeObservations.Never,
         Confirmed = false,
-        ReturnedMono = NodeFacts.Never,
+        ReturnedMono = NodeObservations.Never,
         Restarted = false,
     };
 
-    private NodeFacts Learn(NodeFacts f, NodeInput input, Moment now) => input switch
+    private NodeObservations Learn(NodeObservations f, NodeInput input, ClockReading now) => input switch
     {
         NodeInput.Sample s when s.Incarnation == f.Incarnation && !f.Goodbye => LearnSample(f, now),
         NodeInput.Heard s when s.AtMonoMs > f.HeardMono && f.SameProcess => Heard(f, s.AtMonoMs, now),
         NodeInput.Hello h => LearnHello(f, h.Incarnation, now, timing),
         NodeInput.LinkOpened => f with { Link = LinkState.LinkAlive },
         NodeInput.LinkClosed c => f with { BrokenMono = now.MonoMs, LinkDetail = c.Detail, Link = LinkState.LinkBroken },
-        NodeInput.Goodbye => f with { Goodbye = true, ReturnedMono = NodeFacts.Never },
+        NodeInput.Goodbye => f with { Goodbye = true, ReturnedMono = NodeObservations.Never },
         NodeInput.Maintenance m => f with { MaintenanceFromMs = m.FromMs, MaintenanceToMs = m.ToMs, MaintenanceWhy = m.Why },
         NodeInput.WatchResumed r => LearnPause(f, r.HeldUpMs, now),
         NodeInput.Elsewhere e => LearnElsewhere(f, e, now),
@@ -183,13 +183,13 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
     };
 
     /// <summary>Nodes that were present get a fresh start; for absent nodes the time goes on from where it stopped.</summary>
-    private static NodeFacts LearnPause(NodeFacts f, long heldUpMs, Moment now) =>
+    private static NodeObservations LearnPause(NodeObservations f, long heldUpMs, ClockReading now) =>
         f.Judged is AvailabilityState.AvailabilitySuspect or AvailabilityState.AvailabilityUnreachable or AvailabilityState.AvailabilityDown
             ? f with { WatchedSinceMono = f.SilentSinceMono + heldUpMs, JudgedMono = f.JudgedMono + heldUpMs }
             : f with { WatchedSinceMono = now.MonoMs };
 
     /// <summary>The evidence of another seed was a sign of life as well: silence counts from its end.</summary>
-    private NodeFacts LearnElsewhere(NodeFacts f, NodeInput.Elsewhere e, Moment now) => f with
+    private NodeObservations LearnElsewhere(NodeObservations f, NodeInput.Elsewhere e, ClockReading now) => f with
     {
         SeenBy = e.By,
         WatchedSinceMono = e.By is null && f.SeenBy is not null ? now.MonoMs : f.WatchedSinceMono,
@@ -199,20 +199,20 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
         LeftElsewhere = e.By is null && (f.LeftElsewhere || (e.Left && !f.IsAlive(now.MonoMs, timing))),
     };
 
-    private static NodeFacts Heard(NodeFacts f, long monoMs, Moment now) => f with
+    private static NodeObservations Heard(NodeObservations f, long monoMs, ClockReading now) => f with
     {
         LeftElsewhere = false,
         HeardMono = monoMs,
         HeardMs = now.WallOf(monoMs),
         Awaited = false,
         Link = LinkState.LinkAlive,
-        BrokenMono = NodeFacts.Never,
+        BrokenMono = NodeObservations.Never,
         LinkDetail = "",
     };
 
-    private static NodeFacts LearnSample(NodeFacts f, Moment now)
+    private static NodeObservations LearnSample(NodeObservations f, ClockReading now)
     {
-        if (f.BrokenMono != NodeFacts.Never && now.MonoMs - f.BrokenMono < StragglerMs)
+        if (f.BrokenMono != NodeObservations.Never && now.MonoMs - f.BrokenMono < StragglerMs)
         {
             return f with { SampleMs = now.WallMs };
         }
@@ -222,11 +222,11 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
             SampleMono = now.MonoMs,
             SampleMs = now.WallMs,
             Confirmed = true,
-            ReturnedMono = NodeFacts.Never,
+            ReturnedMono = NodeObservations.Never,
         };
     }
 
-    private static NodeFacts LearnHello(NodeFacts f, ulong incarnation, Moment now, AvailabilityTiming timing)
+    private static NodeObservations LearnHello(NodeObservations f, ulong incarnation, ClockReading now, AvailabilityTiming timing)
     {
         var same = incarnation == f.Incarnation;
         var returns = f.Judged is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft
@@ -236,7 +236,7 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
         {
             Incarnation = incarnation,
             Confirmed = f.Confirmed && same && !returns,
-            ReturnedMono = !away ? NodeFacts.Never : f.IsReturning(now.MonoMs, timing) ? f.ReturnedMono : now.MonoMs,
+            ReturnedMono = !away ? NodeObservations.Never : f.IsReturning(now.MonoMs, timing) ? f.ReturnedMono : now.MonoMs,
             Restarted = f.Restarted || (!same && f.Incarnation != 0),
             Goodbye = false,
         };

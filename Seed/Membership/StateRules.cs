@@ -8,7 +8,7 @@ internal static class StateRules
     public const string GoodbyeReason = "agent said goodbye";
 
     /// <summary>The state, were no maintenance announced, and why.</summary>
-    public static (AvailabilityState State, string Reason) Of(NodeFacts f, Moment now, AvailabilityTiming timing)
+    public static (AvailabilityState State, string Reason) Of(NodeObservations f, ClockReading now, AvailabilityTiming timing)
     {
         if (f.Goodbye)
         {
@@ -53,14 +53,14 @@ internal static class StateRules
     }
 
     /// <summary>The displayed state: an announced absence is expected.</summary>
-    public static (AvailabilityState State, string Reason) Show(NodeFacts f, Moment now)
+    public static (AvailabilityState State, string Reason) Show(NodeObservations f, ClockReading now)
     {
         var away = f.Judged is AvailabilitySuspect or AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft
             || (f.Judged == AvailabilityUnknown && f.State == AvailabilityExpectedOff);
         if (away && f.InMaintenance(now.WallMs))
         {
             var why = f.MaintenanceWhy.Length > 0 ? ": " + f.MaintenanceWhy : "";
-            return (AvailabilityExpectedOff, $"maintenance until {Words.Time(f.MaintenanceToMs)} UTC{why}");
+            return (AvailabilityExpectedOff, $"maintenance until {TimestampFormat.Time(f.MaintenanceToMs)} UTC{why}");
         }
 
         return away && f.State == AvailabilityExpectedOff
@@ -68,13 +68,13 @@ internal static class StateRules
             : (f.Judged, f.JudgedReason);
     }
 
-    /// <summary><see cref="NodeFacts.JudgedReason"/> dates from the transition, which a maintenance may have hidden for days.</summary>
-    private static string CurrentReason(NodeFacts f, Moment now) =>
-        f.Judged is AvailabilityUnreachable or AvailabilityDown && f.HeardMono != NodeFacts.Never
+    /// <summary><see cref="NodeObservations.JudgedReason"/> dates from the transition, which a maintenance may have hidden for days.</summary>
+    private static string CurrentReason(NodeObservations f, ClockReading now) =>
+        f.Judged is AvailabilityUnreachable or AvailabilityDown && f.HeardMono != NodeObservations.Never
             ? $"silent for {Durations.Say(now.MonoMs - f.HeardMono)}"
             : f.JudgedReason;
 
-    private static (AvailabilityState State, string Reason) Away(NodeFacts f, Moment now, AvailabilityTiming timing)
+    private static (AvailabilityState State, string Reason) Away(NodeObservations f, ClockReading now, AvailabilityTiming timing)
     {
         var silence = now.MonoMs - f.SilentSinceMono;
         if (f.Judged == AvailabilityDown)
@@ -90,7 +90,7 @@ internal static class StateRules
         }
 
         var unreachable = silence >= timing.UnreachableAfterMs
-            || (f.BrokenMono != NodeFacts.Never && now.MonoMs - f.BrokenMono >= timing.BrokenAfterMs);
+            || (f.BrokenMono != NodeObservations.Never && now.MonoMs - f.BrokenMono >= timing.BrokenAfterMs);
 
         // Every step is shown: who is unreachable was suspect before, if only for a moment.
         return unreachable && f.Judged == AvailabilitySuspect
@@ -98,17 +98,17 @@ internal static class StateRules
             : (AvailabilitySuspect, Because(f, silence));
     }
 
-    private static string Gone(NodeFacts f, Moment now, long silence) =>
-        f.BrokenMono != NodeFacts.Never
+    private static string Gone(NodeObservations f, ClockReading now, long silence) =>
+        f.BrokenMono != NodeObservations.Never
             ? $"not back after {Durations.Say(now.MonoMs - f.BrokenMono)}: {f.LinkDetail}"
             : Because(f, silence);
 
-    private static string Because(NodeFacts f, long silence) =>
-        f.BrokenMono != NodeFacts.Never
+    private static string Because(NodeObservations f, long silence) =>
+        f.BrokenMono != NodeObservations.Never
             ? f.LinkDetail
             : $"no frame for {Durations.Say(silence)}";
 
-    private static string UpReason(NodeFacts f, Moment now) => f.Judged switch
+    private static string UpReason(NodeObservations f, ClockReading now) => f.Judged switch
     {
         _ when f.Restarted => "restarted: new incarnation",
         AvailabilitySuspect or AvailabilityUnreachable => $"heard again after {Durations.Say(now.MonoMs - f.SuspectMono)}",

@@ -75,11 +75,11 @@ internal sealed class BlockJournal : ReceivePersistentActor
         Command<DeleteTo>(delete => DeleteMessages(delete.SequenceNr));
         Command<DeleteSnapshotsSuccess>(_ => { });
         Command<DeleteSnapshotsFailure>(failed => _log.Warning(
-            "Old states of node {Node} could not be deleted: {Why}", _nodeId, DatabaseTrouble.Explain(failed.Cause)));
+            "Old states of node {Node} could not be deleted: {Why}", _nodeId, DatabaseErrors.Explain(failed.Cause)));
         Command<DeleteMessagesSuccess>(_ => EndRemoval());
         Command<DeleteMessagesFailure>(failed =>
         {
-            _log.Warning("Old history of node {Node} could not be deleted: {Why}", _nodeId, DatabaseTrouble.Explain(failed.Cause));
+            _log.Warning("Old history of node {Node} could not be deleted: {Why}", _nodeId, DatabaseErrors.Explain(failed.Cause));
             EndRemoval();
         });
         Command<NodeRemoved>(removed => DeferAsync(removed, _ =>
@@ -103,7 +103,7 @@ internal sealed class BlockJournal : ReceivePersistentActor
     protected override void OnRecoveryFailure(Exception reason, object? message = null) => Fail(reason, writing: false);
 
     private void Fail(Exception cause, bool writing) =>
-        Context.Parent.Tell(new BlockJournalFailed(writing, DatabaseTrouble.Explain(cause), IsDamage(cause)), Self);
+        Context.Parent.Tell(new BlockJournalFailed(writing, DatabaseErrors.Explain(cause), IsDamage(cause)), Self);
 
     private static bool IsDamage(Exception cause) =>
         cause is InvalidDataException or SerializationException || (cause.InnerException is { } inner && IsDamage(inner));

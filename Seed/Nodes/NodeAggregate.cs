@@ -14,7 +14,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     private readonly NodesDependencies _needs;
     private readonly HistoryReader _history;
     private readonly NodeStore _store;
-    private readonly AgentAsks _asks = new();
+    private readonly PendingAgentRequests _asks = new();
     private readonly NodeStream _stream;
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
@@ -63,7 +63,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
         Receive<NodeStream.DelayedSampleDue>(_ => _stream.TakeDelayed());
         Receive<BlockOffered>(_stream.TakeBlock);
         Receive<BlocksAbandoned>(_stream.PassOver);
-        Receive<AgentAsked>(asked => _asks.Ask(asked, _stream.Agent, _stream.Hello, Sender, Self));
+        Receive<AgentRequest>(asked => _asks.Ask(asked, _stream.Agent, _stream.Hello, Sender, Self));
         Receive<ProcessesSeen>(seen => _asks.Answer(seen.Ask, seen.List ?? new ProcessList(), Self));
         Receive<WorkloadsSeen>(seen => _asks.Answer(seen.Ask, seen.List ?? new WorkloadList(), Self));
         Receive<JobTaken>(taken => _asks.Answer(
@@ -115,7 +115,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
         Receive<NodeStore.OpeningDue>(_ => _store.Open());
         Receive<JournalWritable>(writable => _store.OthersCanWrite(writable.Now));
         Receive<NodeRemoved>(_ => _store.Remove());
-        Receive<CompactionWanted>(wanted => _store.WantCompaction(wanted.BoundaryMs, Sender));
+        Receive<GetCompactionLimit>(wanted => _store.WantCompaction(wanted.BoundaryMs, Sender));
         Receive<Compacted>(_store.Compacted);
         Receive<SaveSnapshotSuccess>(_store.Saved);
         Receive<SaveSnapshotFailure>(_store.NotSaved);
@@ -144,7 +144,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             Sender.Tell(detail, Self);
         });
         Receive<HistoryQuery>(query => WithHistory(() => AnswerHistory(query)));
-        Receive<HistoryWanted>(wanted => WithHistory(() => Sender.Tell(ContextOf(wanted.FromMs, wanted.ToMs), Self)));
+        Receive<GetHistoryContext>(wanted => WithHistory(() => Sender.Tell(ContextOf(wanted.FromMs, wanted.ToMs), Self)));
     }
 
     /// <summary>Runs the answer once the journal has been read for the first time.</summary>
@@ -179,7 +179,8 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     /// <summary>The node's data that a reader of this span needs.</summary>
     private HistoryContext ContextOf(long fromMs, long toMs)
     {
-        var (index, live) = (_store.Index, _stream.Live);
+        var index = _store.Index;
+        var live = _stream.Live;
         var tail = live.Tail.Entries;
         var from = fromMs < long.MinValue + CounterRate.LongestGapMs ? fromMs : fromMs - CounterRate.LongestGapMs;
         return new HistoryContext(_nodeId, _store.Name, _store.Schemas.All, live.Schema, index.Find(from, toMs, _store.NewestNr), [.. tail])

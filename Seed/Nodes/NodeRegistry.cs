@@ -15,7 +15,7 @@ internal sealed class NodeRegistry : ReceiveActor
     private readonly SchemaPool _schemas = new();
     private readonly Dictionary<string, Node> _nodes = new(StringComparer.Ordinal);
     private readonly HashSet<Node> _failed = [];
-    private readonly OpenHellos _hellos;
+    private readonly PendingHandshakes _hellos;
     private readonly JoinTimes _joins = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private string _warning = "";
@@ -29,7 +29,7 @@ internal sealed class NodeRegistry : ReceiveActor
     {
         _settings = settings;
         _needs = needs;
-        _hellos = new OpenHellos(needs.Clock);
+        _hellos = new PendingHandshakes(needs.Clock);
         var log = _log;
         _history = new HistoryReader(needs.Journal, text => log.Warning("{Text}", text));
         Hellos();
@@ -53,7 +53,7 @@ internal sealed class NodeRegistry : ReceiveActor
                 return;
             }
 
-            if (HelloRules.Problem(hello) is { } problem)
+            if (HelloValidator.Problem(hello) is { } problem)
             {
                 _log.Warning("A hello from {Sender} is refused: {Problem}", Sender.Path, problem);
                 _hellos.End(Sender);
@@ -61,7 +61,7 @@ internal sealed class NodeRegistry : ReceiveActor
                 return;
             }
 
-            _needs.Membership.Tell(new AgentClaims(hello, Sender), Self);
+            _needs.Membership.Tell(new AdmitAgent(hello, Sender), Self);
         });
         Receive<ReadyQuery>(q => _needs.Membership.Tell(q, Sender));
         Receive<AgentAdmitted>(admitted =>
@@ -97,15 +97,15 @@ internal sealed class NodeRegistry : ReceiveActor
                 Assign(id, node, isNew: false);
             }
         });
-        Receive<ClaimWanted>(wanted =>
+        Receive<ResendClaim>(wanted =>
         {
             if (_nodes.TryGetValue(wanted.NodeId, out var node) && node.Admitted is { } admitted
                 && admitted.Hello.Incarnation == wanted.Incarnation)
             {
-                _needs.Membership.Tell(new AgentClaims(admitted.Hello, admitted.Agent), Self);
+                _needs.Membership.Tell(new AdmitAgent(admitted.Hello, admitted.Agent), Self);
             }
         });
-        Receive<AgentGreeted>(greeted => _hellos.End(greeted.Agent));
+        Receive<AgentHandshakeCompleted>(greeted => _hellos.End(greeted.Agent));
         Receive<AgentRefused>(refused =>
         {
             _hellos.End(refused.Agent);
@@ -113,7 +113,7 @@ internal sealed class NodeRegistry : ReceiveActor
         });
         Receive<NodesKnown>(known =>
         {
-            foreach (var hello in known.Nodes.Where(h => HelloRules.IsNodeId(h.NodeId)))
+            foreach (var hello in known.Nodes.Where(h => HelloValidator.IsNodeId(h.NodeId)))
             {
                 Know(hello);
             }
@@ -124,11 +124,11 @@ internal sealed class NodeRegistry : ReceiveActor
     {
         Receive<AggregateQuery>(q => Forward(q.NodeId, q));
         Receive<HistoryQuery>(q => Forward(q.Node, q));
-        Receive<AgentAsked>(q => Forward(q.NodeId, q));
-        Receive<HistoryWanted>(w => Forward(w.NodeId, w));
-        Receive<NodeIdsWanted>(_ => Sender.Tell(
+        Receive<AgentRequest>(q => Forward(q.NodeId, q));
+        Receive<GetHistoryContext>(w => Forward(w.NodeId, w));
+        Receive<GetNodeIds>(_ => Sender.Tell(
             new NodeIds([.. _nodes.Where(n => n.Value.Aggregate is not null).Select(n => n.Key)]), Self));
-        Receive<CompactionWanted>(w => Aggregate(w.NodeId)?.Forward(w));
+        Receive<GetCompactionLimit>(w => Aggregate(w.NodeId)?.Forward(w));
         Receive<Compacted>(c => Aggregate(c.NodeId)?.Forward(c));
         Receive<AgentGone>(gone =>
         {

@@ -4,10 +4,10 @@ namespace ClusterMonitor.Seed.Nodes;
 internal sealed class NodeState(int window, SchemaPool pool)
 {
     /// <summary>Schemas that blocks name.</summary>
-    public SchemaBook Schemas { get; } = new();
+    public SchemaRegistry Schemas { get; } = new();
 
     /// <summary>How far each incarnation's blocks have come.</summary>
-    public SequenceMarks Marks { get; } = new(window);
+    public SequenceWatermarks Marks { get; } = new(window);
 
     /// <summary>Positions of the blocks.</summary>
     public HotIndex Index { get; } = new();

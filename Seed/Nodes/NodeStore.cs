@@ -15,8 +15,8 @@ internal sealed class NodeStore(
 {
     private const int MostTails = 64;
 
-    private readonly DoublingPause _pause = new(settings.RetryFrom, settings.RetryTo);
-    private readonly SnapshotPlan _snapshots = new(settings.SnapshotEvery);
+    private readonly ExponentialBackoff _pause = new(settings.RetryFrom, settings.RetryTo);
+    private readonly SnapshotPolicy _snapshots = new(settings.SnapshotEvery);
     private readonly List<BlockStored> _tails = [];
     private readonly ILoggingAdapter _log = context.GetLogger();
     private NodeState _state = new(settings.Window, pool);
@@ -41,10 +41,10 @@ internal sealed class NodeStore(
     public bool IsKnown => _readAt is not null;
 
     /// <summary>The schemas that samples and blocks name.</summary>
-    public SchemaBook Schemas => _state.Schemas;
+    public SchemaRegistry Schemas => _state.Schemas;
 
     /// <summary>How far the agent's blocks have come.</summary>
-    public SequenceMarks Marks => _state.Marks;
+    public SequenceWatermarks Marks => _state.Marks;
 
     /// <summary>Positions of the blocks in the journal.</summary>
     public HotIndex Index => _state.Index;
@@ -178,7 +178,7 @@ internal sealed class NodeStore(
             return;
         }
 
-        var problem = HelloRules.SchemaProblem(announced);
+        var problem = HelloValidator.SchemaProblem(announced);
         try
         {
             if (problem is null)
@@ -202,15 +202,15 @@ internal sealed class NodeStore(
     }
 
     /// <summary>Has a block written if it is the next one.</summary>
-    public BlockVerdict Offer(BlockOffered block, MetricSchema schema)
+    public BlockDecision Offer(BlockOffered block, MetricSchema schema)
     {
         var verdict = _state.Marks.Offer(block.Incarnation, block.Sequence);
-        if (verdict != BlockVerdict.Store)
+        if (verdict != BlockDecision.Store)
         {
             return verdict;
         }
 
-        if (BlockRules.Problem(block, schema) is { } problem)
+        if (BlockValidator.Problem(block, schema) is { } problem)
         {
             // The agent would offer it for ever: it is acked without being kept.
             _log.Warning("Block {Block} of node {Node} is not kept: {Problem}", block.Sequence, Name, problem);
@@ -335,7 +335,10 @@ internal sealed class NodeStore(
     private void Start(Recovery recovery)
     {
         timers.Timers.Cancel(nameof(OpeningDue));
-        var (id, window, schemas, clock) = (nodeId, settings.Window, pool, needs.Clock);
+        var id = nodeId;
+        var window = settings.Window;
+        var schemas = pool;
+        var clock = needs.Clock;
         _journal = context.ActorOf(Props.Create(() => new BlockJournal(id, window, schemas, clock, recovery)), "journal");
         context.Watch(_journal);
     }
@@ -390,7 +393,7 @@ internal sealed class NodeStore(
 
     private void AllowCompaction(long toSequenceNr)
     {
-        _archivist?.Tell(new MayCompact(nodeId, toSequenceNr, _state.Schemas.All), context.Self);
+        _archivist?.Tell(new CompactionLimit(nodeId, toSequenceNr, _state.Schemas.All), context.Self);
         _archivist = null;
     }
 

@@ -16,7 +16,7 @@ internal sealed class NodeStream(
 {
     private const long AskAgainMs = 1000;
 
-    private readonly LiveLane _live = new();
+    private readonly LiveSampleBuffer _live = new();
     private readonly ILoggingAdapter _log = context.GetLogger();
     private AgentAdmitted? _agent;
     private bool _isAgentGone;
@@ -24,7 +24,7 @@ internal sealed class NodeStream(
     private long? _helloWantedMs;
 
     /// <summary>The newest samples.</summary>
-    public LiveLane Live => _live;
+    public LiveSampleBuffer Live => _live;
 
     /// <summary>The agent, while it is there.</summary>
     public NodeHello? Hello => _agent?.Hello;
@@ -94,7 +94,7 @@ internal sealed class NodeStream(
             JoinAfterMs = (int)admitted.JoinAfter.TotalMilliseconds,
         };
         accepted.Acked.Add(store.Marks.All.Select(m => new AckedUpTo { Incarnation = m.Incarnation, Sequence = m.AckedSequence }));
-        context.Parent.Tell(new AgentGreeted(admitted.Agent), context.Self);
+        context.Parent.Tell(new AgentHandshakeCompleted(admitted.Agent), context.Self);
         admitted.Agent.Tell(accepted, context.Self);
     }
 
@@ -170,7 +170,7 @@ internal sealed class NodeStream(
         {
             WantHello();
         }
-        else if (store.Offer(block, schema) is BlockVerdict.Acked or BlockVerdict.OutOfOrder)
+        else if (store.Offer(block, schema) is BlockDecision.Acked or BlockDecision.OutOfOrder)
         {
             Ack(block.Incarnation);
         }

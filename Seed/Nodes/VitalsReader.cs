@@ -39,7 +39,8 @@ internal sealed class VitalsReader
         };
         for (var i = 0; i < _columns.Length; i++)
         {
-            var (column, columns) = (SummaryColumn.All[i], _columns[i]);
+            var column = SummaryColumn.All[i];
+            var columns = _columns[i];
             var value = column.Unit.EndsWith("/s", StringComparison.Ordinal) ? Rate(columns, sample, previous)
                 : column.IsHighest ? Max(columns, sample.Values)
                 : Sum(columns, sample.Values);

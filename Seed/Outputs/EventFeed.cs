@@ -3,13 +3,13 @@ namespace ClusterMonitor.Seed.Outputs;
 /// <param name="Membership">Has the ledgers of nodes.</param>
 /// <param name="Checks">Has the ledgers of services.</param>
 /// <param name="Alerts">Has the book of alerts.</param>
-internal sealed record OutputLedgers(ICanTell Membership, ICanTell Checks, ICanTell Alerts);
+internal sealed record OutputEventSources(ICanTell Membership, ICanTell Checks, ICanTell Alerts);
 
 /// <summary>
 /// Reads the events that the other side has not confirmed from the seed's ledgers. These are the buffer while it is away; only marks are
 /// stored for an output.
 /// </summary>
-internal sealed class EventFeed(OutputSource source, OutputLedgers ledgers, OutputProgress progress, TimeProvider time)
+internal sealed class EventFeed(OutputSource source, OutputEventSources ledgers, OutputProgress progress, TimeProvider time)
 {
     private const string Node = "node:";
     private const string Service = "service:";
@@ -115,7 +115,7 @@ internal sealed class EventFeed(OutputSource source, OutputLedgers ledgers, Outp
 
         var news = answer.Alerts
             .Where(a => a.FiredMs >= Progress.SinceMs)
-            .SelectMany(a => AlertMark.After(Progress.Alerts.GetValueOrDefault(a.Id), a))
+            .SelectMany(a => AlertCheckpoint.After(Progress.Alerts.GetValueOrDefault(a.Id), a))
             .Select(n => OutputEvent.Of(n.Alert, n.Mark))
             .ToList();
         events.AddRange(news);

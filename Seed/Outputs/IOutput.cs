@@ -15,7 +15,7 @@ internal interface IOutput
     Task RunAsync(OutputRun run, CancellationToken token);
 
     /// <summary>Sends an empty message to test the settings.</summary>
-    Task TryAsync(Vault vault, CancellationToken token);
+    Task TryAsync(SecretRedactor vault, CancellationToken token);
 }
 
 /// <summary>A failure with a message for operators.</summary>

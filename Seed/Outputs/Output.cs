@@ -38,7 +38,7 @@ internal sealed record Output(string Name, IOutput Kind)
         if (!OutputCatalog.Types.TryGetValue(type, out var read))
         {
             throw fields.Wrong(
-                TypeKey, $"one of {string.Join(", ", OutputCatalog.Types.Keys)}{Nearest.Hint(type, OutputCatalog.Types.Keys)}");
+                TypeKey, $"one of {string.Join(", ", OutputCatalog.Types.Keys)}{DidYouMean.Hint(type, OutputCatalog.Types.Keys)}");
         }
 
         var output = new Output(name, read(fields, needs));

@@ -20,11 +20,11 @@ internal static class OutputCommand
 
     private static async Task<int> ListAsync(ProgramRun run)
     {
-        var book = OutputBook.In(run.Folder()).Read();
+        var book = OutputCheckpoints.In(run.Folder()).Read();
         foreach (var output in Read(run))
         {
             var state = book.Outputs.GetValueOrDefault(output.Name) is not { } known ? "no seed has used it yet"
-                : (known.Trouble.Length > 0 ? $"fails since {Words.Time(known.TroubleMs)} UTC: {known.Trouble}" : "works")
+                : (known.Trouble.Length > 0 ? $"fails since {TimestampFormat.Time(known.TroubleMs)} UTC: {known.Trouble}" : "works")
                     + (known.Dropped > 0 ? $"; {known.Dropped} samples dropped since the seed's start" : "");
             await run.PrintAsync($"{output.Name}  {output.Kind.Where}  {state}").ConfigureAwait(false);
         }
@@ -37,7 +37,8 @@ internal static class OutputCommand
         var all = Read(run);
         var output = all.FirstOrDefault(o => o.Name == name)
             ?? throw new UserError($"there is no output {name}; there is {string.Join(", ", all.Select(o => o.Name))}");
-        var (time, vault) = (run.Context.Time, new Vault(run.Context.Environment.GetValueOrDefault));
+        var time = run.Context.Time;
+        var vault = new SecretRedactor(run.Context.Environment.GetValueOrDefault);
         var began = time.GetTimestamp();
         using var patience = new CancellationTokenSource(s_patience, time);
         try

@@ -9,7 +9,7 @@ namespace ClusterMonitor.Seed.Outputs;
 internal sealed record OutputEvent(
     long TimeMs, string Subject, string Id, ImmutableArray<string> Topic, byte[] Json, Func<OutputProgress, OutputProgress> Confirm)
 {
-    public static OutputEvent Of(string subject, StateChanged change, ChangeMark mark, bool isService)
+    public static OutputEvent Of(string subject, StateChanged change, ChangeCheckpoint mark, bool isService)
     {
         var name = change.Name.Length > 0 ? change.Name : change.NodeId;
         var line = new EventLine(change.TimeMs, change.NodeId, name, change.From, change.To, change.Reason, Refused: false, isService);
@@ -18,15 +18,15 @@ internal sealed record OutputEvent(
             subject,
             $"{subject}:{mark.TimeMs}:{mark.Count}",
             [isService ? "service" : "node", change.To.Word(), name],
-            Encoding.UTF8.GetBytes(Client.Json.Text(new EventReport(line))),
+            Encoding.UTF8.GetBytes(Client.Json.Text(new EventDto(line))),
             progress => progress with { Changes = progress.Changes.SetItem(subject, mark) });
     }
 
-    public static OutputEvent Of(AlertInfo alert, AlertMark mark) => new(
+    public static OutputEvent Of(AlertInfo alert, AlertCheckpoint mark) => new(
         alert.ResolvedMs > 0 ? alert.ResolvedMs : alert.FiredMs,
         $"alert:{alert.Id}",
         $"alert:{alert.Id}:{mark.FiredMs}:{mark.Count}",
         ["alert", alert.State.Word(), alert.Severity.Word(), alert.Rule, alert.Node],
-        Encoding.UTF8.GetBytes(Client.Json.Text(new AlertReport(alert))),
+        Encoding.UTF8.GetBytes(Client.Json.Text(new AlertDto(alert))),
         progress => progress with { Alerts = progress.Alerts.SetItem(alert.Id, mark) });
 }

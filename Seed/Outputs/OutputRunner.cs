@@ -6,22 +6,22 @@ namespace ClusterMonitor.Seed.Outputs;
 /// <summary>The parts of the seed that outputs use.</summary>
 /// <param name="Door">Answers the questions of programs.</param>
 /// <param name="Fleet">Shows warnings to operators.</param>
-internal sealed record OutputNeeds(
-    OutputSource Source, OutputLedgers Ledgers, IActorRef Door, ICanTell Fleet, IBookStore<OutputBook> Book, ChannelDependencies Channels)
+internal sealed record OutputDependencies(
+    OutputSource Source, OutputEventSources Ledgers, IActorRef Door, ICanTell Fleet, IDocumentStore<OutputCheckpoints> Book, ChannelDependencies Channels)
 {
     /// <summary>Writes to the log; the first argument is true for a warning.</summary>
     public Action<bool, string> Log { get; init; } = (_, _) => { };
 
     /// <summary>From the first failure on.</summary>
-    public DoublingPause Pause { get; init; } = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
+    public ExponentialBackoff Pause { get; init; } = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
 }
 
 /// <summary>One attempt of an output, with its data.</summary>
-internal sealed class OutputRun(OutputRunner runner, Vault vault)
+internal sealed class OutputRun(OutputRunner runner, SecretRedactor vault)
 {
     private volatile string _degraded = "";
 
-    public Vault Vault => vault;
+    public SecretRedactor Vault => vault;
     public SampleFeed Samples => runner.Samples;
     public EventFeed Events => runner.Events;
     public TimeProvider Time => runner.Time;
@@ -50,13 +50,13 @@ internal sealed class OutputRunner
     private static readonly TimeSpan s_droppedSaveInterval = TimeSpan.FromSeconds(2);
     private readonly Lock _gate = new();
     private readonly Output _output;
-    private readonly OutputNeeds _needs;
+    private readonly OutputDependencies _needs;
     private string _trouble = "";
     private long _troubleMs;
     private int _failures;
     private long _savedDropped;
 
-    public OutputRunner(Output output, OutputNeeds needs)
+    public OutputRunner(Output output, OutputDependencies needs)
     {
         _output = output;
         _needs = needs;
@@ -90,10 +90,10 @@ internal sealed class OutputRunner
     public Task<object> AskAsync(object question, CancellationToken token) => _needs.Door.Ask<object>(question, s_patience, token);
 
     /// <param name="trouble">Empty: it works.</param>
-    public void Report(string trouble, Vault vault)
+    public void Report(string trouble, SecretRedactor vault)
     {
         _failures = trouble.Length == 0 ? 0 : _failures;
-        var text = Clean.Line(vault.Scrub(trouble), LongestReason);
+        var text = TextSanitizer.Line(vault.Scrub(trouble), LongestReason);
         if (text == _trouble)
         {
             return;
@@ -142,7 +142,7 @@ internal sealed class OutputRunner
 
     private async Task TryAsync(CancellationToken stop)
     {
-        var vault = new Vault(_needs.Channels.Environment);
+        var vault = new SecretRedactor(_needs.Channels.Environment);
         _failures++;
         Events.Restart();
         try

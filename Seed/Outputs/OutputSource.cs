@@ -26,7 +26,7 @@ internal sealed class OutputSource : ICanTell
             case NodeSampled sampled:
                 Change(sampled.NodeId, node => node with { Sampled = sampled });
                 break;
-            case StandingChanged change:
+            case NodeStatusChanged change:
                 Change(change.NodeId, node => node with
                 {
                     Identity = change.Identity ?? node.Identity,
@@ -36,7 +36,7 @@ internal sealed class OutputSource : ICanTell
             case NodeRemoved removed:
                 _nodes.TryRemove(removed.NodeId, out _);
                 break;
-            case ServiceStands service:
+            case ServiceStatusChanged service:
                 _services[service.Name] = service.Standing;
                 break;
         }

@@ -12,7 +12,8 @@ internal sealed record OutputSample(NodeIdentity Node, NodeSampled Newest, NodeS
     /// </summary>
     public double ValueOf(int column)
     {
-        var (metric, value) = (Newest.Schema.Descriptors[column], Newest.Sample.Values[column]);
+        var metric = Newest.Schema.Descriptors[column];
+        var value = Newest.Sample.Values[column];
         if (metric.Kind == MetricKind.Gauge || value == MetricValue.Missing)
         {
             return metric.ToDouble(value);

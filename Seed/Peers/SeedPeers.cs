@@ -16,7 +16,7 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
     /// </summary>
     private static readonly TimeSpan SpeakerPatience = TimeSpan.FromSeconds(10);
 
-    private readonly SeedFacts _self;
+    private readonly SeedIdentity _self;
     private readonly SeedList _seeds;
     private readonly PeersDependencies _needs;
     private readonly TimeProvider _clock;
@@ -31,7 +31,7 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
     private long _speakerHeardAt;
 
     /// <param name="seeds">All that are known; it is completed here.</param>
-    public SeedPeers(SeedFacts self, SeedList seeds, PeersDependencies needs, TimeProvider clock)
+    public SeedPeers(SeedIdentity self, SeedList seeds, PeersDependencies needs, TimeProvider clock)
     {
         _self = self;
         _seeds = seeds;
@@ -145,8 +145,8 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
 
         var oldest = _living.Values.OrderBy(p => p.StartedMs).ThenBy(p => p.Name, StringComparer.Ordinal).FirstOrDefault();
         var chosen = oldest is not null && (oldest.StartedMs, oldest.Name).CompareTo((_self.StartedMs, _self.Name)) < 0
-            ? new SpeakerChosen(oldest.Name, oldest.Speaks.Path.Address)
-            : new SpeakerChosen(_self.Name, null);
+            ? new LeaderElected(oldest.Name, oldest.Speaks.Path.Address)
+            : new LeaderElected(_self.Name, null);
         if (chosen.Name != _speaker)
         {
             _speaker = chosen.Name;

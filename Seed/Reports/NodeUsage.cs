@@ -22,7 +22,7 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
     private const double ToleranceBytes = 1e6;
 
     /// <summary>Reads a node's disks and traffic from its history of hours.</summary>
-    public static NodeUsage Of(NodePast past, long fromMs, long toMs, CancellationToken cancel)
+    public static NodeUsage Of(NodeHistoryReader past, long fromMs, long toMs, CancellationToken cancel)
     {
         var columns = past.Schemas
             .SelectMany(s => s.Descriptors)
@@ -37,7 +37,7 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
         // Counters grow from the last reading before.
         var begin = ArchiveTimes.Floor(fromMs, ArchiveTimes.HourMs);
         var end = ArchiveTimes.Floor(toMs + ArchiveTimes.HourMs - 1, ArchiveTimes.HourMs);
-        var series = columns.ConvertAll(c => new PastSeries(Columns(Key(c)), c) { WithReadings = c.Kind == MetricKind.Counter });
+        var series = columns.ConvertAll(c => new SeriesSelection(Columns(Key(c)), c) { WithReadings = c.Kind == MetricKind.Counter });
         var points = past.Read(series, begin - ArchiveTimes.HourMs, end, ArchiveTimes.HourMs, cancel);
         var read = columns.Zip(points).ToList();
         return new NodeUsage(
@@ -64,8 +64,11 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
     /// <returns>NaN: it was not read.</returns>
     public static double Growth(IReadOnlyList<HistoryPoint> hours, long fromMs, long toMs)
     {
-        var (sum, before, found) = (0.0, double.NaN, false);
-        var (beforeMs, excess) = (0L, 0.0);
+        var sum = 0.0;
+        var before = double.NaN;
+        var found = false;
+        var beforeMs = 0L;
+        var excess = 0.0;
         foreach (var hour in hours.Where(h => !double.IsNaN(h.Last)))
         {
             var hourEnd = hour.TimeMs + ArchiveTimes.HourMs;

@@ -33,7 +33,8 @@ internal static class ReportCommand
         verb.OnRun(run =>
         {
             var arguments = run.Arguments;
-            var (isWeek, isCsv) = (arguments.GetResult(week) is not null, arguments.GetResult(csv) is not null);
+            var isWeek = arguments.GetResult(week) is not null;
+            var isCsv = arguments.GetResult(csv) is not null;
             if (isWeek && arguments.GetValue(month) is not null)
             {
                 throw new UsageError("--month and --week exclude each other");
@@ -56,7 +57,7 @@ internal static class ReportCommand
     }
 
     /// <summary>The defaults of the options: those of the receiver's scheduled reports, if it has any settings for them.</summary>
-    private static ReportPlan PlanOf(ProgramRun run, string? receiver)
+    private static ReportSchedule PlanOf(ProgramRun run, string? receiver)
     {
         var fields = receiver is not null && File.Exists(run.RulesFile())
             && HoconFile.Read(run.RulesFile(), run.Context.Environment.GetValueOrDefault).Find(["receivers", receiver]) is HoconObject block
@@ -64,12 +65,13 @@ internal static class ReportCommand
             : null;
         return fields is not null && (fields.Has("report") || fields.Has("zone"))
             ? RuleSetReader.ReadReport(fields)
-            : new ReportPlan(ReportLength.Month, run.Context.Time.LocalTimeZone, DecimalComma: false);
+            : new ReportSchedule(ReportLength.Month, run.Context.Time.LocalTimeZone, DecimalComma: false);
     }
 
     private static ReportPeriod PeriodOf(ProgramRun run, ReportLength length, string? text, string zoneName, TimeZoneInfo defaultZone)
     {
-        var (time, zone) = (run.Context.Time, defaultZone);
+        var time = run.Context.Time;
+        var zone = defaultZone;
         if (zoneName.Length > 0 && !ReportPeriod.TryZone(zoneName, time.LocalTimeZone, out zone))
         {
             throw new UsageError($"--zone is \"{zoneName}\"; it must be a time zone such as Europe/Berlin");

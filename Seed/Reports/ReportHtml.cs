@@ -39,7 +39,7 @@ internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int m
             <body style="{Body}">
             <div role="main" style="max-width:720px;margin:0 auto">{links}
             <h1 style="font-size:22px;margin:0 0 2px">Report about {Text(period.Name)}</h1>
-            <p style="margin:0 0 14px;{Grey}">{ReportWords.Range(report, Zone)}</p>
+            <p style="margin:0 0 14px;{Grey}">{ReportFormatter.Range(report, Zone)}</p>
 
             """);
         Summary("node", report.Nodes);
@@ -51,32 +51,32 @@ internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int m
 
         List("Availability", _parts.Down, ["Name", "Down", "Available", "Each day"], t =>
             [
-                Text(t.Name), $"{Length(t.DownMs)}<br>{Small(ReportWords.Count(t.Outages, "outage"))}",
-                ReportWords.Percent(ReportWords.Availability(t)), Days([.. t.Days], 3),
+                Text(t.Name), $"{Length(t.DownMs)}<br>{Small(ReportFormatter.Count(t.Outages, "outage"))}",
+                ReportFormatter.Percent(ReportFormatter.Availability(t)), Days([.. t.Days], 3),
             ],
             "Nothing was down.");
         List("Longest outages", _parts.Outages, ["Name", "Lasted", "Began"], o =>
             [
                 Text(o.Name), Length(o.ToMs - o.FromMs) + (o.Lasts ? report.Lasts ? ", still down" : ", and on" : ""),
-                $"{ReportWords.ShortTime(o.FromMs, Zone)}<br>{Small(o.Reason)}",
+                $"{ReportFormatter.ShortTime(o.FromMs, Zone)}<br>{Small(o.Reason)}",
             ]);
         List("Alerts", _parts.Rules, ["Rule", "Severity", "Alerts", "On", "Longest"], r =>
             [Text(r.Rule), ((Severity)r.Severity).Word(), $"{r.Alerts:N0}", $"{r.Nodes:N0}", Length(r.LongestMs)], "There were no alerts.");
         List("Disks that fill", _parts.Disks, ["Node", "Disk", "Used", "Full"], d =>
-            [Text(d.Node), Text(d.Mountpoint), Bar(d.Used), ReportWords.Full(d, Zone)],
+            [Text(d.Node), Text(d.Mountpoint), Bar(d.Used), ReportFormatter.Full(d, Zone)],
             "None will be full within a year.");
         if (_parts.HasQuotas)
         {
             List("Traffic against the quota", _parts.Traffic, ["Node", "Counted", "Quota", "Used"], n =>
                 [
-                    Text(n.Name), ReportWords.Bytes(n.CountedBytes), ReportWords.Bytes(n.QuotaBytes),
+                    Text(n.Name), ReportFormatter.Bytes(n.CountedBytes), ReportFormatter.Bytes(n.QuotaBytes),
                     Bar(n.CountedBytes / n.QuotaBytes),
                 ]);
         }
         else
         {
             List("Most traffic", _parts.Traffic, ["Node", "Received", "Sent"], n =>
-                [Text(n.Name), ReportWords.Bytes(n.ReceivedBytes), ReportWords.Bytes(n.SentBytes)]);
+                [Text(n.Name), ReportFormatter.Bytes(n.ReceivedBytes), ReportFormatter.Bytes(n.SentBytes)]);
         }
 
         return _html.Append("</div></body></html>\n").ToString();
@@ -92,8 +92,8 @@ internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int m
         _html.Append(
             $"""
             <table role="presentation" cellpadding="0" cellspacing="0" width="100%" style="margin:0 0 10px"><tr>
-            <td style="{Number}">{ReportWords.Percent(ReportWords.Availability(things))}</td>
-            <td width="100%" style="{Grey}">{ReportWords.Counts(things, what)}</td>
+            <td style="{Number}">{ReportFormatter.Percent(ReportFormatter.Availability(things))}</td>
+            <td width="100%" style="{Grey}">{ReportFormatter.Counts(things, what)}</td>
             </tr></table>
             {Days(ReportParts.Days(things), 0)}
 
@@ -112,7 +112,7 @@ internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int m
         foreach (var (i, share) in days.Index())
         {
             var colour = double.IsNaN(share) ? None : share >= 0.99999 ? Good : share >= 0.99 ? Fair : Bad;
-            var title = $"{period.First.AddDays(i).ToString("d MMM", CultureInfo.InvariantCulture)}: {ReportWords.Percent(share)}";
+            var title = $"{period.First.AddDays(i).ToString("d MMM", CultureInfo.InvariantCulture)}: {ReportFormatter.Percent(share)}";
             html.Append(width == 0
                 ? $"<td height=\"22\" bgcolor=\"{colour}\" title=\"{title}\">&nbsp;</td>"
                 : $"<td width=\"{width}\" height=\"14\" bgcolor=\"{colour}\" title=\"{title}\">&nbsp;</td>");
@@ -191,7 +191,7 @@ internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int m
         }
     }
 
-    private static string Length(long ms) => ReportWords.Length(ms).Replace(" ", "&nbsp;", StringComparison.Ordinal);
+    private static string Length(long ms) => ReportFormatter.Length(ms).Replace(" ", "&nbsp;", StringComparison.Ordinal);
 
     private static string Small(string text) => $"<span style=\"font-size:12px;{Grey}\">{Text(text)}</span>";
 

@@ -14,9 +14,9 @@ internal static class ReportMail
     {
         var period = PeriodOf(report, local);
         var outages = report.Nodes.Concat(report.Services).Sum(t => t.Outages);
-        var share = ReportWords.Percent(ReportWords.Availability(report.Nodes.Concat(report.Services)));
+        var share = ReportFormatter.Percent(ReportFormatter.Availability(report.Nodes.Concat(report.Services)));
         return new WrittenReport(
-            $"Report about {period.Name}: {share} available, {ReportWords.Count(outages, "outage")}",
+            $"Report about {period.Name}: {share} available, {ReportFormatter.Count(outages, "outage")}",
             new ReportText(report, period, MostOfMail).Write(),
             new ReportHtml(report, period, MostOfMail).Write(),
             new ReportSheets(report, period.Zone, decimalComma).All());

@@ -38,28 +38,28 @@ internal sealed class ReportParts(ReportAnswer report, int most)
 
         if (report.Lasts)
         {
-            yield return $"The period is not over: this is up to {ReportWords.Time(report.ToMs, zone)}.";
+            yield return $"The period is not over: this is up to {ReportFormatter.Time(report.ToMs, zone)}.";
         }
 
         if (report.Nodes.Count > 0 && report.Nodes.Max(n => n.UnwatchedMs) is > 60_000 and var unwatched)
         {
-            yield return $"Up to {ReportWords.Length(unwatched)} were not watched by any seed; they count neither as up nor as down.";
+            yield return $"Up to {ReportFormatter.Length(unwatched)} were not watched by any seed; they count neither as up nor as down.";
         }
 
         if (report.AlertsFromMs > 0)
         {
-            yield return $"Alerts before {ReportWords.Time(report.AlertsFromMs, zone)} are no longer known.";
+            yield return $"Alerts before {ReportFormatter.Time(report.AlertsFromMs, zone)} are no longer known.";
         }
 
         if (report.OutagesLeftOut > 0)
         {
-            yield return ReportWords.OutagesLeftOut(report);
+            yield return ReportFormatter.OutagesLeftOut(report);
         }
 
         if (report.NodesWithoutHistory > 0)
         {
             yield return
-                $"The history of {ReportWords.Count(report.NodesWithoutHistory, "node")} has nothing about disks and traffic.";
+                $"The history of {ReportFormatter.Count(report.NodesWithoutHistory, "node")} has nothing about disks and traffic.";
         }
     }
 

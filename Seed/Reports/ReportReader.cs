@@ -19,13 +19,14 @@ internal sealed class ReportReader(ReportSources sources)
     public async Task<ReportAnswer> ReadAsync(ReportPeriod period, ImmutableArray<TrafficQuota> quotas)
     {
         var nowMs = sources.Clock.GetUtcNow().ToUnixTimeMilliseconds();
-        var (fromMs, toMs) = (period.FromMs, Math.Min(period.ToMs, nowMs));
+        var fromMs = period.FromMs;
+        var toMs = Math.Min(period.ToMs, nowMs);
         if (fromMs >= toMs)
         {
             throw QueryRefusedException.Because(QueryRefusal.BadRange, $"{period.Name} has not begun");
         }
 
-        var (nodes, services) = await LivesAsync(new LivesQuery(fromMs, toMs)).ConfigureAwait(false);
+        var (nodes, services) = await LivesAsync(new StateTimelinesQuery(fromMs, toMs)).ConfigureAwait(false);
         var alerts = await AskAsync<AlertsAnswer>(
             sources.Alerts, new AlertsQuery { FromMs = 0, ToMs = nowMs + 1, Limit = int.MaxValue }).ConfigureAwait(false);
         var there = nodes.Lives.Where(l => l.Spans.Count > 0).ToList();
@@ -62,20 +63,20 @@ internal sealed class ReportReader(ReportSources sources)
     public async Task<ServicesPast> ReadAsync(ServicesQuery query)
     {
         var nowMs = sources.Clock.GetUtcNow().ToUnixTimeMilliseconds();
-        var (nodes, checks) = await LivesAsync(new LivesQuery(0, nowMs, AsThen: true)).ConfigureAwait(false);
-        return ServiceTimes.Read(query, nodes.Lives, checks.Lives, nowMs);
+        var (nodes, checks) = await LivesAsync(new StateTimelinesQuery(0, nowMs, AsThen: true)).ConfigureAwait(false);
+        return ServiceUptime.Read(query, nodes.Lives, checks.Lives, nowMs);
     }
 
-    private async Task<(FleetLives Nodes, FleetLives Services)> LivesAsync(LivesQuery query) => (
-        await AskAsync<FleetLives>(sources.Membership, query).ConfigureAwait(false),
-        await AskAsync<FleetLives>(sources.Checks, query).ConfigureAwait(false));
+    private async Task<(StateTimelines Nodes, StateTimelines Services)> LivesAsync(StateTimelinesQuery query) => (
+        await AskAsync<StateTimelines>(sources.Membership, query).ConfigureAwait(false),
+        await AskAsync<StateTimelines>(sources.Checks, query).ConfigureAwait(false));
 
     private static IEnumerable<ReportedThing> Things(
-        IReadOnlyList<Life> lives, List<long> days, List<ReportedOutage> outages, bool isService)
+        IReadOnlyList<StateTimeline> lives, List<long> days, List<ReportedOutage> outages, bool isService)
     {
         foreach (var life in lives.Where(l => l.Spans.Count > 0).OrderBy(l => l.Name, NaturalOrder.Comparer))
         {
-            var time = new WatchedTime(life, days);
+            var time = new UptimeCalculator(life, days);
             foreach (var outage in time.MergedOutages)
             {
                 outage.Service = isService;
@@ -92,7 +93,7 @@ internal sealed class ReportReader(ReportSources sources)
         var days = new List<long>();
         for (var day = period.First; day < period.End; day = day.AddDays(1))
         {
-            if (Moments.BeginOf(day, period.Zone).ToUnixTimeMilliseconds() is var begin && begin < toMs)
+            if (TimeParser.BeginOf(day, period.Zone).ToUnixTimeMilliseconds() is var begin && begin < toMs)
             {
                 days.Add(begin);
             }
@@ -103,7 +104,7 @@ internal sealed class ReportReader(ReportSources sources)
     }
 
     private static void AddUsage(
-        ReportAnswer answer, List<Life> lives, IReadOnlyDictionary<string, NodeUsage> usage, ImmutableArray<TrafficQuota> quotas)
+        ReportAnswer answer, List<StateTimeline> lives, IReadOnlyDictionary<string, NodeUsage> usage, ImmutableArray<TrafficQuota> quotas)
     {
         var names = lives.ToDictionary(l => l.Name, l => l.Id, StringComparer.Ordinal);
         var disks = new List<ReportedDisk>();
@@ -129,9 +130,9 @@ internal sealed class ReportReader(ReportSources sources)
         answer.Disks.Add(disks.OrderBy(d => d.FullMs == 0 ? long.MaxValue : d.FullMs).ThenByDescending(d => d.Used));
     }
 
-    private static void AddAlerts(ReportAnswer answer, IReadOnlyList<AlertInfo> known, IReadOnlyList<Life> nodes)
+    private static void AddAlerts(ReportAnswer answer, IReadOnlyList<AlertInfo> known, IReadOnlyList<StateTimeline> nodes)
     {
-        if (known.Count >= Alerts.Life.AlertBook.MostOver && known.Min(a => a.FiredMs) is var oldest && oldest > answer.FromMs)
+        if (known.Count >= Alerts.Life.AlertsState.MostOver && known.Min(a => a.FiredMs) is var oldest && oldest > answer.FromMs)
         {
             answer.AlertsFromMs = oldest;
         }

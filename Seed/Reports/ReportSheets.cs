@@ -41,7 +41,7 @@ internal sealed class ReportSheets(ReportAnswer report, TimeZoneInfo zone, bool 
         {
             yield return
             [
-                thing.Name, kind, Round(ReportWords.Availability(thing) * 100, 4), Minutes(thing.UpMs), Minutes(thing.DownMs),
+                thing.Name, kind, Round(ReportFormatter.Availability(thing) * 100, 4), Minutes(thing.UpMs), Minutes(thing.DownMs),
                 Minutes(thing.MaintenanceMs), Minutes(thing.OffMs), Minutes(thing.UnwatchedMs), thing.Outages, Minutes(thing.LongestMs),
                 thing.Alerts, Gigabytes(thing.ReceivedBytes), Gigabytes(thing.SentBytes),
                 thing.QuotaBytes == 0 ? "" : Gigabytes(thing.QuotaBytes), thing.QuotaBytes == 0 ? "" : Gigabytes(thing.CountedBytes),
@@ -56,14 +56,14 @@ internal sealed class ReportSheets(ReportAnswer report, TimeZoneInfo zone, bool 
         {
             yield return
             [
-                o.Name, o.Service ? "service" : "node", ReportWords.Time(o.FromMs, zone), ReportWords.Time(o.ToMs, zone),
+                o.Name, o.Service ? "service" : "node", ReportFormatter.Time(o.FromMs, zone), ReportFormatter.Time(o.ToMs, zone),
                 Minutes(o.ToMs - o.FromMs), o.Lasts ? "yes" : "no", o.Reason,
             ];
         }
 
         if (report.OutagesLeftOut > 0)
         {
-            yield return ["", "note", "", "", "", "", ReportWords.OutagesLeftOut(report)];
+            yield return ["", "note", "", "", "", "", ReportFormatter.OutagesLeftOut(report)];
         }
     }
 
@@ -75,7 +75,7 @@ internal sealed class ReportSheets(ReportAnswer report, TimeZoneInfo zone, bool 
             yield return
             [
                 d.Node, d.Mountpoint, Round(d.Used * 100, 1), Round(d.Before * 100, 1),
-                d.FullMs == 0 ? "" : ReportWords.Day(d.FullMs, zone),
+                d.FullMs == 0 ? "" : ReportFormatter.Day(d.FullMs, zone),
             ];
         }
     }

@@ -15,7 +15,7 @@ internal sealed class ReportText(ReportAnswer report, ReportPeriod period, int m
     public string Write()
     {
         _text.Append($"Report about {period.Name}\n");
-        _text.Append($"{ReportWords.Range(report, Zone)}\n\n");
+        _text.Append($"{ReportFormatter.Range(report, Zone)}\n\n");
         Summary("node", report.Nodes);
         Summary("service", report.Services);
         foreach (var remark in _parts.Remarks(Zone))
@@ -25,30 +25,30 @@ internal sealed class ReportText(ReportAnswer report, ReportPeriod period, int m
 
         List("Availability", _parts.Down, t =>
             [
-                t.Name, $"down {ReportWords.Length(t.DownMs)}", ReportWords.Percent(ReportWords.Availability(t)),
-                ReportWords.Count(t.Outages, "outage"),
+                t.Name, $"down {ReportFormatter.Length(t.DownMs)}", ReportFormatter.Percent(ReportFormatter.Availability(t)),
+                ReportFormatter.Count(t.Outages, "outage"),
             ]);
         List("Longest outages", _parts.Outages, o =>
-            [o.Name, ReportWords.ShortTime(o.FromMs, Zone), ReportWords.Length(o.ToMs - o.FromMs) + (o.Lasts ? ", and on" : ""), o.Reason]);
+            [o.Name, ReportFormatter.ShortTime(o.FromMs, Zone), ReportFormatter.Length(o.ToMs - o.FromMs) + (o.Lasts ? ", and on" : ""), o.Reason]);
         List("Alerts", _parts.Rules, r =>
-            [r.Rule, ((Severity)r.Severity).Word(), $"{r.Alerts:N0}", $"longest {ReportWords.Length(r.LongestMs)}"]);
+            [r.Rule, ((Severity)r.Severity).Word(), $"{r.Alerts:N0}", $"longest {ReportFormatter.Length(r.LongestMs)}"]);
         List("Disks that fill", _parts.Disks, d =>
             [
                 d.Node, d.Mountpoint, $"{d.Used:0%}",
-                $"full: {ReportWords.Full(d, Zone)}",
+                $"full: {ReportFormatter.Full(d, Zone)}",
             ]);
         if (_parts.HasQuotas)
         {
             List("Traffic against the quota", _parts.Traffic, n =>
                 [
-                    n.Name, $"{ReportWords.Bytes(n.CountedBytes)} of {ReportWords.Bytes(n.QuotaBytes)}",
+                    n.Name, $"{ReportFormatter.Bytes(n.CountedBytes)} of {ReportFormatter.Bytes(n.QuotaBytes)}",
                     double.IsNaN(n.CountedBytes) ? "" : $"{n.CountedBytes / n.QuotaBytes:0%}",
                 ]);
         }
         else
         {
             List("Most traffic", _parts.Traffic, n =>
-                [n.Name, $"received {ReportWords.Bytes(n.ReceivedBytes)}", $"sent {ReportWords.Bytes(n.SentBytes)}"]);
+                [n.Name, $"received {ReportFormatter.Bytes(n.ReceivedBytes)}", $"sent {ReportFormatter.Bytes(n.SentBytes)}"]);
         }
 
         return _text.ToString();
@@ -58,7 +58,7 @@ internal sealed class ReportText(ReportAnswer report, ReportPeriod period, int m
     {
         if (things.Count > 0)
         {
-            _text.Append($"{ReportWords.Percent(ReportWords.Availability(things))} available: {ReportWords.Counts(things, what)}\n");
+            _text.Append($"{ReportFormatter.Percent(ReportFormatter.Availability(things))} available: {ReportFormatter.Counts(things, what)}\n");
         }
     }
 
@@ -70,7 +70,7 @@ internal sealed class ReportText(ReportAnswer report, ReportPeriod period, int m
         }
 
         _text.Append($"\n{title}\n");
-        var rows = list.Rows.Select(r => Array.ConvertAll(cells(r), c => Clean.Line(c, LongestCell))).ToList();
+        var rows = list.Rows.Select(r => Array.ConvertAll(cells(r), c => TextSanitizer.Line(c, LongestCell))).ToList();
         var widths = rows[0].Select((_, i) => rows.Max(r => r[i].Length)).ToArray();
         foreach (var row in rows)
         {

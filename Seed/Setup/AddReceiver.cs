@@ -16,7 +16,7 @@ internal sealed class AddReceiver
     private readonly string _name;
     private readonly ChannelDependencies _needs;
     private readonly Dictionary<string, string> _secrets = new(StringComparer.Ordinal);
-    private readonly List<(ChannelQuestion Question, string Answer)> _answers = [];
+    private readonly List<(ChannelField Question, string Answer)> _answers = [];
 
     private AddReceiver(ProgramRun run, string type, string name)
     {
@@ -51,7 +51,7 @@ internal sealed class AddReceiver
         }
     }
 
-    private async Task<int> RunAsync(Func<ChannelQuestion, string?> option)
+    private async Task<int> RunAsync(Func<ChannelField, string?> option)
     {
         var file = new RulesFileWriter(_run.RulesFile(), Variable, _needs);
         file.CheckFree("receivers", _name);
@@ -86,7 +86,7 @@ internal sealed class AddReceiver
         var rules = Write(file);
         var isUsed = rules.Routes.Any(route => route.Steps.Any(step => step.Receivers.Contains(_name)));
         var line = $"{_name} is in {_run.RulesFile()}, {(isUsed ? "and gets alerts from now on" : "but no route leads to it yet")}";
-        await _run.Context.Out.WriteLineAsync(Printable.Escape(line)).ConfigureAwait(false);
+        await _run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
         return ExitCodes.Done;
     }
 
@@ -109,7 +109,7 @@ internal sealed class AddReceiver
         Origin("type"));
 
     /// <returns>The answer; empty: none, which only an optional question may have.</returns>
-    private string Ask(ChannelQuestion question)
+    private string Ask(ChannelField question)
     {
         if (question.IsAsked && _run.Context.Terminals.Input)
         {
@@ -124,12 +124,12 @@ internal sealed class AddReceiver
         return question.IsOptional ? "" : throw new UsageError($"a receiver of type {_type} needs --{question.Key}: {question.Text}");
     }
 
-    private async Task<string> FindChatAsync(ChannelQuestion question)
+    private async Task<string> FindChatAsync(ChannelField question)
     {
         var answers = _answers.ToDictionary(a => a.Question.Key, a => a.Answer, StringComparer.Ordinal);
         var server = WebAddress.TryParse(answers.GetValueOrDefault("url", TelegramChannel.PublicServer))
             ?? throw new UsageError($"--url must be {WebAddress.Hint}");
-        var vault = new Vault(_needs.Environment);
+        var vault = new SecretRedactor(_needs.Environment);
         var bot = new WebAddress(server, null).Reveal(vault, $"bot{vault.Reveal(new Secret(answers["token"]))}/");
         var error = _run.Context.Error;
         var chats = await TelegramChat
@@ -137,7 +137,7 @@ internal sealed class AddReceiver
             .ConfigureAwait(false);
         if (chats is [var only])
         {
-            await error.WriteLineAsync(Printable.Escape($"Using the chat \"{only.Name}\" ({only.Id}).")).ConfigureAwait(false);
+            await error.WriteLineAsync(ControlCharEscaper.Escape($"Using the chat \"{only.Name}\" ({only.Id}).")).ConfigureAwait(false);
             return only.Id;
         }
 
@@ -145,7 +145,7 @@ internal sealed class AddReceiver
             .ConfigureAwait(false);
         foreach (var chat in chats)
         {
-            await error.WriteLineAsync(Printable.Escape($"{chat.Id}  {chat.Name}")).ConfigureAwait(false);
+            await error.WriteLineAsync(ControlCharEscaper.Escape($"{chat.Id}  {chat.Name}")).ConfigureAwait(false);
         }
 
         return Ask(question);

@@ -42,7 +42,7 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
         {
             throw new UserError(names.Count == 0
                 ? $"{path} has no {group}"
-                : $"{path} has no {group}.{name}; it has {string.Join(", ", names)}{Nearest.Hint(name, names)}");
+                : $"{path} has no {group}.{name}; it has {string.Join(", ", names)}{DidYouMean.Hint(name, names)}");
         }
     }
 
@@ -60,7 +60,7 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
     {
         try
         {
-            var rules = SharedFile.Add(path, Beginning, lines(), proposed => new RulesFile(proposed, environment, channels).Read());
+            var rules = ConfigFileEditor.Add(path, Beginning, lines(), proposed => new RulesFile(proposed, environment, channels).Read());
             foreach (var (file, secret) in secrets ?? ImmutableDictionary<string, string>.Empty)
             {
                 FileModes.WriteAtomically(file, Encoding.UTF8.GetBytes($"{secret}\n"), FileModes.OwnerFile);

@@ -15,7 +15,7 @@ internal sealed record TelegramChat(string Id, string Name)
     /// <param name="prompt">Asks the user to write. Messages from before that are ignored: anybody may have sent them.</param>
     /// <exception cref="UserError">Telegram refuses the token, or can't be reached.</exception>
     public static async Task<IReadOnlyList<TelegramChat>> FindAsync(
-        Uri bot, Vault vault, Func<string, string?> environment, Func<Task> prompt)
+        Uri bot, SecretRedactor vault, Func<string, string?> environment, Func<Task> prompt)
     {
         using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, Proxy = new WebProxies(environment) };
         using var client = new HttpClient(handler);

@@ -22,7 +22,7 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
     /// <summary>Links bring something each half second; only who is later is worth a word.</summary>
     private const long SilentMs = 1_000;
 
-    private readonly SeedFacts _self;
+    private readonly SeedIdentity _self;
     private readonly IActorRef _singleton;
     private readonly Props _listener;
     private readonly IPeerEvidence _links;
@@ -43,7 +43,7 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
     /// <param name="files">Settings that should be the same on all seeds.</param>
     /// <param name="ownNode">Name of this seed's machine.</param>
     public AgentProxies(
-        SeedFacts self,
+        SeedIdentity self,
         IActorRef singleton,
         IActorRef region,
         Props listener,
@@ -62,10 +62,11 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
         _health = health;
         _down = down;
         _clock = clock;
-        var (system, moves) = (Context.System, new AgentMoves(clock));
+        var system = Context.System;
+        var moves = new AgentMoves(clock);
         Receive<NodeHello>(hello =>
         {
-            if (HelloRules.Problem(hello) is { } problem)
+            if (HelloValidator.Problem(hello) is { } problem)
             {
                 Sender.Tell(new HelloRefused { Reason = HelloRefusal.Invalid, Text = problem }, Self);
                 return;
@@ -104,7 +105,7 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
         Receive<ReadyQuery>(_ => Sender.Tell(new JournalWritable(health.IsReady), Self));
         Receive<WarningRaised>(warning => _warnings[warning.Source] = warning.Text);
         Receive<HistorySized>(sized => _history = sized);
-        Receive<WhoIsConnected>(_ =>
+        Receive<GetConnectedPeers>(_ =>
         {
             var linked = _agents.Values.Where(a => a.EndedAt is null && a.Name != ownNode);
             Sender.Tell(new ConnectedPeers([.. linked.Select(a => a.Name).Order(StringComparer.Ordinal)], []), Self);
@@ -137,9 +138,9 @@ internal sealed class AgentProxies : ReceiveActor, IWithTimers
 
     private void News()
     {
-        Receive<MemberNews>(n => Pass(n.Address, new AgentNews { Status = (int)n.Status }));
-        Receive<ReachabilityNews>(n => Pass(n.Address, new AgentNews { Reachable = n.IsReachable }));
-        Receive<LinkNews>(n =>
+        Receive<MemberStatusChanged>(n => Pass(n.Address, new AgentNews { Status = (int)n.Status }));
+        Receive<ReachabilityChanged>(n => Pass(n.Address, new AgentNews { Reachable = n.IsReachable }));
+        Receive<LinkStateChanged>(n =>
         {
             if (!n.StartsAnew)
             {

@@ -23,7 +23,7 @@ internal sealed class AgentProxy : ReceiveActor
 
     /// <param name="self">As agents know the seed: they join its clusters, and notice when its process is another one.</param>
     /// <param name="moves">Shared by the proxies of this seed.</param>
-    public AgentProxy(string nodeId, SeedFacts self, IActorRef singleton, IActorRef region, AgentMoves moves)
+    public AgentProxy(string nodeId, SeedIdentity self, IActorRef singleton, IActorRef region, AgentMoves moves)
     {
         Receive<NodeHello>(hello =>
         {

@@ -31,10 +31,10 @@ internal sealed class LocalNodes : ReceiveActor
             }
         });
         Receive<NodeRemoved>(removed => archivist.Tell(removed, Self));
-        Receive<NodeIdsWanted>(_ => Sender.Tell(new NodeIds([.. _nodes.Keys]), Self));
-        Receive<CompactionWanted>(wanted => Forward(wanted.NodeId, wanted, new NodeMoved(wanted.NodeId)));
+        Receive<GetNodeIds>(_ => Sender.Tell(new NodeIds([.. _nodes.Keys]), Self));
+        Receive<GetCompactionLimit>(wanted => Forward(wanted.NodeId, wanted, new NodeMoved(wanted.NodeId)));
         Receive<Compacted>(compacted => _nodes.GetValueOrDefault(compacted.NodeId)?.Forward(compacted));
-        Receive<HistoryWanted>(wanted => Forward(wanted.NodeId, wanted, Moved));
+        Receive<GetHistoryContext>(wanted => Forward(wanted.NodeId, wanted, Moved));
         Receive<InstantWanted>(wanted => history.AtAsync([.. wanted.NodeIds.Where(_nodes.ContainsKey)], wanted.TimeMs).PipeTo(
             Sender, Self, Seen, e => new QueryRefused { Text = e.Message }));
     }

@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Sharding;
 internal static class NodeWire
 {
     /// <summary>The number of the request is left out: the node's actor gives it another one.</summary>
-    public static NodeOrder Of(AgentAsked asked) => asked.Wanted(0) switch
+    public static NodeOrder Of(AgentRequest asked) => asked.Wanted(0) switch
     {
         ProcessesWanted wanted => new NodeOrder { Processes = wanted },
         WorkloadsWanted wanted => new NodeOrder { Workloads = wanted },
@@ -17,21 +17,21 @@ internal static class NodeWire
         var other => throw new ArgumentException($"no order has a {other.GetType().Name}", nameof(asked)),
     };
 
-    public static AgentAsked Read(string nodeId, NodeOrder order) => order.OrderCase switch
+    public static AgentRequest Read(string nodeId, NodeOrder order) => order.OrderCase switch
     {
-        NodeOrder.OrderOneofCase.Processes => new AgentAsked(nodeId, ask => new ProcessesWanted { Ask = ask }),
-        NodeOrder.OrderOneofCase.Workloads => new AgentAsked(nodeId, ask => new WorkloadsWanted { Ask = ask, Kind = order.Workloads.Kind })
+        NodeOrder.OrderOneofCase.Processes => new AgentRequest(nodeId, ask => new ProcessesWanted { Ask = ask }),
+        NodeOrder.OrderOneofCase.Workloads => new AgentRequest(nodeId, ask => new WorkloadsWanted { Ask = ask, Kind = order.Workloads.Kind })
         {
-            CanAnswer = AgentAsked.HasWorkloads,
+            CanAnswer = AgentRequest.HasWorkloads,
         },
-        NodeOrder.OrderOneofCase.Action => new AgentAsked(nodeId, ask => new ActionAsked(order.Action) { Ask = ask })
+        NodeOrder.OrderOneofCase.Action => new AgentRequest(nodeId, ask => new ActionAsked(order.Action) { Ask = ask })
         {
-            CanAnswer = AgentAsked.HasActions,
+            CanAnswer = AgentRequest.HasActions,
         },
-        _ => new AgentAsked(nodeId, ask => new JobReported { Ask = ask, Run = order.Job.Run }) { CanAnswer = AgentAsked.HasWorkloads },
+        _ => new AgentRequest(nodeId, ask => new JobReported { Ask = ask, Run = order.Job.Run }) { CanAnswer = AgentRequest.HasWorkloads },
     };
 
-    /// <param name="found">What the aggregate answered to <see cref="HistoryWanted"/>.</param>
+    /// <param name="found">What the aggregate answered to <see cref="GetHistoryContext"/>.</param>
     public static HistoryPlaces Of(HistoryNeeded needed, object found)
     {
         var places = new HistoryPlaces { Ask = needed.Ask };

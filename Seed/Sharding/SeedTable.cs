@@ -79,7 +79,7 @@ internal sealed class SeedTable(HistoryDatabase database)
             };
         }
 
-        HistoryDatabase.Execute(connection, BookRow<IBook>.Table);
+        HistoryDatabase.Execute(connection, SqlDocumentStore<IVersionedDocument>.Table);
         Change(connection, "DELETE FROM seed_member WHERE address = @address OR heard < clock_timestamp() - interval '1 day'", seed);
         Change(connection, "INSERT INTO seed_member(address, name, uid, heard) VALUES (@address, @name, @uid, clock_timestamp())", seed);
         return true;

@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Sharding;
 /// <param name="Journal">The database that all seeds share.</param>
 /// <param name="Local">Knows the node actors of this seed.</param>
 /// <param name="Samples">Sends their live samples to the singleton.</param>
-internal sealed record ShardedNodes(NodesSettings Settings, INodeJournal Journal, IActorRef Local, IActorRef Samples, TimeProvider Clock)
+internal sealed record ShardedNodeDependencies(NodesSettings Settings, INodeJournal Journal, IActorRef Local, IActorRef Samples, TimeProvider Clock)
 {
     public SchemaPool Schemas { get; } = new();
 
@@ -18,16 +18,16 @@ internal sealed record ShardedNodes(NodesSettings Settings, INodeJournal Journal
 
 /// <summary>
 /// The actor of a node, on whichever seed Akka.Cluster.Sharding has put it. The work is done by the <see cref="NodeAggregate"/> below it;
-/// this one translates between that and the singleton, where a <see cref="NodeStandIn"/> speaks for the registry.
+/// this one translates between that and the singleton, where a <see cref="ShardedNodeProxy"/> speaks for the registry.
 /// </summary>
 internal sealed class ShardedNode : ReceiveActor
 {
-    private readonly ShardedNodes _around;
+    private readonly ShardedNodeDependencies _around;
     private readonly IActorRef _node;
     private IActorRef _registry = ActorRefs.Nobody;
     private bool _isReadable;
 
-    public ShardedNode(string nodeId, ShardedNodes around, HistoryReader history)
+    public ShardedNode(string nodeId, ShardedNodeDependencies around, HistoryReader history)
     {
         _around = around;
         var needs = new NodesDependencies(ActorRefs.Nobody, Self, around.Journal, around.Clock) { Checks = Self };
@@ -57,7 +57,7 @@ internal sealed class ShardedNode : ReceiveActor
         Receive<NodeReady>(ready => _registry.Tell(new NodeNews { Ready = ready.Wrote }, Self));
         Receive<NodeFailed>(failed => _registry.Tell(
             new NodeNews { Trouble = new NodeTrouble { Writing = failed.Writing, Why = failed.Why } }, Self));
-        Receive<AgentGreeted>(greeted => _registry.Tell(
+        Receive<AgentHandshakeCompleted>(greeted => _registry.Tell(
             new NodeNews { Greeted = Akka.Serialization.Serialization.SerializedActorPath(greeted.Agent) }, Self));
     }
 
@@ -117,7 +117,7 @@ internal sealed class ShardedNode : ReceiveActor
     private void FindHistory(HistoryNeeded needed)
     {
         // The aggregate answers when its journal is read, which may take a while.
-        _node.Ask<object>(new HistoryWanted(Self.Path.Name, needed.FromMs, needed.ToMs), TimeSpan.FromSeconds(5)).PipeTo(
+        _node.Ask<object>(new GetHistoryContext(Self.Path.Name, needed.FromMs, needed.ToMs), TimeSpan.FromSeconds(5)).PipeTo(
             Sender,
             Self,
             found => new NodeNews { History = NodeWire.Of(needed, found) },

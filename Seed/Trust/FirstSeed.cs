@@ -35,7 +35,7 @@ internal sealed class FirstSeed(ActorSystem system, DataFolder folder)
     {
         try
         {
-            var registrar = await SeedActorPaths.FindAsync(system, seed, RenewalPlan.DoorName).ConfigureAwait(false);
+            var registrar = await SeedActorPaths.FindAsync(system, seed, RenewalOptions.DoorName).ConfigureAwait(false);
             return await system.ActorSelection(registrar).Ask<CertificateIssued>(wanted, Patience).ConfigureAwait(false);
         }
         catch (Exception e) when (e is AskTimeoutException or TimeoutException)

@@ -2,7 +2,7 @@ using ClusterMonitor.Seed.Trust.Enrolment;
 
 namespace ClusterMonitor.Seed.Trust;
 
-internal sealed record TokenWish(string Role, string Names, int Uses, TimeSpan For);
+internal sealed record TokenRequest(string Role, string Names, int Uses, TimeSpan For);
 
 /// <summary>Makes a token, and the line to paste on the other machine.</summary>
 internal static class JoinLine
@@ -10,7 +10,7 @@ internal static class JoinLine
     /// <param name="remark">Told what is odd about it: that the address can't be reached from elsewhere.</param>
     /// <exception cref="UserError">Tokens are not made here.</exception>
     public static async Task<string> MakeAsync(
-        DataFolder folder, MonitorSettings settings, TimeProvider time, TokenWish wish, Action<string> remark)
+        DataFolder folder, MonitorSettings settings, TimeProvider time, TokenRequest wish, Action<string> remark)
     {
         if (SeedTrust.IsSecond(folder))
         {

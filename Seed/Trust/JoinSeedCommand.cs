@@ -78,7 +78,8 @@ internal static class JoinSeedCommand
 
     private static async Task JoinAsync(ProgramRun run, HostPort first, JoinToken token)
     {
-        var (context, settings) = (run.Context, run.Settings);
+        var context = run.Context;
+        var settings = run.Settings;
         var folder = new DataFolder(settings.Text("monitor.data"));
         if (Directory.Exists(folder.Ca))
         {
@@ -89,7 +90,7 @@ internal static class JoinSeedCommand
         using var alone = SeedLock.TryTake(folder, out _)
             ?? throw new UserError($"a seed runs on {folder.Path}; stop it first, or give --data another folder");
         var name = settings.Name("monitor.name", Environment.MachineName);
-        if (File.Exists(folder.JoinedSeed) && OwnCertificate.IsOf(folder.SeedCertificate, token.Fingerprint, context.Time.GetUtcNow()))
+        if (File.Exists(folder.JoinedSeed) && LocalCertificateFile.IsOf(folder.SeedCertificate, token.Fingerprint, context.Time.GetUtcNow()))
         {
             context.Complain(
                 $"{folder.Path} has joined this cluster already; the token was not used. To join again, first remove "
@@ -98,9 +99,9 @@ internal static class JoinSeedCommand
         }
 
         using (var enrolled = await SeedEnrolment.RunAsync(
-            new EnrolmentWish(first, token, name, "", PeerRoles.Seed), context.Time, CancellationToken.None).ConfigureAwait(false))
+            new EnrollmentOptions(first, token, name, "", PeerRoles.Seed), context.Time, CancellationToken.None).ConfigureAwait(false))
         {
-            OwnCertificate.Write(folder.SeedCertificate, enrolled.Certificate, enrolled.Key, enrolled.Authority, FileModes.OwnerFile);
+            LocalCertificateFile.Write(folder.SeedCertificate, enrolled.Certificate, enrolled.Key, enrolled.Authority, FileModes.OwnerFile);
         }
 
         // By its new certificate it asks for those of this machine's other programs, and who else there is.
@@ -128,7 +129,7 @@ internal static class JoinSeedCommand
     {
         try
         {
-            var registrar = await SeedActorPaths.FindAsync(system, first, RenewalPlan.DoorName).ConfigureAwait(false);
+            var registrar = await SeedActorPaths.FindAsync(system, first, RenewalOptions.DoorName).ConfigureAwait(false);
             return (await system.ActorSelection(registrar).Ask<StoreGiven>(new StoreWanted(), Patience).ConfigureAwait(false)).Store;
         }
         catch (Exception e) when (e is AskTimeoutException or TimeoutException)

@@ -9,12 +9,12 @@ internal static class RolePolicy
 {
     /// <summary>Null: let it through.</summary>
     /// <param name="to">The actor it is for; null when it is not one, named plainly.</param>
-    public static PolicyRefusal? Judge(PeerCard peer, ActorPath? to, object message)
+    public static AccessDenied? Judge(PeerIdentity peer, ActorPath? to, object message)
     {
         var path = to?.Elements ?? [];
         return path switch
         {
-            ["user", RenewalPlan.DoorName] when message is CertificateWanted && PeerRoles.All.Contains(peer.Role) => null,
+            ["user", RenewalOptions.DoorName] when message is CertificateWanted && PeerRoles.All.Contains(peer.Role) => null,
 
             // The cluster's own actor uses the same role to decide who may vote; agents may only speak for themselves there.
             ["system", "cluster"] when peer.Role == PeerRoles.Agent => null,
@@ -25,10 +25,10 @@ internal static class RolePolicy
         };
     }
 
-    private static PolicyRefusal? Hello(PeerCard peer, NodeHello hello) =>
+    private static AccessDenied? Hello(PeerIdentity peer, NodeHello hello) =>
         peer.NodeId.Length == 0 || (hello.NodeId == peer.NodeId && hello.Name == peer.Name)
             ? null
-            : new PolicyRefusal(
+            : new AccessDenied(
                 "an agent claims to be another node than the one in its certificate",
                 new HelloRefused
                 {
@@ -37,7 +37,7 @@ internal static class RolePolicy
                         + "start the agent with the name and data folder it joined with, or join again with NodeAgent join",
                 });
 
-    private static PolicyRefusal? Stream(PeerCard peer, string id, object message)
+    private static AccessDenied? Stream(PeerIdentity peer, string id, object message)
     {
         var about = message switch
         {
@@ -54,7 +54,7 @@ internal static class RolePolicy
         };
         return about is null ? MayNot(peer, message)
             : about == id && (peer.NodeId.Length == 0 || peer.NodeId == id) ? null
-            : new PolicyRefusal(
+            : new AccessDenied(
                 $"an agent may not send a {message.GetType().Name} of another node",
                 new HelloRefused
                 {
@@ -65,7 +65,7 @@ internal static class RolePolicy
                 });
     }
 
-    private static PolicyRefusal? Ask(PeerCard peer, object message) => message switch
+    private static AccessDenied? Ask(PeerIdentity peer, object message) => message switch
     {
         DashboardHello or FleetPull or NodeQuery or HistoryQuery or EventsQuery => null,
         FleetAtQuery or TopQuery or ReplayQuery or HistoryOpen or HistoryNext or HistoryStop => null,
@@ -81,9 +81,9 @@ internal static class RolePolicy
         _ => MayNot(peer, message),
     };
 
-    private static PolicyRefusal MayNot(PeerCard peer, object message) =>
+    private static AccessDenied MayNot(PeerIdentity peer, object message) =>
         Refused($"{PeerRoles.Called(peer.Role)} may not send {message.GetType().Name} there", "the certificate does not allow this");
 
-    private static PolicyRefusal Refused(string why, string text) =>
+    private static AccessDenied Refused(string why, string text) =>
         new(why, new QueryRefused { Reason = QueryRefusal.NotAuthorized, Text = text });
 }

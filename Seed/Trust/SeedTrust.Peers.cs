@@ -48,7 +48,7 @@ internal sealed partial class SeedTrust : ICanTell
         }
     }
 
-    private void TellPeers(EnrolmentBook before)
+    private void TellPeers(EnrollmentRegistry before)
     {
         Tell(_book.Certificates.Values.Where(c => before.Certificates.GetValueOrDefault(c.Serial) != c), only: null);
         if (!before.SeedsGone.SequenceEqual(_book.SeedsGone))

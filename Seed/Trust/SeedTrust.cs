@@ -23,11 +23,11 @@ internal sealed partial class SeedTrust : IDisposable
     private readonly Action<string> _note;
     private readonly CertificateAuthority? _authority;
     private readonly FirstSeed _first;
-    private readonly OwnAddresses _own;
+    private readonly HostAddresses _own;
     private readonly RefusalReport _refusals;
     private readonly ICancelable _looks;
     private readonly ITimer _renewal;
-    private volatile EnrolmentBook _book;
+    private volatile EnrollmentRegistry _book;
     private FileStamp _stamp;
     private string _problem = "";
     private (string Name, string NodeId)? _ownAgent;
@@ -52,15 +52,15 @@ internal sealed partial class SeedTrust : IDisposable
         _store = new EnrolmentStore(folder, time);
         _stamp = _store.Stamp;
         _book = _store.Read();
-        _own = new OwnAddresses(time);
+        _own = new HostAddresses(time);
         _refusals = new RefusalReport(time, refused => membership.Tell(refused, ActorRefs.NoSender));
         _first = new FirstSeed(system, folder);
         _authority = IsSecond(folder) ? null : AuthorityFiles.Open(folder, time, note);
-        IDesk desk = _authority is null
-            ? new SecondDesk(X509CertificateLoader.LoadCertificateFromFile(folder.SeedCertificate.Authority), _first, time, Refused)
-            : new EnrolmentDesk(_authority, _store, time, note, Refused);
-        PeerLinks.Of(system).Open(new LinkGuard(Refuse, Judge, desk));
-        system.ActorOf(Props.Create(() => new Registrar(desk, store)), RenewalPlan.DoorName);
+        ICertificateIssuer desk = _authority is null
+            ? new EnrollmentRedirector(X509CertificateLoader.LoadCertificateFromFile(folder.SeedCertificate.Authority), _first, time, Refused)
+            : new EnrollmentHandler(_authority, _store, time, note, Refused);
+        PeerLinks.Of(system).Open(new LinkAuthorizer(Refuse, Judge, desk));
+        system.ActorOf(Props.Create(() => new CertificateRenewalHandler(desk, store)), RenewalOptions.DoorName);
         _looks = system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(LookEvery, LookEvery, Look);
         _renewal = time.CreateTimer(_ => _ = RenewOwnAsync(), null, renewEvery ?? RenewEvery, renewEvery ?? RenewEvery);
     }
@@ -124,7 +124,7 @@ internal sealed partial class SeedTrust : IDisposable
     }
 
     /// <summary>Null: the peer may be spoken with. Asked at each handshake, and for all links when the book changes.</summary>
-    private string? Refuse(PeerCard peer)
+    private string? Refuse(PeerIdentity peer)
     {
         var why = _book.Certificates.GetValueOrDefault(peer.Serial)?.Revoked is { } revoked
             ? $"the certificate of {peer.Name} was revoked at {revoked.UtcDateTime:u}; to come back, join again with a token of this seed"
@@ -140,7 +140,7 @@ internal sealed partial class SeedTrust : IDisposable
         return why;
     }
 
-    private PolicyRefusal? Judge(PeerCard peer, ActorPath? to, object message)
+    private AccessDenied? Judge(PeerIdentity peer, ActorPath? to, object message)
     {
         var refusal = RolePolicy.Judge(peer, to, message);
         if (refusal is not null)
@@ -256,7 +256,7 @@ internal sealed class RefusalReport(TimeProvider time, Action<PeerRefused> tell)
 }
 
 /// <summary>The addresses of this machine, refreshed now and then since interfaces come and go.</summary>
-internal sealed class OwnAddresses(TimeProvider time)
+internal sealed class HostAddresses(TimeProvider time)
 {
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(10);
 

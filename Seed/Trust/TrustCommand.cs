@@ -70,7 +70,7 @@ internal static class TrustCommand
     {
         var context = run.Context;
         var line = await JoinLine.MakeAsync(
-            run.Folder(), run.Settings, context.Time, new TokenWish(role, pattern, uses, ttl), context.Complain).ConfigureAwait(false);
+            run.Folder(), run.Settings, context.Time, new TokenRequest(role, pattern, uses, ttl), context.Complain).ConfigureAwait(false);
         await context.Out.WriteLineAsync(line).ConfigureAwait(false);
         return ExitCodes.Done;
     }
@@ -162,7 +162,7 @@ internal static class TrustCommand
         foreach (var row in all)
         {
             var cells = row.Select((cell, i) => i == row.Length - 1 ? cell : cell.PadRight(widths[i]));
-            await run.Context.Out.WriteLineAsync(Printable.Escape(string.Join("  ", cells))).ConfigureAwait(false);
+            await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(string.Join("  ", cells))).ConfigureAwait(false);
         }
     }
 

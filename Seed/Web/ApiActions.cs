@@ -10,27 +10,27 @@ internal static class ApiActions
         routes.Get(
             "/nodes/{name}/actions",
             "What the owner of a machine allows operators to do on it, with a ticket for one action",
-            async request => new ActionsReport(await AskAsync<ActionsAllowed>(request, new ActionsQuery { Node = request.Name })
+            async request => new ActionsDto(await AskAsync<ActionsAllowed>(request, new ActionsQuery { Node = request.Name })
                 .ConfigureAwait(false)));
-        routes.Post<ActionBody, OutputReport>(
+        routes.Post<RunActionRequest, OutputDto>(
             "/nodes/{name}/actions", "Begins an action, or reads a log; the ticket is from the list, and good for 30 s", BeginAsync);
         routes.Get(
             "/nodes/{name}/actions/{id}",
             "What it has printed since, and how it ended; waits for news for 2 s",
-            async request => new OutputReport(await AskAsync<ActionOutput>(
+            async request => new OutputDto(await AskAsync<ActionOutput>(
                 request, new ActionNext { Node = request.Name, Id = Number(request.Id), After = (long)Number(request.Query("after")) })
                 .ConfigureAwait(false)),
             ("after", "next of the answer before"));
     }
 
-    private static async Task<OutputReport> BeginAsync(ApiRequest request, ActionBody body)
+    private static async Task<OutputDto> BeginAsync(ApiRequest request, RunActionRequest body)
     {
         if (Number(body.Ticket) is var ticket && (ticket == 0 || body.Verb is null))
         {
             throw new UserError("set ticket and verb, as GET of the same address lists them");
         }
 
-        return new OutputReport(await AskAsync<ActionOutput>(request, new DoAction
+        return new OutputDto(await AskAsync<ActionOutput>(request, new DoAction
         {
             Node = request.Name,
             Ticket = ticket,
@@ -47,7 +47,7 @@ internal static class ApiActions
 
     /// <summary>A log tells more than viewers may know.</summary>
     private static Task<T> AskAsync<T>(ApiRequest request, object question) => request.Guest.IsOperator
-        ? request.AskAsync<T>(question, ActionTalk.Patience)
+        ? request.AskAsync<T>(question, ActionSession.Patience)
         : throw new BadHttpRequestException(request.Door.Refuse(request.Guest), StatusCodes.Status403Forbidden);
 
     private static ulong Number(string? text) =>

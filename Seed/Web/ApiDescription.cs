@@ -57,8 +57,8 @@ internal static class ApiDescription
             ["responses"] = new JsonObject
             {
                 ["200"] = Content("The answer.", route.Answer, example.Answer),
-                ["4XX"] = Content("The request is refused.", typeof(ErrorReport), error),
-                ["5XX"] = Content("The seed failed, or is busy.", typeof(ErrorReport), error?.DeepClone()),
+                ["4XX"] = Content("The request is refused.", typeof(ErrorDto), error),
+                ["5XX"] = Content("The seed failed, or is busy.", typeof(ErrorDto), error?.DeepClone()),
             },
         };
         if (route.Body is { } body)
@@ -81,7 +81,7 @@ internal static class ApiDescription
     private static JsonObject Content(string about, Type type, JsonNode? example) => new()
     {
         ["description"] = about,
-        ["content"] = new JsonObject { [Packed.JsonType] = new JsonObject { ["schema"] = SchemaOf(type, false), ["example"] = example } },
+        ["content"] = new JsonObject { [CompressedResponse.JsonType] = new JsonObject { ["schema"] = SchemaOf(type, false), ["example"] = example } },
     };
 
     private static JsonObject SchemaOf(Type type, bool isNullable)
@@ -94,7 +94,7 @@ internal static class ApiDescription
                 info.Properties, field => field.Name, field => SchemaOf(field.PropertyType, field.IsGetNullable))),
             JsonTypeInfoKind.Dictionary => Typed("object", "additionalProperties", SchemaOf(info.ElementType!, false)),
             JsonTypeInfoKind.Enumerable => Typed("array", "items", SchemaOf(info.ElementType!, false)),
-            _ when plain == typeof(SummaryReport) => Typed("object", "properties", Map(
+            _ when plain == typeof(SummaryDto) => Typed("object", "properties", Map(
                 SummaryColumn.All, column => column.JsonName, _ => SchemaOf(typeof(double?), true))),
             _ when plain == typeof(DateTimeOffset) => Typed("string", "format", "date-time"),
             _ => new JsonObject { ["type"] = s_types.GetValueOrDefault(plain, "integer") },

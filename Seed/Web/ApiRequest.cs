@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Web;
 internal sealed class ApiRequest(HttpContext http, IActorRef door, TimeProvider time)
 {
     public IActorRef Door => door;
-    public Guest Guest => (Guest)http.Items[nameof(Guest)]!;
+    public WebUser Guest => (WebUser)http.Items[nameof(WebUser)]!;
 
     /// <summary>Cancelled when the client has gone.</summary>
     public CancellationToken Gone => http.RequestAborted;
@@ -37,7 +37,8 @@ internal sealed class ApiRequest(HttpContext http, IActorRef door, TimeProvider 
     /// <param name="usual">The start if none is given.</param>
     public (long FromMs, long ToMs) Span(string usual)
     {
-        var (since, until) = (Query("since"), Query("until"));
+        var since = Query("since");
+        var until = Query("until");
         return (Moment("since and until", since.Length > 0 ? since : usual), Moment("since and until", until.Length > 0 ? until : "now"));
     }
 
@@ -62,18 +63,18 @@ internal sealed class ApiRequest(HttpContext http, IActorRef door, TimeProvider 
         }
     }
 
-    private long Moment(string name, string text) => Moments.TryParse(text, time, out var moment)
+    private long Moment(string name, string text) => TimeParser.TryParse(text, time, out var moment)
         ? moment.ToUnixTimeMilliseconds()
-        : throw new UsageError($"{name} must be {Moments.Hint}");
+        : throw new UsageError($"{name} must be {TimeParser.Hint}");
 }
 
-internal static class DoorQuestions
+internal static class SeedApiExtensions
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
 
     /// <summary>Adds to the events that a viewer tried what only operators may.</summary>
     /// <returns>The answer to the viewer.</returns>
-    public static string Refuse(this IActorRef door, Guest viewer)
+    public static string Refuse(this IActorRef door, WebUser viewer)
     {
         var refused = new RefusedPeer { Name = viewer.Name, Who = "viewer of the pages", Reason = "only operators may change anything" };
         door.Tell(refused, ActorRefs.NoSender);

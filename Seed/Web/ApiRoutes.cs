@@ -27,7 +27,7 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef door, TimeProvider
     {
         // A proxy may have taken the base path away.
         var server = new Uri(new Uri($"{http.Request.Scheme}://{http.Request.Host}"), basePath).ToString().TrimEnd('/');
-        return new Packed(Packed.JsonType, JsonSerializer.SerializeToUtf8Bytes(ApiDescription.Of(_all, server))).SendAsync(http);
+        return new CompressedResponse(CompressedResponse.JsonType, JsonSerializer.SerializeToUtf8Bytes(ApiDescription.Of(_all, server))).SendAsync(http);
     });
 
     private void Add<T>(ApiRoute route, Func<ApiRequest, Task<T>> answer)
@@ -37,7 +37,7 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef door, TimeProvider
         {
             try
             {
-                await Packed.Of(await answer(new ApiRequest(http, door, time)).ConfigureAwait(false)).SendAsync(http).ConfigureAwait(false);
+                await CompressedResponse.Of(await answer(new ApiRequest(http, door, time)).ConfigureAwait(false)).SendAsync(http).ConfigureAwait(false);
             }
             catch (UserError e) when (e is UsageError || route.Body is not null)
             {

@@ -30,7 +30,7 @@ internal sealed class FleetColumns
     private readonly IColumn[] _rare = [.. SummaryColumn.All.Where(c => !IsInTable(c)).Select(Numbers)];
 
     private FleetState _fleet = new();
-    private AlertBoard? _alerts;
+    private AlertListState? _alerts;
     private List<FleetRow> _rows = [];
     private int _shape = -1;
     private long _listedIn;
@@ -39,7 +39,7 @@ internal sealed class FleetColumns
     public long Frame { get; private set; }
 
     /// <param name="alerts">Null: the fleet is shown as it was, and its alerts are not known.</param>
-    public void Take(FleetState fleet, AlertBoard? alerts = null)
+    public void Take(FleetState fleet, AlertListState? alerts = null)
     {
         Frame++;
         _alerts = alerts;
@@ -65,7 +65,7 @@ internal sealed class FleetColumns
         json.WriteStartObject();
         WriteTime(json, _fleet, _alerts);
         json.WriteNumber("frame", Frame);
-        WriteAnswer(json, Verdict.Of(_fleet, _alerts));
+        WriteAnswer(json, StatusSummary.Of(_fleet, _alerts));
         json.WriteString("warning", _fleet.Seed.Warning);
         foreach (var column in withRare ? _columns.Concat(_rare) : _columns)
         {
@@ -89,22 +89,22 @@ internal sealed class FleetColumns
     /// <summary>
     /// Writes the content of every page's first line: the seed's name and time, and the numbers of containers and firing alerts.
     /// </summary>
-    public static void WriteTime(Utf8JsonWriter json, FleetState fleet, AlertBoard? alerts)
+    public static void WriteTime(Utf8JsonWriter json, FleetState fleet, AlertListState? alerts)
     {
         json.WriteString("seed", fleet.Seed.Name);
         json.WriteNumber("time", fleet.TimeMs);
         json.WriteNumber("containers", fleet.Seed.Containers);
         if (alerts is { IsKnown: true })
         {
-            json.WriteNumber("firing", AlertWords.Firing(alerts.Counts));
+            json.WriteNumber("firing", AlertFormatter.Firing(alerts.Counts));
         }
     }
 
     /// <summary>The sentence in two parts, as its time is written by the browser, in its own time zone.</summary>
-    private static void WriteAnswer(Utf8JsonWriter json, Verdict verdict)
+    private static void WriteAnswer(Utf8JsonWriter json, StatusSummary verdict)
     {
         json.WriteStartObject("answer");
-        json.WriteString("level", verdict.Level switch { VerdictLevel.Good => "good", VerdictLevel.Warn => "warn", _ => "bad" });
+        json.WriteString("level", verdict.Level switch { StatusLevel.Good => "good", StatusLevel.Warn => "warn", _ => "bad" });
         json.WriteString("text", verdict.Text);
         json.WriteNumber("since", verdict.SinceMs);
         json.WriteString("rest", verdict.Rest);

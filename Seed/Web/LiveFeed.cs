@@ -18,7 +18,7 @@ internal sealed class LiveFeed(IActorRef door, TimeProvider time)
     private readonly Lock _gate = new();
     private readonly Lock _waiting = new();
     private readonly FleetState _fleet = new();
-    private readonly AlertParts _alerts = new();
+    private readonly AlertDeltas _alerts = new();
     private readonly FleetColumns _columns = new();
     private readonly Dictionary<(long Known, bool WithRare), byte[]> _written = [];
     private LiveFrame? _newest;
@@ -42,7 +42,7 @@ internal sealed class LiveFeed(IActorRef door, TimeProvider time)
         {
             return _written.TryGetValue((known, withRare), out var written)
                 ? written
-                : _written[(known, withRare)] = Packed.Live(json => _columns.Write(json, known, withRare));
+                : _written[(known, withRare)] = CompressedResponse.Live(json => _columns.Write(json, known, withRare));
         }
     }
 
@@ -51,7 +51,7 @@ internal sealed class LiveFeed(IActorRef door, TimeProvider time)
     {
         lock (_gate)
         {
-            return Packed.Live(json =>
+            return CompressedResponse.Live(json =>
             {
                 json.WriteStartObject();
                 FleetColumns.WriteTime(json, _fleet, _alerts.Board);
@@ -66,7 +66,7 @@ internal sealed class LiveFeed(IActorRef door, TimeProvider time)
     {
         lock (_gate)
         {
-            return Packed.Live(json =>
+            return CompressedResponse.Live(json =>
             {
                 json.WriteStartObject();
                 FleetColumns.WriteTime(json, _fleet, _alerts.Board);
@@ -82,7 +82,7 @@ internal sealed class LiveFeed(IActorRef door, TimeProvider time)
     {
         lock (_gate)
         {
-            return Packed.Live(new NodeDetailReport(detail, _alerts.Board.IsKnown ? AlertWords.Firing(_alerts.Board.Counts) : null));
+            return CompressedResponse.Live(new NodeDetailDto(detail, _alerts.Board.IsKnown ? AlertFormatter.Firing(_alerts.Board.Counts) : null));
         }
     }
 

@@ -11,7 +11,7 @@ namespace ClusterMonitor.Seed.Web;
 /// question may be in the address, <c>?ask=</c>, which saves a round trip.
 /// </summary>
 /// <param name="mayLook">Whether the browser is still signed in.</param>
-internal sealed class LiveSocket(LiveFeed feed, IActorRef door, Places places, Func<HttpContext, bool> mayLook)
+internal sealed class LiveSocket(LiveFeed feed, IActorRef door, ConnectionLimiter places, Func<HttpContext, bool> mayLook)
 {
     private const int LongestQuestion = 1_000;
 
@@ -46,7 +46,7 @@ internal sealed class LiveSocket(LiveFeed feed, IActorRef door, Places places, F
         }
     }
 
-    private async Task TalkAsync(HttpContext http, WebSocket socket, Places.Place place, Task isNeeded)
+    private async Task TalkAsync(HttpContext http, WebSocket socket, ConnectionLimiter.Place place, Task isNeeded)
     {
         // A page that was open when the seed was updated has scripts that the new one may not understand.
         if (http.Request.Query["version"].ToString() is { Length: > 0 } version && version != ProgramContext.Version)
@@ -129,22 +129,22 @@ internal sealed class LiveSocket(LiveFeed feed, IActorRef door, Places places, F
                     return feed.Fleet(Number(about), withRare: true);
                 case "past":
                     var past = await door.AskAsync<FleetAt>(new FleetAtQuery { TimeMs = Number(about) }, gone).ConfigureAwait(false);
-                    return Packed.Live(json => WritePast(json, past));
+                    return CompressedResponse.Live(json => WritePast(json, past));
                 case "node":
                     return feed.Node(await door.AskAsync<NodeDetail>(new NodeQuery { Node = about }, gone).ConfigureAwait(false));
                 case "node-at":
                     var (at, name) = Cut(about);
-                    return Packed.Live(
-                        new NodeDetailReport(await NodeAtTime.ReadAsync(door, name, Number(at), gone).ConfigureAwait(false)));
+                    return CompressedResponse.Live(
+                        new NodeDetailDto(await NodeAtTime.ReadAsync(door, name, Number(at), gone).ConfigureAwait(false)));
                 case "alerts":
                     return feed.Alerts(Number(about));
                 default:
-                    return Packed.Live(new ErrorReport($"there is no question \"{what}\""));
+                    return CompressedResponse.Live(new ErrorDto($"there is no question \"{what}\""));
             }
         }
         catch (BadHttpRequestException e)
         {
-            return Packed.Live(new ErrorReport(e.Message));
+            return CompressedResponse.Live(new ErrorDto(e.Message));
         }
     }
 

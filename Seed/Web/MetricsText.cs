@@ -10,7 +10,7 @@ internal sealed class MetricsText
 
     private readonly StringBuilder _text = new();
 
-    public static string Write(FleetState fleet, IEnumerable<ServiceInfo> services, Guest guest)
+    public static string Write(FleetState fleet, IEnumerable<ServiceInfo> services, WebUser guest)
     {
         var metrics = new MetricsText();
         metrics.AddSeed(fleet.Seed);
@@ -45,7 +45,8 @@ internal sealed class MetricsText
     /// <param name="kind">Name of the label: <c>node</c>.</param>
     private void AddStates(string kind, IReadOnlyList<(string Name, AvailabilityState State)> all)
     {
-        var (up, state) = ($"clustermonitor_{kind}_up", $"clustermonitor_{kind}_state");
+        var up = $"clustermonitor_{kind}_up";
+        var state = $"clustermonitor_{kind}_state";
         Begin(up, "", $"1 while the {kind} is up or suspect, else 0.");
         foreach (var one in all)
         {

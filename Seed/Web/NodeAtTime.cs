@@ -12,14 +12,14 @@ internal static class NodeAtTime
         var past = await door.AskAsync<FleetAt>(new FleetAtQuery { TimeMs = atMs }, gone).ConfigureAwait(false);
         var node = past.Nodes.FirstOrDefault(n => n.NodeId == detail.Node.NodeId)
             ?? throw new BadHttpRequestException("this node was not known then", StatusCodes.Status404NotFound);
-        var metrics = PastQuestions.Metrics(detail.Metrics);
+        var metrics = HistoryRequests.Metrics(detail.Metrics);
         var answers = new List<object>();
-        foreach (var part in metrics.Chunk(PastQuestions.MostSeries))
+        foreach (var part in metrics.Chunk(HistoryRequests.MostSeries))
         {
-            answers.Add(await door.AskAsync<object>(PastQuestions.Values(detail.Node.NodeId, part, atMs), gone).ConfigureAwait(false));
+            answers.Add(await door.AskAsync<object>(HistoryRequests.Values(detail.Node.NodeId, part, atMs), gone).ConfigureAwait(false));
         }
 
-        var then = PastQuestions.Detail(metrics, answers);
+        var then = HistoryRequests.Detail(metrics, answers);
         then.Node = node;
         then.TimeMs = atMs;
         then.FirstSeenMs = detail.FirstSeenMs;

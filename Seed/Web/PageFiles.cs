@@ -21,7 +21,8 @@ internal static partial class PageFiles
         var frame = Encoding.UTF8.GetString(Read(Frame));
         foreach (var name in names.Where(n => n != Frame))
         {
-            var (type, bytes) = (TypeOf(name), Read(name));
+            var type = TypeOf(name);
+            var bytes = Read(name);
             if (Path.GetFileNameWithoutExtension(name) is var page && name.EndsWith(".html", StringComparison.Ordinal))
             {
                 Map(app, page == "fleet" ? "/" : "/" + page, type, Fill(frame, page, Encoding.UTF8.GetString(bytes)));
@@ -29,7 +30,7 @@ internal static partial class PageFiles
             else
             {
                 // Scripts, style sheet and icon contain nothing about the fleet, so everybody may have them.
-                Map(app, "/" + name, type, bytes).WithMetadata(new OpenToAll());
+                Map(app, "/" + name, type, bytes).WithMetadata(new AllowAnonymousMetadata());
             }
         }
     }
@@ -38,7 +39,8 @@ internal static partial class PageFiles
     private static byte[] Fill(string frame, string page, string parts)
     {
         var keys = parts.IndexOf("</main>", StringComparison.Ordinal) + "</main>".Length;
-        var (address, chosen) = (page == "fleet" ? "./" : page, " aria-current=\"page\"");
+        var address = page == "fleet" ? "./" : page;
+        var chosen = " aria-current=\"page\"";
         return Encoding.UTF8.GetBytes(frame
             .Replace("{version}", ProgramContext.Version, StringComparison.Ordinal)
             .Replace("{page}", page, StringComparison.Ordinal)
@@ -86,13 +88,13 @@ internal static partial class PageFiles
     /// <summary>Asked for each time, sent only when it changed: after an update no browser mixes old and new files.</summary>
     private static IEndpointConventionBuilder Map(WebApplication app, string path, string type, byte[] bytes)
     {
-        var content = new Packed(type, bytes, CompressionLevel.Optimal);
+        var content = new CompressedResponse(type, bytes, CompressionLevel.Optimal);
         return app.MapGet(path, http => content.SendChangedAsync(http, "no-cache"));
     }
 }
 
 /// <summary>Marks what needs no sign-in.</summary>
-internal sealed record OpenToAll
+internal sealed record AllowAnonymousMetadata
 {
     /// <summary>Whether it is answered without encryption too, whoever asks.</summary>
     public bool Unencrypted { get; init; }

@@ -9,7 +9,7 @@ internal sealed class Readiness(ICanTell door)
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(2);
 
     /// <summary>Adds the address. Probes can neither sign in nor always encrypt, and the answer names nothing.</summary>
-    public void Map(WebApplication app) => app.MapGet("/ready", AnswerAsync).WithMetadata(new OpenToAll { Unencrypted = true });
+    public void Map(WebApplication app) => app.MapGet("/ready", AnswerAsync).WithMetadata(new AllowAnonymousMetadata { Unencrypted = true });
 
     private async Task AnswerAsync(HttpContext http)
     {

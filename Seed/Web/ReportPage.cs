@@ -26,7 +26,7 @@ internal sealed class ReportPage(IActorRef door, TimeProvider time)
         var report = await AskAsync(http).ConfigureAwait(false);
         var period = ReportMail.PeriodOf(report, time.LocalTimeZone);
         http.Response.Headers.ContentSecurityPolicy = Policy;
-        await new Packed(
+        await new CompressedResponse(
             "text/html; charset=utf-8",
             Encoding.UTF8.GetBytes(ReportMail.Page(report, time.LocalTimeZone, Links(period)))).SendAsync(http).ConfigureAwait(false);
     }
@@ -44,12 +44,13 @@ internal sealed class ReportPage(IActorRef door, TimeProvider time)
             report, ReportMail.PeriodOf(report, time.LocalTimeZone).Zone, decimalComma: http.Request.Query["decimal"] == "comma");
         http.Response.Headers.ContentDisposition = $"attachment; filename=\"{name}-{report.Period}.csv\"";
         var csv = Encoding.UTF8.GetBytes(sheets.WriteFile(name));
-        await new Packed("text/csv; charset=utf-8", csv).SendAsync(http).ConfigureAwait(false);
+        await new CompressedResponse("text/csv; charset=utf-8", csv).SendAsync(http).ConfigureAwait(false);
     }
 
     private Task<ReportAnswer> AskAsync(HttpContext http)
     {
-        var (period, zone) = (http.Request.Query["period"].ToString(), http.Request.Query["zone"].ToString());
+        var period = http.Request.Query["period"].ToString();
+        var zone = http.Request.Query["zone"].ToString();
         var last = ReportPeriod.At(ReportLength.Month, time.LocalTimeZone, time.GetUtcNow().ToUnixTimeMilliseconds()).Before;
         var query = new ReportQuery { Period = period.Length > 0 ? period : last.Id, Zone = zone };
         return door.AskAsync<ReportAnswer>(query, http.RequestAborted, Patience);

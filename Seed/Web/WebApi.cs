@@ -16,7 +16,7 @@ internal sealed class WebApi(IActorRef door, TimeProvider time, PublicPage? ever
         var since = ("since", "Start of the time range: a time, or how long ago");
         var until = ("until", "Its end");
         var metric = ("metric", "Its name; attributes are in braces: system.network.io{direction=receive}");
-        var past = new ApiPast();
+        var past = new HistoryEndpoints();
         routes.Get("/nodes", "All nodes", past.FleetAsync, at);
         routes.Get(
             "/nodes/{name}", "A node: its state, outages and busiest processes, and the newest value of every metric", past.NodeAsync, at);
@@ -49,13 +49,13 @@ internal sealed class WebApi(IActorRef door, TimeProvider time, PublicPage? ever
         routes.Get(
             "/deeds", "What operators and rules did, oldest first", past.DeedsAsync, since, until, ("node", "Only on this node"));
         routes.Get("/alerts", "Alerts of now and of the last hour, and silences", async request =>
-            new AlertsReport(await request.AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false)));
+            new AlertsDto(await request.AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false)));
         routes.Get("/checks", "Services that are checked: state, reason, and what each place sees", async request =>
-            new ServicesReport(await request.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false)));
+            new ServicesDto(await request.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false)));
         GetWorkloads("/containers", "Containers of all nodes as they are now, the busiest first", WorkloadKind.WorkloadContainers);
         GetWorkloads("/units", "Services of systemd on all nodes as they are now, the busiest first", WorkloadKind.WorkloadUnits);
         GetWorkloads("/jobs", "The last run of each job, those in trouble first", WorkloadKind.WorkloadJobs);
-        Post<JobBody>(
+        Post<JobRequest>(
             "/jobs/{name}",
             "Reports a run of a job: its start, or its end with exit_code and duration",
             (name, body, _) => new ReportJob
@@ -68,15 +68,15 @@ internal sealed class WebApi(IActorRef door, TimeProvider time, PublicPage? ever
                 Output = body.Output ?? "",
             });
         routes.Get("/me", "Name and role of the token or session, and when it expires", request => Task.FromResult(
-            new GuestReport(request.Guest.Name, request.Guest.Role, request.Guest.Until, PublicPage: everybody is not null)));
-        Post<TimeBody>(
+            new CurrentUserDto(request.Guest.Name, request.Guest.Role, request.Guest.Until, PublicPage: everybody is not null)));
+        Post<DurationRequest>(
             "/nodes/{name}/maintenance",
             "Says that a node may be away for a time; 0s ends that",
             (name, body, who) => new SetMaintenance { Node = name, ForMs = ApiRequest.Ms(body.For), Why = body.Why ?? "", Who = who });
         routes.Get("/maintenance", "Maintenance that comes back, with the next time of each", async request =>
             (await request.AskAsync<PlannedMaintenances>(new MaintenanceQuery()).ConfigureAwait(false)).Plans
-                .Select(p => new MaintenanceReport(p)));
-        Post<MaintenanceBody>("/maintenance", "Adds a maintenance that comes back", (_, body, who) =>
+                .Select(p => new MaintenanceDto(p)));
+        Post<MaintenanceRequest>("/maintenance", "Adds a maintenance that comes back", (_, body, who) =>
         {
             var draft = new MaintenanceDraft(
                 body.Nodes ?? "*", body.Every ?? "day", body.At ?? "", body.For ?? "", body.Zone ?? time.LocalTimeZone.Id, body.Why ?? "")
@@ -85,41 +85,41 @@ internal sealed class WebApi(IActorRef door, TimeProvider time, PublicPage? ever
             };
             return draft.ToCommand(body.Name ?? "", who, out var problem) ?? throw new UserError(problem!);
         });
-        Post<EmptyBody>(
+        Post<EmptyRequest>(
             "/maintenance/{name}/end", "Ends one that comes back", (name, _, who) => new KeepMaintenance { Name = name, Who = who });
-        Post<WhyBody>(
+        Post<ReasonRequest>(
             "/alerts/{name}/acknowledge",
             "Says that somebody is on an alert",
             (name, body, who) => new AckAlert { Id = name, Why = body.Why ?? "", Who = who });
-        Post<WhyBody>(
+        Post<ReasonRequest>(
             "/alerts/{name}/unacknowledge",
             "Takes an acknowledgement back",
             (name, body, who) => new AckAlert { Id = name, Undo = true, Why = body.Why ?? "", Who = who });
-        Post<TimeBody>(
+        Post<DurationRequest>(
             "/alerts/{name}/silence",
             "Tells nobody more of an alert for a time",
             (name, body, who) => new SetSilence { AlertId = name, ForMs = ApiRequest.Ms(body.For), Why = body.Why ?? "", Who = who });
-        Post<EmptyBody>("/silences/{name}/end", "Ends a silence", (name, _, who) => new EndSilence { Id = name, Who = who });
+        Post<EmptyRequest>("/silences/{name}/end", "Ends a silence", (name, _, who) => new EndSilence { Id = name, Who = who });
         ApiActions.Map(routes);
         var incidents = new ApiIncidents(everybody, time);
         routes.Get("/incidents", "Public incidents, the newest first", incidents.ListAsync);
-        routes.Post<IncidentBody, IncidentReport>(
+        routes.Post<IncidentRequest, IncidentDto>(
             "/incidents", "Opens an incident; with from and for it is a maintenance", incidents.OpenAsync);
-        routes.Post<TextBody, IncidentReport>("/incidents/{id}/update", "Tells more of an incident", incidents.UpdateAsync);
-        routes.Post<TextBody, IncidentReport>("/incidents/{id}/end", "Ends an incident", incidents.EndAsync);
+        routes.Post<TextRequest, IncidentDto>("/incidents/{id}/update", "Tells more of an incident", incidents.UpdateAsync);
+        routes.Post<TextRequest, IncidentDto>("/incidents/{id}/end", "Ends an incident", incidents.EndAsync);
         routes.Describe(basePath);
         app.MapGet("/metrics", MetricsAsync);
 
         void GetWorkloads(string path, string about, WorkloadKind kind) => routes.Get(
             path,
             about,
-            async request => new WorkloadsReport(await request.AskAsync<WorkloadList>(
+            async request => new WorkloadsDto(await request.AskAsync<WorkloadList>(
                 new WorkloadsQuery { Node = request.Query("node"), Kind = kind }).ConfigureAwait(false)),
             ("node", "Only those of this node"));
 
         // The door accepts the operator's name as it does at the seed's own dashboard; the role was checked before.
         void Post<TBody>(string path, string about, Func<string, TBody, string, IMessage> command) =>
-            routes.Post<TBody, DoneReport>(path, about, async (request, body) => new DoneReport(
+            routes.Post<TBody, CommandResultDto>(path, about, async (request, body) => new CommandResultDto(
                 (await request.AskAsync<OperatorDone>(command(request.Name, body, request.Guest.Name)).ConfigureAwait(false)).Text));
     }
 
@@ -132,6 +132,6 @@ internal sealed class WebApi(IActorRef door, TimeProvider time, PublicPage? ever
             ? "application/openmetrics-text; version=1.0.0"
             : "text/plain; version=0.0.4";
         var text = MetricsText.Write(FleetState.Of(nodes), checks?.Services ?? [], request.Guest);
-        await new Packed($"{type}; charset=utf-8", Encoding.UTF8.GetBytes(text)).SendAsync(http).ConfigureAwait(false);
+        await new CompressedResponse($"{type}; charset=utf-8", Encoding.UTF8.GetBytes(text)).SendAsync(http).ConfigureAwait(false);
     }
 }

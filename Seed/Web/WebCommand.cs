@@ -40,23 +40,23 @@ internal static class WebCommand
             var who = run.Arguments.GetValue(name)!.Trim();
             if (who.Length is 0 or > 64 || who.Any(char.IsControl))
             {
-                throw new UserError($"\"{Printable.Escape(who)}\" can't name a guest: give 1 to 64 letters");
+                throw new UserError($"\"{ControlCharEscaper.Escape(who)}\" can't name a guest: give 1 to 64 letters");
             }
 
             HoconUnits.TryDuration(run.Arguments.GetValue(length)!, out var lasts);
-            var secret = GuestBook.NewSecret();
-            var guest = new Guest(
+            var secret = WebUsers.NewSecret();
+            var guest = new WebUser(
                 who,
                 run.Arguments.GetValue(role) == "operator",
-                isScript ? "" : GuestBook.Hash(secret),
-                isScript ? GuestBook.Hash(secret) : "",
+                isScript ? "" : WebUsers.Hash(secret),
+                isScript ? WebUsers.Hash(secret) : "",
                 run.Context.Time.GetUtcNow() + lasts);
             Store(run).Add(guest);
             await run.Context.Out.WriteLineAsync(isScript ? secret : Link(run, secret)).ConfigureAwait(false);
             if (isScript)
             {
                 var until = $"{guest.Until.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z";
-                await run.Context.Error.WriteLineAsync($"{Printable.Escape(who)} may use it until {until}").ConfigureAwait(false);
+                await run.Context.Error.WriteLineAsync($"{ControlCharEscaper.Escape(who)} may use it until {until}").ConfigureAwait(false);
             }
 
             return ExitCodes.Done;
@@ -99,7 +99,7 @@ internal static class WebCommand
         if (!Store(run)
             .Update(book => book.Remove(name) is var after && after.Guests.Length < book.Guests.Length ? (after, true) : (book, false)))
         {
-            throw new UserError($"nobody is called {Printable.Escape(name)}; see Seed web list");
+            throw new UserError($"nobody is called {ControlCharEscaper.Escape(name)}; see Seed web list");
         }
 
         return await run.PrintAsync($"{name} is signed out").ConfigureAwait(false);
@@ -115,5 +115,5 @@ internal static class WebCommand
                 $"{folder.Path} is no seed's data folder: give --data (a service's is /var/lib/clustermonitor), or start the seed first");
     }
 
-    private static GuestStore Store(ProgramRun run) => new(Folder(run), run.Context.Time);
+    private static WebUserStore Store(ProgramRun run) => new(Folder(run), run.Context.Time);
 }

@@ -29,17 +29,17 @@ internal sealed class WebServer : IAsyncDisposable
 
     private readonly WebSettings _settings;
     private readonly IActorRef _door;
-    private readonly Visitors _visitors;
+    private readonly SessionAuthenticator _visitors;
     private readonly RenewedCertificate? _certificate;
-    private readonly Places _places = new(MostConnections);
+    private readonly ConnectionLimiter _places = new(MostConnections);
     private readonly WebApplication _app;
 
     private WebServer(
-        WebSettings settings, IActorRef door, GuestStore guests, TimeProvider time, PublicPage? everybody, Action<string> warn)
+        WebSettings settings, IActorRef door, WebUserStore guests, TimeProvider time, PublicPage? everybody, Action<string> warn)
     {
         _settings = settings;
         _door = door;
-        _visitors = new Visitors(settings, guests, time);
+        _visitors = new SessionAuthenticator(settings, guests, time);
         _certificate = settings.Certificate is { } files ? RenewedCertificate.Open(files.Certificate, files.Key) : null;
 
         // Empty: no settings from the working folder or from ASPNETCORE_…, no words on a console where a dashboard may be drawn.
@@ -53,15 +53,15 @@ internal sealed class WebServer : IAsyncDisposable
 
         _app = builder.Build();
         _app.Use(AnswerHeadAsync);
-        _app.Use(new FailureAnswer(warn).GuardAsync);
+        _app.Use(new ErrorMiddleware(warn).GuardAsync);
         _app.UseForwardedHeaders(Forwarded(settings));
         _app.UsePathBase(settings.BasePath);
         _app.UseRouting();
         _app.UseWebSockets(new WebSocketOptions { KeepAliveInterval = s_silence, KeepAliveTimeout = s_silence });
         _app.Use(GuardAsync);
         PageFiles.Map(_app);
-        _app.MapGet("/signin", AskToSignInAsync).WithMetadata(new OpenToAll());
-        _app.MapPost("/signin", SignInAsync).WithMetadata(new OpenToAll());
+        _app.MapGet("/signin", AskToSignInAsync).WithMetadata(new AllowAnonymousMetadata());
+        _app.MapPost("/signin", SignInAsync).WithMetadata(new AllowAnonymousMetadata());
         new Readiness(door).Map(_app);
         var feed = new LiveFeed(door, time);
         new WebApi(door, time, everybody).Map(_app, settings.BasePath);
@@ -69,7 +69,7 @@ internal sealed class WebServer : IAsyncDisposable
         everybody?.Map(_app);
 
         // Over HTTP/2 browsers open a socket with CONNECT (RFC 8441).
-        var live = new LiveSocket(feed, door, new Places(MostLivePages), http => _visitors.Find(http.Request) is not null);
+        var live = new LiveSocket(feed, door, new ConnectionLimiter(MostLivePages), http => _visitors.Find(http.Request) is not null);
         _app.MapMethods("/live", [HttpMethods.Get, HttpMethods.Connect], live.ServeAsync);
     }
 
@@ -80,7 +80,7 @@ internal sealed class WebServer : IAsyncDisposable
     public static async Task<WebServer> StartAsync(
         WebSettings settings,
         IActorRef door,
-        GuestStore guests,
+        WebUserStore guests,
         TimeProvider time,
         PublicPage? everybody = null,
         Action<string>? warn = null)
@@ -141,7 +141,7 @@ internal sealed class WebServer : IAsyncDisposable
             });
             if (_certificate is { } held)
             {
-                listen.Use(next => connection => PlainRequest.AnswerAsync(connection, next));
+                listen.Use(next => connection => HttpsRedirect.AnswerAsync(connection, next));
                 listen.UseHttps(new TlsHandshakeCallbackOptions
                 {
                     OnConnection = _ => new(new SslServerAuthenticationOptions { ServerCertificateContext = held.Now() }),
@@ -164,13 +164,14 @@ internal sealed class WebServer : IAsyncDisposable
     /// <summary>Before anything is answered: who asks, from where, and by which page.</summary>
     private Task GuardAsync(HttpContext http, RequestDelegate next)
     {
-        var (request, headers) = (http.Request, http.Response.Headers);
+        var request = http.Request;
+        var headers = http.Response.Headers;
 
         // Nothing from elsewhere and nothing inline: a node's name can't become a script.
         headers.ContentSecurityPolicy = Policy;
         headers.XContentTypeOptions = "nosniff";
         headers["Referrer-Policy"] = "same-origin";
-        var open = http.GetEndpoint()?.Metadata.GetMetadata<OpenToAll>();
+        var open = http.GetEndpoint()?.Metadata.GetMetadata<AllowAnonymousMetadata>();
         if (_settings.Certificate is null && open is not { Unencrypted: true }
             && !_settings.IsProxy(http.Connection.RemoteIpAddress ?? IPAddress.None))
         {
@@ -196,7 +197,7 @@ internal sealed class WebServer : IAsyncDisposable
                 + $"{request.Scheme}://{request.Host}. If both are the same, the proxy between hides "
                 + "it: name the address of the pages in monitor.seed.web.address.";
             return request.Path.StartsWithSegments("/api")
-                ? FailureAnswer.SendAsync(http, StatusCodes.Status403Forbidden, why)
+                ? ErrorMiddleware.SendAsync(http, StatusCodes.Status403Forbidden, why)
                 : SendDoorAsync(http, StatusCodes.Status403Forbidden, "Another page asked for this", HtmlEncoder.Default.Encode(why));
         }
 
@@ -209,7 +210,7 @@ internal sealed class WebServer : IAsyncDisposable
         {
             headers.WWWAuthenticate = "Bearer realm=\"ClusterMonitor\"";
             return request.Path.StartsWithSegments("/api")
-                ? FailureAnswer.SendAsync(
+                ? ErrorMiddleware.SendAsync(
                     http,
                     StatusCodes.Status401Unauthorized,
                     "Sign in first: Seed web invite NAME prints a link, Seed web token NAME a secret for scripts.")
@@ -222,17 +223,17 @@ internal sealed class WebServer : IAsyncDisposable
 
         if (isAct && !guest.IsOperator)
         {
-            return FailureAnswer.SendAsync(http, StatusCodes.Status403Forbidden, _door.Refuse(guest));
+            return ErrorMiddleware.SendAsync(http, StatusCodes.Status403Forbidden, _door.Refuse(guest));
         }
 
-        http.Items[nameof(Guest)] = guest;
+        http.Items[nameof(WebUser)] = guest;
         return KeepPlaceAsync(http, next);
     }
 
     /// <summary>A guest keeps the connection while the answer is made; a stranger who asks slowly makes place for others.</summary>
     private static async Task KeepPlaceAsync(HttpContext http, RequestDelegate next)
     {
-        var place = http.Features.GetRequiredFeature<Places.Place>();
+        var place = http.Features.GetRequiredFeature<ConnectionLimiter.Place>();
         place.Work(1);
         try
         {
@@ -280,7 +281,7 @@ internal sealed class WebServer : IAsyncDisposable
     private static Task SendDoorAsync(HttpContext http, int status, string title, string text, string form = "")
     {
         http.Response.StatusCode = status;
-        return new Packed("text/html; charset=utf-8", Encoding.UTF8.GetBytes($"""
+        return new CompressedResponse("text/html; charset=utf-8", Encoding.UTF8.GetBytes($"""
             <!doctype html>
             <html lang="en">
             <meta charset="utf-8">

@@ -32,7 +32,8 @@ internal sealed record WebSettings(
         var host = IPAddress.TryParse(text, out var literal)
             ? literal
             : throw new UserError($"monitor.seed.web.host is \"{text}\"; it must be an address of this machine, as 127.0.0.1 or 0.0.0.0");
-        var (certificate, key) = (settings.OptionalText("monitor.seed.web.certificate"), settings.OptionalText("monitor.seed.web.key"));
+        var certificate = settings.OptionalText("monitor.seed.web.certificate");
+        var key = settings.OptionalText("monitor.seed.web.key");
         if (certificate is null != key is null)
         {
             throw new UserError($"monitor.seed.web.certificate and monitor.seed.web.key go together: name both files");

@@ -18,7 +18,7 @@ internal static class AlertsCommand
             var (alerts, now) = await AskAsync(link, range).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
-                JsonLines.Write(run, alerts.Select(alert => new AlertReport(alert)));
+                JsonLines.Write(run, alerts.Select(alert => new AlertDto(alert)));
             }
             else
             {

@@ -17,7 +17,7 @@ internal static class ChecksCommand
             var frame = await link.AskAsync<ChecksFrame>(new ChecksPull { Check = one }).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
-                JsonLines.Write(run, frame.Services.Select(service => new ServiceReport(service, withPast: one.Length > 0)));
+                JsonLines.Write(run, frame.Services.Select(service => new ServiceDto(service, withPast: one.Length > 0)));
             }
             else if (one.Length > 0)
             {

@@ -27,12 +27,12 @@ internal static class DashboardCommand
         var end = await DrawAsync(run, seed, options => options, CancellationToken.None).ConfigureAwait(false);
 
         // The exit code that shells expect of a program that a signal ended.
-        return end == AppEnd.Ended ? 143 : ExitCodes.Done;
+        return end == ExitReason.Ended ? 143 : ExitCodes.Done;
     }
 
     /// <summary>Draws it until the person quits, the terminal goes away, or the token is cancelled.</summary>
     /// <exception cref="UserError">There is no terminal to draw on, or the seed can't be reached.</exception>
-    public static async Task<AppEnd> DrawAsync(
+    public static async Task<ExitReason> DrawAsync(
         ProgramRun run, HostPort seed, Func<DashboardOptions, DashboardOptions> change, CancellationToken cancel)
     {
         string? Variable(string name) => run.Context.Environment.GetValueOrDefault(name);
@@ -56,13 +56,13 @@ internal static class DashboardCommand
 
     private static bool IsOperators(CertificateFiles files)
     {
-        using var certificate = OwnCertificate.TryRead(files);
+        using var certificate = LocalCertificateFile.TryRead(files);
         return certificate is null || CertificateNames.Role(certificate) == PeerRoles.Operator;
     }
 
     public static DashboardOptions Options(ProgramRun run, HostPort seed)
     {
-        var themes = ThemeBook.Read(run.Settings, run.Context.Environment.GetValueOrDefault);
+        var themes = ThemeCatalog.Read(run.Settings, run.Context.Environment.GetValueOrDefault);
         return new()
         {
             Themes = themes,
@@ -71,7 +71,7 @@ internal static class DashboardCommand
                 ? PreferencesFile.For(run.Context.Environment.GetValueOrDefault)
                 : null,
             SeedAddress = seed.ToString(),
-            Who = Viewer.Name(run.Context.Environment.GetValueOrDefault),
+            Who = CurrentUser.Name(run.Context.Environment.GetValueOrDefault),
             Version = ProgramContext.Version,
             Time = run.Context.Time,
             Environment = run.Context.Environment.GetValueOrDefault,

@@ -33,7 +33,7 @@ internal static class DoCommand
                 Node = run.Arguments.GetValue(node) ?? "",
                 Verb = run.Arguments.GetValue(action) ?? "",
                 Target = run.Arguments.GetValue(target) ?? "",
-                Who = Viewer.Name(run.Context.Environment.GetValueOrDefault),
+                Who = CurrentUser.Name(run.Context.Environment.GetValueOrDefault),
                 Why = run.Arguments.GetValue(why) ?? "",
                 Alert = run.Arguments.GetValue(alert) ?? "",
                 Follow = run.Arguments.GetValue(follow),
@@ -49,7 +49,7 @@ internal static class DoCommand
 
             if (order.Target.Length == 0)
             {
-                throw new UsageError($"{order.Verb} needs a target: Tui do {ShellWord.Of(order.Node)} lists what is allowed there");
+                throw new UsageError($"{order.Verb} needs a target: Tui do {ShellQuoting.Of(order.Node)} lists what is allowed there");
             }
 
             if (order.Verb == "end")
@@ -58,7 +58,7 @@ internal static class DoCommand
             }
 
             return order.Verb == "log" || run.Arguments.GetValue(yes) || await AgreesAsync(run, link, order).ConfigureAwait(false)
-                ? await ActAsync(run, link, new ActionTalk(order, run.Context.Time)).ConfigureAwait(false)
+                ? await ActAsync(run, link, new ActionSession(order, run.Context.Time)).ConfigureAwait(false)
                 : ExitCodes.Failed;
         });
     }
@@ -81,7 +81,7 @@ internal static class DoCommand
     }
 
     private static Task<ActionsAllowed> AllowedAsync(SeedLink link, DoAction order) =>
-        link.AskAsync<ActionsAllowed>(new ActionsQuery { Node = order.Node }, ActionTalk.Patience);
+        link.AskAsync<ActionsAllowed>(new ActionsQuery { Node = order.Node }, ActionSession.Patience);
 
     private static async Task<ProcessLine> FindProcessAsync(SeedLink link, DoAction order)
     {
@@ -100,12 +100,12 @@ internal static class DoCommand
         var state = order.Verb == "end"
             ? (await FindProcessAsync(link, order).ConfigureAwait(false)).Name
             : (await AllowedAsync(link, order).ConfigureAwait(false))
-                .Actions.FirstOrDefault(a => ActionTalk.Is(order, a))?.State ?? "not allowed";
-        run.Context.Error.Write(Printable.Escape($"{order.Verb} {order.Target} ({state}) on {order.Node}? [y/N] "));
+                .Actions.FirstOrDefault(a => ActionSession.Is(order, a))?.State ?? "not allowed";
+        run.Context.Error.Write(ControlCharEscaper.Escape($"{order.Verb} {order.Target} ({state}) on {order.Node}? [y/N] "));
         return run.Context.ReadLine(false)?.Trim().ToLowerInvariant() is "y" or "yes";
     }
 
-    private static async Task<int> ActAsync(ProgramRun run, SeedLink link, ActionTalk talk)
+    private static async Task<int> ActAsync(ProgramRun run, SeedLink link, ActionSession talk)
     {
         var shown = 0L;
         while (talk.Request is { } request)
@@ -113,7 +113,7 @@ internal static class DoCommand
             talk.Take(await AskAsync(link, request).ConfigureAwait(false));
             foreach (var line in talk.Lines.TakeLast((int)(talk.Printed - shown)))
             {
-                await run.Context.Out.WriteLineAsync(Printable.Escape(line)).ConfigureAwait(false);
+                await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
             }
 
             shown = talk.Printed;
@@ -140,11 +140,11 @@ internal static class DoCommand
     {
         try
         {
-            return await link.AskAsync<object>(request, ActionTalk.Patience).ConfigureAwait(false);
+            return await link.AskAsync<object>(request, ActionSession.Patience).ConfigureAwait(false);
         }
         catch (UserError e) when (!link.IsRefused)
         {
-            return new NoAnswer(e.Message);
+            return new RequestFailed(e.Message);
         }
     }
 }

@@ -42,7 +42,7 @@ internal static class EventsCommand
                 var lines = await ReadAsync().ConfigureAwait(false);
                 if (isJson)
                 {
-                    JsonLines.Write(run, lines.Select(line => new EventReport(line)));
+                    JsonLines.Write(run, lines.Select(line => new EventDto(line)));
                 }
                 else
                 {
@@ -52,13 +52,13 @@ internal static class EventsCommand
                 return ExitCodes.Done;
             }
 
-            return await Following.RunAsync(run, async () =>
+            return await FollowOption.RunAsync(run, async () =>
             {
                 var news = await ReadAsync().ConfigureAwait(false);
                 query.FromMs = log.Lines.Find(l => l.Action is null)?.TimeMs ?? query.FromMs;
                 if (isJson)
                 {
-                    JsonLines.Write(run, news.Select(line => new EventReport(line)));
+                    JsonLines.Write(run, news.Select(line => new EventDto(line)));
                 }
                 else
                 {

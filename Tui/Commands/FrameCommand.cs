@@ -14,7 +14,7 @@ internal static class FrameCommand
         var view = new Option<string>("--view") { HelpName = "NAME", Description = $"{string.Join(", ", names)} [default: {names[0]}]" };
         var size = new Option<string>("--size") { HelpName = "COLUMNSxROWS", Description = "[default: 120x40]" };
         var node = new Option<string>("--node") { HelpName = "NODE", Description = "The node of the view \"node\" [default: the first]" };
-        var at = new Option<string>("--at") { HelpName = "TIME", Description = $"Show the past: {Moments.Hint}" };
+        var at = new Option<string>("--at") { HelpName = "TIME", Description = $"Show the past: {TimeParser.Hint}" };
         verb.Add(view, size, node, at);
         verb.OnRun(async run =>
         {
@@ -57,10 +57,10 @@ internal static class FrameCommand
         var time = run.Context.Time;
         var state = new AppState(new Clock(time), link.Seed.ToString(), theme, ViewCatalog.Pages);
         var channel = Channel.CreateUnbounded<Action<AppState>>();
-        var settings = new AskerSettings(Viewer.Name(Variable), ProgramContext.Version, time) { Doors = link.Doors };
+        var settings = new SeedPollerOptions(CurrentUser.Name(Variable), ProgramContext.Version, time) { Doors = link.Doors };
         Action<Action<AppState>> post = change => channel.Writer.TryWrite(change);
         var door = link.Door;
-        var asker = link.System.ActorOf(Props.Create(() => new Asker(door, settings, post)), "dashboard-asker");
+        var asker = link.System.ActorOf(Props.Create(() => new SeedPoller(door, settings, post)), "dashboard-asker");
         var view = state.Views.Single(v => v.Name == viewName);
         var screen = new Screen(width, height);
         Action draw = () => Page.Draw(screen, state);
@@ -81,7 +81,7 @@ internal static class FrameCommand
     /// Takes answers until the view has everything, or patience ends. A view knows its questions only after it has been drawn.
     /// </summary>
     internal static async Task FillAsync(
-        AppState state, IView view, Wish wish, Action draw, ChannelReader<Action<AppState>> changes, Action<Wanted> ask, TimeProvider time)
+        AppState state, IView view, Wish wish, Action draw, ChannelReader<Action<AppState>> changes, Action<ActiveRequests> ask, TimeProvider time)
     {
         using var patience = new CancellationTokenSource(Patience, time);
         try
@@ -96,7 +96,7 @@ internal static class FrameCommand
                 }
 
                 state.FrameOwed = false;
-                ask(new Wanted([.. state.Questions()], state.Handled));
+                ask(new ActiveRequests([.. state.Questions()], state.Handled));
                 var change = await changes.ReadAsync(patience.Token).ConfigureAwait(false);
                 change(state);
                 if (state.Live.IsKnown)

@@ -23,14 +23,14 @@ internal sealed class HistoryJsonWriter(TextWriter output, MetricSelector asked)
         series.Selector ??= asked;
         if (_separator is null)
         {
-            var empty = Json.Text(new SeriesReport(part, new HistorySeries { Selector = series.Selector, Unit = series.Unit }));
+            var empty = Json.Text(new SeriesDto(part, new HistorySeries { Selector = series.Selector, Unit = series.Unit }));
             output.Write(empty[..^"]}".Length]);
             _separator = "";
         }
 
         if (series.TimeMs.Count > 0)
         {
-            output.Write(_separator + Json.Text(new SeriesReport(part, series).Points)[1..^1]);
+            output.Write(_separator + Json.Text(new SeriesDto(part, series).Points)[1..^1]);
             _separator = ",";
         }
     }
@@ -53,7 +53,7 @@ internal sealed class HistoryJsonLinesWriter(TextWriter output) : IHistoryWriter
         {
             if (series.TimeMs.Count > 0)
             {
-                output.WriteLine(Json.Text(new SeriesReport(part, series)));
+                output.WriteLine(Json.Text(new SeriesDto(part, series)));
             }
         }
     }

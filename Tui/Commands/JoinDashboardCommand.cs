@@ -39,7 +39,8 @@ internal static class JoinDashboardCommand
 
     private static async Task<int> JoinAsync(ProgramRun run, HostPort seed, JoinToken token)
     {
-        var (context, data) = (run.Context, new DataFolder(run.Settings.Text("monitor.data")));
+        var context = run.Context;
+        var data = new DataFolder(run.Settings.Text("monitor.data"));
         if (Directory.Exists(data.Ca) || File.Exists(data.SeedCertificate.Certificate))
         {
             throw new UserError(
@@ -51,12 +52,12 @@ internal static class JoinDashboardCommand
         var user = context.Environment.GetValueOrDefault("USER") is { Length: > 0 } u ? u : Environment.UserName;
         var name = run.Settings.Name("monitor.name", $"{user}-{Environment.MachineName}");
         using var enrolled = await SeedEnrolment
-            .RunAsync(new EnrolmentWish(seed, token, name, "", AkkaConfig.DashboardRole), context.Time, CancellationToken.None)
+            .RunAsync(new EnrollmentOptions(seed, token, name, "", AkkaConfig.DashboardRole), context.Time, CancellationToken.None)
             .ConfigureAwait(false);
-        OwnCertificate.Write(data.DashboardCertificate, enrolled.Certificate, enrolled.Key, enrolled.Authority, FileModes.GroupFile);
+        LocalCertificateFile.Write(data.DashboardCertificate, enrolled.Certificate, enrolled.Key, enrolled.Authority, FileModes.GroupFile);
         FileModes.WriteAtomically(JoinedSeed.FileIn(data), Encoding.UTF8.GetBytes($"{seed}\n"), FileModes.GroupFile);
         context.Complain(
-            $"joined as {name} ({Printable.Escape(enrolled.Role)}); key and certificate are in {data.Dashboard}, and from now on plain Tui "
+            $"joined as {name} ({ControlCharEscaper.Escape(enrolled.Role)}); key and certificate are in {data.Dashboard}, and from now on plain Tui "
                 + "with the same --data is enough");
         return ExitCodes.Done;
     }

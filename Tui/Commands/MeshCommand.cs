@@ -15,7 +15,7 @@ internal static class MeshCommand
             var frame = await link.AskAsync<MeshFrame>(new MeshPull()).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
-                JsonLines.Write(run, frame.Pairs.Select(pair => new DistanceReport(pair)));
+                JsonLines.Write(run, frame.Pairs.Select(pair => new DistanceDto(pair)));
             }
             else
             {
@@ -39,7 +39,7 @@ internal static class MeshCommand
         {
             p.From,
             p.To,
-            new DistanceReport(p).By,
+            new DistanceDto(p).By,
             CheckTables.Phase(p.RoundTripUs, buffer).ToString(),
             p.SinceMs > 0 ? clock.Moment(p.SinceMs, buffer).ToString() : "",
             CheckTables.Phase(p.BeforeUs, buffer).ToString(),

@@ -4,10 +4,10 @@ internal static class OperatorVerb
 {
     public static async Task<int> RunAsync(ProgramRun run, Func<string, object> request)
     {
-        var who = Viewer.Name(run.Context.Environment.GetValueOrDefault);
+        var who = CurrentUser.Name(run.Context.Environment.GetValueOrDefault);
         await using var link = SeedLink.OpenAny(run, JoinedSeed.Address(run.Settings), Certificate(run));
         var done = await link.AskAsync<OperatorDone>(request(who)).ConfigureAwait(false);
-        await run.Context.Out.WriteLineAsync(Printable.Escape(done.Text)).ConfigureAwait(false);
+        await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(done.Text)).ConfigureAwait(false);
         return ExitCodes.Done;
     }
 

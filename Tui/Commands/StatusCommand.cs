@@ -10,7 +10,7 @@ internal static class StatusCommand
     {
         var verb = runner.Root.Verb("status", "Prints the fleet, now or at a time of the past");
         var json = new Option<bool>("--json") { Description = "As one JSON object" };
-        var at = new Option<string>("--at") { Description = $"Show the past: {Moments.Hint}", HelpName = "TIME" };
+        var at = new Option<string>("--at") { Description = $"Show the past: {TimeParser.Hint}", HelpName = "TIME" };
         var follow = new Option<bool>("--follow", "-f") { Description = "With --json: again each second, an object per line" };
         verb.Add(json, at, follow);
         verb.OnRun(async run =>
@@ -58,7 +58,7 @@ internal static class StatusCommand
     private static Task<int> FollowAsync(ProgramRun run, SeedLink link)
     {
         var fleet = new FleetState();
-        return Following.RunAsync(run, async () =>
+        return FollowOption.RunAsync(run, async () =>
         {
             if (!await link.ReadAsync(fleet).ConfigureAwait(false))
             {
@@ -70,7 +70,7 @@ internal static class StatusCommand
         });
     }
 
-    private static void WriteJson(ProgramRun run, FleetState fleet) => run.Context.Out.WriteLine(Json.Text(new FleetReport(fleet)));
+    private static void WriteJson(ProgramRun run, FleetState fleet) => run.Context.Out.WriteLine(Json.Text(new FleetDto(fleet)));
 
     private static async Task<FleetState> PastAsync(SeedLink link, DateTimeOffset moment, Clock clock)
     {

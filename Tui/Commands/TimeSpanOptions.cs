@@ -9,7 +9,7 @@ internal sealed class TimeSpanOptions
     private static readonly TimeSpan Default = TimeSpan.FromHours(1);
 
     private readonly Option<string> _since = new("--since") { HelpName = "DURATION", Description = "Length of the past [default: 1h]" };
-    private readonly Option<string> _from = new("--from") { HelpName = "TIME", Description = $"Start: {Moments.Hint}" };
+    private readonly Option<string> _from = new("--from") { HelpName = "TIME", Description = $"Start: {TimeParser.Hint}" };
     private readonly Option<string> _to = new("--to") { HelpName = "TIME", Description = "End [default: now]" };
 
     public Option[] All => [_since, _from, _to];
@@ -23,7 +23,9 @@ internal sealed class TimeSpanOptions
     /// <exception cref="UsageError">Not a time, both ways at once, or the end before the start.</exception>
     public (long FromMs, long ToMs) Read(System.CommandLine.ParseResult arguments, TimeProvider time)
     {
-        var (since, from, to) = (arguments.GetValue(_since), arguments.GetValue(_from), arguments.GetValue(_to));
+        var since = arguments.GetValue(_since);
+        var from = arguments.GetValue(_from);
+        var to = arguments.GetValue(_to);
         if (since is not null && (from is not null || to is not null))
         {
             throw new UsageError("give either --since or --from and --to, not both");
@@ -54,5 +56,5 @@ internal sealed class TimeSpanOptions
     }
 
     public static DateTimeOffset Moment(string option, string text, TimeProvider time) =>
-        Moments.TryParse(text, time, out var value) ? value : throw new UsageError($"{option} is \"{text}\"; it must be {Moments.Hint}");
+        TimeParser.TryParse(text, time, out var value) ? value : throw new UsageError($"{option} is \"{text}\"; it must be {TimeParser.Hint}");
 }

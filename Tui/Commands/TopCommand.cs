@@ -41,14 +41,14 @@ internal static class TopCommand
                 FromMs = from,
                 ToMs = to,
                 Count = arguments.GetValue(count),
-                By = Way(arguments.GetValue(by) ?? TopWays.Name(TopBy.Mean)),
+                By = Way(arguments.GetValue(by) ?? TopAggregations.Name(TopBy.Mean)),
                 Lowest = arguments.GetValue(lowest),
             };
             await using var link = SeedLink.Open(run);
             var answer = await link.AskAsync<TopAnswer>(query, Patience).ConfigureAwait(false);
             if (arguments.GetValue(json))
             {
-                run.Context.Out.WriteLine(Json.Text(new TopReport(query, answer)));
+                run.Context.Out.WriteLine(Json.Text(new TopDto(query, answer)));
             }
             else
             {
@@ -59,7 +59,7 @@ internal static class TopCommand
         });
     }
 
-    private static TopBy Way(string name) => TopWays.Find(name)
+    private static TopBy Way(string name) => TopAggregations.Find(name)
         ?? throw new UsageError(string.Create(
-            CultureInfo.InvariantCulture, $"--by is \"{name}\"; it must be one of {string.Join(", ", TopWays.All.Select(TopWays.Name))}"));
+            CultureInfo.InvariantCulture, $"--by is \"{name}\"; it must be one of {string.Join(", ", TopAggregations.All.Select(TopAggregations.Name))}"));
 }

@@ -24,7 +24,7 @@ internal static class WorkloadsCommand
             var list = await link.AskAsync<WorkloadList>(query).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
-                run.Context.Out.WriteLine(Json.Text(new WorkloadsReport(list)));
+                run.Context.Out.WriteLine(Json.Text(new WorkloadsDto(list)));
                 return ExitCodes.Done;
             }
 

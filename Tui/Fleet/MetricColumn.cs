@@ -35,7 +35,7 @@ internal sealed class MetricColumn(MetricChoice metric) : NodeColumn(metric.Text
         }
     }
 
-    public override void Draw(TableCell cell, FleetRow row, FleetMoment fleet)
+    public override void Draw(TableCell cell, FleetRow row, FleetFreshness fleet)
     {
         if (Unit == "1")
         {
@@ -50,11 +50,11 @@ internal sealed class MetricColumn(MetricChoice metric) : NodeColumn(metric.Text
     /// <summary>
     /// Asks for the values of all nodes, as of now or of an instant. The seed answers such questions of one dashboard one after the other.
     /// </summary>
-    public Question Question(long? atMs, long nowMs)
+    public SeedRequest Question(long? atMs, long nowMs)
     {
         var end = atMs ?? nowMs;
         var query = new TopQuery { Selector = metric.Selector(), FromMs = end - WindowMs, ToMs = end + 1, Count = Most, By = TopBy.Last };
-        return new Question($"column {Word} {atMs}", query, Take)
+        return new SeedRequest($"column {Word} {atMs}", query, Take)
         {
             Every = atMs is null ? Every : null,
             Patience = Patience,

@@ -49,10 +49,10 @@ internal abstract class NodeColumn(string word, string heading, string unit = ""
     public virtual double ValueOf(FleetRow row) => double.NaN;
 
     /// <summary>Draws the cell of a node whose numbers are known.</summary>
-    public abstract void Draw(TableCell cell, FleetRow row, FleetMoment fleet);
+    public abstract void Draw(TableCell cell, FleetRow row, FleetFreshness fleet);
 
     /// <summary>A share in the colour of its height, with a bar before it where there is room.</summary>
-    protected static void DrawShare(TableCell cell, double share, FleetMoment fleet)
+    protected static void DrawShare(TableCell cell, double share, FleetFreshness fleet)
     {
         var colour = share >= 0.75 ? cell.Theme.Level(share) : cell.Theme.Accent;
         DrawBar(cell, share, fleet.Colour(colour, cell.Theme));
@@ -60,7 +60,7 @@ internal abstract class NodeColumn(string word, string heading, string unit = ""
     }
 
     /// <summary>Draws a number with its unit. Received and sent data have colours of their own.</summary>
-    protected static void DrawAmount(TableCell cell, ReadOnlySpan<char> text, string unit, string metric, FleetMoment fleet)
+    protected static void DrawAmount(TableCell cell, ReadOnlySpan<char> text, string unit, string metric, FleetFreshness fleet)
     {
         var isOut = metric.Contains("transmit", StringComparison.Ordinal) || metric.Contains("write", StringComparison.Ordinal);
         var colour = unit != "By/s" ? cell.Plain.Foreground : isOut ? cell.Theme.Mauve : cell.Theme.Cyan;
@@ -81,7 +81,7 @@ internal abstract class NodeColumn(string word, string heading, string unit = ""
     {
         public override Column Layout => new(Heading, 12, 12, 12, 3);
 
-        public override void Draw(TableCell cell, FleetRow row, FleetMoment fleet) =>
+        public override void Draw(TableCell cell, FleetRow row, FleetFreshness fleet) =>
             cell.Text(row.State.Word(), cell.In(fleet.Colour(cell.Theme.StateColour(row.State), cell.Theme)));
     }
 
@@ -89,7 +89,7 @@ internal abstract class NodeColumn(string word, string heading, string unit = ""
     {
         public override Column Layout => new(Heading, 10, 16, 30, 0);
 
-        public override void Draw(TableCell cell, FleetRow row, FleetMoment fleet) => cell.Text(row.Name, cell.Name);
+        public override void Draw(TableCell cell, FleetRow row, FleetFreshness fleet) => cell.Text(row.Name, cell.Name);
     }
 
     private sealed class TrailColumn() : NodeColumn("trail", "LAST 60 s")
@@ -102,7 +102,7 @@ internal abstract class NodeColumn(string word, string heading, string unit = ""
 
         public override string HeadingOf(int width) => $"LAST {width * SecondsPerCell} s";
 
-        public override void Draw(TableCell cell, FleetRow row, FleetMoment fleet)
+        public override void Draw(TableCell cell, FleetRow row, FleetFreshness fleet)
         {
             // A node whose clock is a little off still ends at the right edge.
             var newest = row.Trail.LastSecond;
@@ -140,7 +140,7 @@ internal abstract class NodeColumn(string word, string heading, string unit = ""
 
         public override double ValueOf(FleetRow row) => row.ValueOf(column);
 
-        public override void Draw(TableCell cell, FleetRow row, FleetMoment fleet)
+        public override void Draw(TableCell cell, FleetRow row, FleetFreshness fleet)
         {
             var value = ValueOf(row);
             if (column == SummaryColumn.Cpu)
@@ -162,7 +162,7 @@ internal abstract class NodeColumn(string word, string heading, string unit = ""
 }
 
 /// <param name="LastSecond">The newest whole second, since 1970.</param>
-internal readonly record struct FleetMoment(long LastSecond, bool IsStale)
+internal readonly record struct FleetFreshness(long LastSecond, bool IsStale)
 {
     /// <summary>This colour, or none for what is not of now.</summary>
     public uint Colour(uint colour, Theme theme) => IsStale ? theme.Muted : colour;

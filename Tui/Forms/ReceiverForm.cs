@@ -28,19 +28,21 @@ internal sealed class ReceiverForm : Form
             Matters = () => _type.Text != "webhook",
         };
         Fields = [_type, _to, _server, _from, _name];
-        Acts = [new FormAct("send a test", Test), new FormAct("keep it", Keep)];
-        Word = new FormWord("Without a receiver nobody is notified of alerts. Send a test first: it shows what is wrong.");
+        Acts = [new FormAction("send a test", Test), new FormAction("keep it", Keep)];
+        Word = new FormMessage("Without a receiver nobody is notified of alerts. Send a test first: it shows what is wrong.");
     }
 
     public override string Title => "who is told";
 
     public override IReadOnlyList<FormField> Fields { get; }
 
-    public override IReadOnlyList<FormAct> Acts { get; }
+    public override IReadOnlyList<FormAction> Acts { get; }
 
     public string ToHocon()
     {
-        var (here, to, server) = (new HoconOrigin("receiver", 1, 1), _to.Text.Trim(), _server.Text.Trim());
+        var here = new HoconOrigin("receiver", 1, 1);
+        var to = _to.Text.Trim();
+        var server = _server.Text.Trim();
         var isLocal = server.Split(':')[0] is "localhost" or "127.0.0.1" or "[";
         (string Key, string Value)[] fields = _type.Text switch
         {
@@ -75,7 +77,7 @@ internal sealed class ReceiverForm : Form
     private bool IsFilled()
     {
         var isFilled = _to.Text.Trim().Length > 0;
-        Word = isFilled ? Word : new FormWord("say to whom", false);
+        Word = isFilled ? Word : new FormMessage("say to whom", false);
         return isFilled;
     }
 }

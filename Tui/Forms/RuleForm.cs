@@ -25,25 +25,26 @@ internal sealed class RuleForm : Form
         _metric = new FormField("tell me when", metric.Text, "cpu mem disk rx tx load, or a metric such as system.disk.io{direction=read}");
         _limit = new FormField("limit", RuleDraft.Suggest(value, unit), "90%, 50MB, 16");
         Fields = [_metric, _way, _limit, _for, _nodes, _severity, _name];
-        Acts = [new FormAct("keep this rule", Keep), new FormAct("add who is told", state => state.Form = new ReceiverForm(state))];
+        Acts = [new FormAction("keep this rule", Keep), new FormAction("add who is told", state => state.Form = new ReceiverForm(state))];
     }
 
     public override string Title => "a rule";
 
     public override IReadOnlyList<FormField> Fields { get; }
 
-    public override IReadOnlyList<FormAct> Acts { get; }
+    public override IReadOnlyList<FormAction> Acts { get; }
     private string Name => _name.Text.Trim() is { Length: > 0 } name ? name : Draft(out _)?.Name ?? "";
 
-    public override IEnumerable<Question> Questions(AppState state)
+    public override IEnumerable<SeedRequest> Questions(AppState state)
     {
         if (_kept || Draft(out var complaint) is not { } draft)
         {
             yield break;
         }
 
-        var (rule, now) = (draft.ToHocon(), state.Clock.SeedNowMs);
-        yield return new Question(
+        var rule = draft.ToHocon();
+        var now = state.Clock.SeedNowMs;
+        yield return new SeedRequest(
             $"replay {rule}",
             new ReplayQuery { Name = draft.Name, Rule = rule, FromMs = now - DayMs, ToMs = now },
             answer => Take(rule, answer))
@@ -74,9 +75,9 @@ internal sealed class RuleForm : Form
 
         Word = answer switch
         {
-            ReplayAnswer replay => new FormWord(Say(replay)),
-            QueryRefused refused => new FormWord(refused.Text, false),
-            _ => new FormWord("the last day could not be tested in time", false),
+            ReplayAnswer replay => new FormMessage(Say(replay)),
+            QueryRefused refused => new FormMessage(refused.Text, false),
+            _ => new FormMessage("the last day could not be tested in time", false),
         };
         _replayed = answer is QueryRefused ? "" : rule;
     }
@@ -100,11 +101,11 @@ internal sealed class RuleForm : Form
     {
         if (Draft(out var complaint) is not { } draft)
         {
-            Word = new FormWord(complaint, false);
+            Word = new FormMessage(complaint, false);
         }
         else if (_replayed != draft.ToHocon())
         {
-            Word = new FormWord(Word.IsGood == false ? Word.Text : "one moment: testing the rule on the last day", Word.IsGood);
+            Word = new FormMessage(Word.IsGood == false ? Word.Text : "one moment: testing the rule on the last day", Word.IsGood);
         }
         else
         {

@@ -14,22 +14,22 @@ internal sealed class TokenForm : Form
     public TokenForm()
     {
         Fields = [_role, _time, _names];
-        Acts = [new FormAct("make the line to paste", Make), new FormAct("copy it", Copy)];
-        Word = new FormWord("The line holds a secret that lets one machine in, once.");
+        Acts = [new FormAction("make the line to paste", Make), new FormAction("copy it", Copy)];
+        Word = new FormMessage("The line holds a secret that lets one machine in, once.");
     }
 
     public override string Title => "add a machine";
 
     public override IReadOnlyList<FormField> Fields { get; }
 
-    public override IReadOnlyList<FormAct> Acts { get; }
+    public override IReadOnlyList<FormAction> Acts { get; }
 
     private void Copy(AppState state)
     {
         state.ToCopy = _line;
         Word = _line is null
-            ? new FormWord("there is no line yet", false)
-            : new FormWord(
+            ? new FormMessage("there is no line yet", false)
+            : new FormMessage(
                 $"{Word.Text}\nIt was given to your terminal's clipboard; where nothing can be pasted, that does not take it.", true);
     }
 
@@ -37,7 +37,7 @@ internal sealed class TokenForm : Form
     {
         if (!Hocon.HoconUnits.TryDuration(_time.Text.Trim(), out var time) || time <= TimeSpan.Zero)
         {
-            Word = new FormWord($"\"{_time.Text}\" is no time: 10m, 1h, 7d", false);
+            Word = new FormMessage($"\"{_time.Text}\" is no time: 10m, 1h, 7d", false);
             return;
         }
 

@@ -25,7 +25,7 @@ internal static class Header
         var lines = 1;
         if (screen.Height >= 8)
         {
-            lines += PastLine.Draw(screen, lines, state, theme) ? 1 : 0;
+            lines += TimeTravelBar.Draw(screen, lines, state, theme) ? 1 : 0;
             lines += DrawBanner(screen, lines, state, theme) ? 1 : 0;
         }
 

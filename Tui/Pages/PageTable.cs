@@ -11,7 +11,7 @@ internal sealed class PageTable<T> : IEnumerable
 
     private TableColumns Table => _table ??= new TableColumns([.. _columns.Select(c => c.Layout)]);
 
-    public Placed this[int column] => Table[column];
+    public ColumnPosition this[int column] => Table[column];
 
     public void Add(Column layout, Action<TableCell, T, AppState> draw) => _columns.Add((layout, draw));
 

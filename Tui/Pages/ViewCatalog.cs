@@ -25,7 +25,7 @@ internal static class ViewCatalog
 
     public static IEnumerable<string> Names => All.Select(v => v.Name);
 
-    public static PageSet Pages => new(Create(), CommandWords.All);
+    public static PageSet Pages => new(Create(), PaletteCommands.All);
 
     public static IReadOnlyList<IView> Create() => [.. All.Select(v => v.Make())];
 }

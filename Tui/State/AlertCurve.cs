@@ -27,7 +27,8 @@ internal sealed class AlertCurve
 
         var overMs = alert.ResolvedMs > 0 ? alert.ResolvedMs : nowMs;
         var around = Math.Clamp((overMs - alert.SinceMs) / 3, (long)LeastAround.TotalMilliseconds, (long)MostAround.TotalMilliseconds);
-        var (from, to) = (alert.SinceMs - around, Math.Min(nowMs, overMs + around));
+        var from = alert.SinceMs - around;
+        var to = Math.Min(nowMs, overMs + around);
         var step = Math.Max(1, (to - from) / Steps / 1000) * 1000;
         var query = new HistoryQuery
         {
@@ -43,7 +44,7 @@ internal sealed class AlertCurve
     }
 
     /// <summary>Whether it is of this alert, and there is something to draw.</summary>
-    public bool IsOf(AlertInfo alert) => _series.NewestMs > 0 && _key == AlertBoard.KeyOf(alert);
+    public bool IsOf(AlertInfo alert) => _series.NewestMs > 0 && _key == AlertListState.KeyOf(alert);
 
     public void Take(string key, HistoryAnswer answer)
     {

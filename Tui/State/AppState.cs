@@ -60,7 +60,7 @@ internal sealed class AppState
     public bool MayOperate { get; init; } = true;
     public Func<QuitDecision>? AskBeforeQuit { get; }
     public Theme Theme { get; private set; }
-    public ThemeBook Themes { get; init; } = ThemeBook.Default;
+    public ThemeCatalog Themes { get; init; } = ThemeCatalog.Default;
 
     /// <summary>Which theme the person has chosen; empty: none, so that the settings count.</summary>
     public string ThemeName { get; private set; } = "";
@@ -75,7 +75,7 @@ internal sealed class AppState
     public CommandLine Line { get; }
     public Form? Form { get; set; }
     public Prompt? Prompt => Line.Prompt ?? (_typed is { Active: true } ? _typed : null);
-    public MetricBook Metrics { get; } = new();
+    public MetricNameCache Metrics { get; } = new();
     public FleetState Live { get; } = new();
     public TimeTravel Past { get; }
 
@@ -86,14 +86,14 @@ internal sealed class AppState
     public NodePage Node { get; }
     public TopPage Top { get; } = new();
     public EventLog Events { get; } = new();
-    public AlertBoard Alerts { get; } = new();
+    public AlertListState Alerts { get; } = new();
     public AlertCurve AlertCurve { get; } = new();
 
     /// <summary>A message in the last line, such as the seed's answer to an order, and whether it reports success.</summary>
     public (string Text, bool Done) Notice { get; set; } = ("", true);
 
     /// <summary>Orders to the seed that have not been sent yet.</summary>
-    public Queue<Question> Requests { get; } = new();
+    public Queue<SeedRequest> Requests { get; } = new();
 
     public ConnectionStatus Connection { get; set; } = ConnectionStatus.Connecting;
 
@@ -134,8 +134,8 @@ internal sealed class AppState
         ConnectionProblem = why;
     }
 
-    /// <summary>A question was answered, refused (<see cref="QueryRefused"/>), or not answered at all (<see cref="NoAnswer"/>).</summary>
-    public void Take(Question question, object answer)
+    /// <summary>A question was answered, refused (<see cref="QueryRefused"/>), or not answered at all (<see cref="RequestFailed"/>).</summary>
+    public void Take(SeedRequest question, object answer)
     {
         Handled++;
         question.Answered(answer);
@@ -145,9 +145,9 @@ internal sealed class AppState
     /// <summary>
     /// The current questions to the seed: the fleet, alerts, the displayed instant, and those of the view.
     /// </summary>
-    public IEnumerable<Question> Questions()
+    public IEnumerable<SeedRequest> Questions()
     {
-        yield return new Question("fleet", Live.Pull(MaxWaitMs, Live.Count > FewNodes ? Sight() : null), answer =>
+        yield return new SeedRequest("fleet", Live.Pull(MaxWaitMs, Live.Count > FewNodes ? Sight() : null), answer =>
         {
             if (answer is FleetFrame frame)
             {
@@ -223,7 +223,7 @@ internal sealed class AppState
     /// <summary>Asks the seed to do something; its answer becomes the <see cref="Notice"/>.</summary>
     public void Ask(IMessage order) => Ask(order, (text, isDone) => Notice = (text, isDone));
 
-    public void Ask(IMessage order, Action<string, bool> answered) => Requests.Enqueue(new Question("order", Signed(order), answer =>
+    public void Ask(IMessage order, Action<string, bool> answered) => Requests.Enqueue(new SeedRequest("order", Signed(order), answer =>
     {
         var (text, isDone) = answer switch
         {

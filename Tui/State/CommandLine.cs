@@ -6,7 +6,7 @@ namespace ClusterMonitor.Tui;
 /// <c>:</c> and a command, for everything that has a key or a verb. Suggestions for the typed letters appear above the line; Tab accepts
 /// one.
 /// </summary>
-internal sealed class CommandLine(Func<AppState, IReadOnlyList<CommandWord>> commands)
+internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> commands)
 {
     private const int MostShown = 8;
     private const int MostRemembered = 100;
@@ -106,7 +106,7 @@ internal sealed class CommandLine(Func<AppState, IReadOnlyList<CommandWord>> com
             ?? (words.Where(w => w.Name.StartsWith(name, StringComparison.Ordinal)).ToArray() is [var only] ? only : null);
         if (found is null)
         {
-            _prompt.Complaint = $"there is no command {name}{Hosting.Nearest.Hint(name, words.Select(w => w.Name))}";
+            _prompt.Complaint = $"there is no command {name}{Hosting.DidYouMean.Hint(name, words.Select(w => w.Name))}";
         }
         else if (found.Run(state, arguments) is { } complaint)
         {

@@ -38,7 +38,7 @@ internal sealed class DetailMetrics
     public IReadOnlyList<HardwarePart> Hardware { get; }
 
     /// <summary>The metrics that people added themselves.</summary>
-    public IReadOnlyList<OwnMetric> Own { get; }
+    public IReadOnlyList<CustomMetric> Own { get; }
 
     /// <summary>Updates and a restart that the machine waits for; empty: none.</summary>
     public string Upkeep { get; }
@@ -72,12 +72,12 @@ internal sealed class DetailMetrics
         return sum;
     }
 
-    private static OwnMetric Describe((MetricDescriptorProto Metric, double Value) own)
+    private static CustomMetric Describe((MetricDescriptorProto Metric, double Value) own)
     {
         var (metric, value) = own;
         var labels = string.Join(' ', metric.Attributes.Select(a => $"{a.Key}={a.Value}"));
         var rate = metric.Kind == MetricKindProto.MetricKindCounter ? "/s" : "";
-        return new OwnMetric($"{metric.Name} {labels}".TrimEnd(), double.IsNaN(value) ? "-" : Quantity.Say(value, metric.Unit + rate));
+        return new CustomMetric($"{metric.Name} {labels}".TrimEnd(), double.IsNaN(value) ? "-" : Quantity.Say(value, metric.Unit + rate));
     }
 
     private string DescribeUpkeep()
@@ -235,4 +235,4 @@ internal sealed record WorkloadUse(string Name, double Cpu, double Memory, doubl
 internal readonly record struct Sensor(string Name, double Celsius);
 
 /// <param name="Name">With its labels.</param>
-internal sealed record OwnMetric(string Name, string Value);
+internal sealed record CustomMetric(string Name, string Value);

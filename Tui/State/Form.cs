@@ -3,7 +3,7 @@ using Google.Protobuf;
 namespace ClusterMonitor.Tui;
 
 /// <param name="IsGood">Null: neither good nor bad.</param>
-internal readonly record struct FormWord(string Text, bool? IsGood = null);
+internal readonly record struct FormMessage(string Text, bool? IsGood = null);
 
 /// <param name="hint">Shown while the field has the focus.</param>
 internal sealed class FormField(string label, string text, string hint)
@@ -19,7 +19,7 @@ internal sealed class FormField(string label, string text, string hint)
     public Func<bool> Matters { get; init; } = static () => true;
 }
 
-internal sealed record FormAct(string Name, Action<AppState> Run)
+internal sealed record FormAction(string Name, Action<AppState> Run)
 {
     /// <summary>Keys that press it where nothing is typed into.</summary>
     public string Letters { get; init; } = "";
@@ -32,18 +32,18 @@ internal abstract class Form
     public abstract IReadOnlyList<FormField> Fields { get; }
 
     /// <summary>The buttons, the one that one goes on with first.</summary>
-    public abstract IReadOnlyList<FormAct> Acts { get; }
+    public abstract IReadOnlyList<FormAction> Acts { get; }
 
-    public FormWord Word { get; protected set; } = new("");
+    public FormMessage Word { get; protected set; } = new("");
 
-    public virtual IEnumerable<Question> Questions(AppState state) => [];
+    public virtual IEnumerable<SeedRequest> Questions(AppState state) => [];
 
     protected void Order(AppState state, IMessage order, Action? done = null)
     {
-        Word = new FormWord("asking the seed");
+        Word = new FormMessage("asking the seed");
         state.Ask(order, (text, isDone) =>
         {
-            Word = new FormWord(text, isDone);
+            Word = new FormMessage(text, isDone);
             if (isDone)
             {
                 done?.Invoke();

@@ -17,7 +17,7 @@ internal interface IView
 
     KeyMap Keys { get; }
 
-    IEnumerable<Question> Questions(AppState state) => [];
+    IEnumerable<SeedRequest> Questions(AppState state) => [];
 
     /// <summary>Something lies over it that takes every key.</summary>
     bool TakesAllKeys => false;
@@ -50,4 +50,4 @@ internal interface IView
     void Draw(Screen screen, Rect area, AppState state, Theme theme);
 }
 
-internal sealed record PageSet(IReadOnlyList<IView> Views, Func<AppState, IReadOnlyList<CommandWord>> Commands);
+internal sealed record PageSet(IReadOnlyList<IView> Views, Func<AppState, IReadOnlyList<PaletteCommand>> Commands);

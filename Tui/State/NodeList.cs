@@ -21,7 +21,7 @@ internal sealed class NodeList : RowList<FleetRow>
     private int _shape = -1;
     private long _frames;
     private long _second;
-    private (FleetTally? Fleet, int Alerts) _ranked;
+    private (FleetCounts? Fleet, int Alerts) _ranked;
     private bool _stale = true;
 
     public NodeList()
@@ -119,7 +119,8 @@ internal sealed class NodeList : RowList<FleetRow>
     /// <param name="open">Id of a node that another page shows.</param>
     public FleetSight Sight(string? open)
     {
-        var (sight, end) = (new FleetSight(), Math.Min(RowOffset + Viewport.Height, Rows.Count));
+        var sight = new FleetSight();
+        var end = Math.Min(RowOffset + Viewport.Height, Rows.Count);
         for (var i = RowOffset; i < end; i++)
         {
             sight.NodeIds.Add(Rows[i].Id);
@@ -133,7 +134,8 @@ internal sealed class NodeList : RowList<FleetRow>
 
         if (SortColumn.Number is { } column && _filter.Text.Length == 0 && end - RowOffset > 1)
         {
-            var (first, last) = (Rows[RowOffset], Rows[end - 1]);
+            var first = Rows[RowOffset];
+            var last = Rows[end - 1];
             var top = RowOffset > 0 ? first.ValueOf(column) : Descending ? double.PositiveInfinity : double.NegativeInfinity;
             sight.SortedBy = column.JsonName;
             sight.Above = Math.Min(top, last.ValueOf(column));

@@ -45,20 +45,21 @@ internal sealed class NodePage
     /// <summary>
     /// Questions to the seed while the node is shown: its details, its charts, and the values of an instant of the past.
     /// </summary>
-    public IEnumerable<Question> Questions()
+    public IEnumerable<SeedRequest> Questions()
     {
         if (Id is not { } id)
         {
             yield break;
         }
 
-        yield return new Question($"node {id}", new NodeQuery { Node = id }, answer => TakeDetail(id, answer)) { Every = DetailEvery };
-        var (range, atMs) = (Range, _clock.LookedAtMs);
+        yield return new SeedRequest($"node {id}", new NodeQuery { Node = id }, answer => TakeDetail(id, answer)) { Every = DetailEvery };
+        var range = Range;
+        var atMs = _clock.LookedAtMs;
         foreach (var (i, chart) in Charts.Index())
         {
             if (chart.Selector(DiskMount) is { } selector)
             {
-                yield return new Question(
+                yield return new SeedRequest(
                     $"chart {id} {i} {range.Name} {atMs} {DiskMount}",
                     range.Query(id, selector, _clock.ViewMs),
                     answer => TakeChart(id, i, range, atMs, answer))
@@ -72,7 +73,7 @@ internal sealed class NodePage
 
         if (atMs is { } then)
         {
-            yield return new Question(
+            yield return new SeedRequest(
                 $"processes then {id} {then}", new ProcessesQuery { Node = id, TimeMs = then }, answer => TakeProcesses(id, answer))
             {
                 Patience = HistoryPatience,
@@ -85,13 +86,13 @@ internal sealed class NodePage
             yield break;
         }
 
-        var parts = _tables.Chunk(PastQuestions.MostSeries).ToArray();
+        var parts = _tables.Chunk(HistoryRequests.MostSeries).ToArray();
         for (var i = 0; i < parts.Length; i++)
         {
             var part = i;
-            yield return new Question(
+            yield return new SeedRequest(
                 $"values {id} {at} {part}",
-                PastQuestions.Values(id, parts[part], at),
+                HistoryRequests.Values(id, parts[part], at),
                 answer => TakePart(id, at, part, parts.Length, answer))
             { Patience = HistoryPatience, Lane = "values" };
         }
@@ -135,7 +136,7 @@ internal sealed class NodePage
             return;
         }
 
-        _tables = _tables.Count > 0 ? _tables : PastQuestions.Metrics(detail.Metrics);
+        _tables = _tables.Count > 0 ? _tables : HistoryRequests.Metrics(detail.Metrics);
         Detail = detail;
         _metrics = new DetailMetrics(detail);
         Refusal = "";
@@ -174,7 +175,7 @@ internal sealed class NodePage
     /// <summary>A machine without swap has no such history: an empty chart.</summary>
     private void TakeChart(string id, int chart, ChartRange range, long? atMs, object answer)
     {
-        if (id == Id && range == Range && atMs.HasValue == _clock.LookedAtMs.HasValue && answer is not NoAnswer)
+        if (id == Id && range == Range && atMs.HasValue == _clock.LookedAtMs.HasValue && answer is not RequestFailed)
         {
             var series = answer is HistoryAnswer { Series: [var first, ..] } ? first : new HistorySeries();
             Series[chart].Load(series, thenLive: atMs is null);
@@ -193,7 +194,7 @@ internal sealed class NodePage
         _past.Parts[part] = answer;
         if (_past.Parts.All(p => p is not null))
         {
-            TakePast(PastQuestions.Detail(_tables, _past.Parts!));
+            TakePast(HistoryRequests.Detail(_tables, _past.Parts!));
         }
     }
 

@@ -50,7 +50,8 @@ internal sealed class RowOrder : IReadOnlyList<FleetRow>
     /// <param name="keyOf">Of a row and its place by name. Null: the row is left out.</param>
     public void Sort(Func<FleetRow, int, double?> keyOf)
     {
-        var (sorted, changed) = (_sorted, _changed);
+        var sorted = _sorted;
+        var changed = _changed;
         _fresh.Clear();
         for (var i = 0; i < changed.Length; i++)
         {

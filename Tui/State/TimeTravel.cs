@@ -45,7 +45,7 @@ internal sealed class TimeTravel(Clock clock)
     }
 
     /// <summary>Asks how the fleet was, or for the next part of it; null when that is known, or nobody looks.</summary>
-    public Question? Question(Action<FleetAt> take)
+    public SeedRequest? Question(Action<FleetAt> take)
     {
         if (AtMs is not { } at || Fleet?.TimeMs == at)
         {
@@ -54,7 +54,7 @@ internal sealed class TimeTravel(Clock clock)
 
         var begun = _begun?.TimeMs == at ? _begun : null;
         var after = begun?.More ?? "";
-        return new Question($"past {at} {after}", new FleetAtQuery { TimeMs = at, Parts = true, After = after }, answer =>
+        return new SeedRequest($"past {at} {after}", new FleetAtQuery { TimeMs = at, Parts = true, After = after }, answer =>
         {
             if (answer is FleetAt part)
             {

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Tui;
 
-internal readonly record struct TopWish(MetricChoice Metric, ChartRange Range, TopBy By, bool Lowest, long? AtMs)
+internal readonly record struct TopSelection(MetricChoice Metric, ChartRange Range, TopBy By, bool Lowest, long? AtMs)
 {
     /// <summary>More than anybody scrolls through.</summary>
     private const int Count = 200;
@@ -30,24 +30,24 @@ internal sealed class TopPage
 
     public MetricChoice Metric { get; set; } = MetricChoice.Of(SummaryColumn.All[0]);
     public ChartRange Range => ChartRange.All[_range];
-    public TopBy By => TopWays.All[_by];
+    public TopBy By => TopAggregations.All[_by];
     public bool Lowest { get; private set; }
     public TopAnswer? Answer { get; private set; }
-    public TopWish AnswerTo { get; private set; }
+    public TopSelection AnswerTo { get; private set; }
     public string Refusal { get; private set; } = "";
     public RowList<TopEntry> Entries { get; } = new(static (a, b) => a.NodeId == b.NodeId && a.Attributes.Equals(b.Attributes))
     {
         StaysFirst = true,
     };
 
-    public TopWish Wish(long? atMs) => new(Metric, Range, By, Lowest, atMs);
+    public TopSelection Wish(long? atMs) => new(Metric, Range, By, Lowest, atMs);
 
     /// <summary>Asks for the ranking. A new wish does not wait for the answer to the one before: the seed drops that.</summary>
-    public Question Question(long? atMs, long nowMs)
+    public SeedRequest Question(long? atMs, long nowMs)
     {
         var wish = Wish(atMs);
-        return new Question(
-            $"top {wish.Metric.Text} {wish.Range.Name} {TopWays.Name(wish.By)} {wish.Lowest} {atMs}",
+        return new SeedRequest(
+            $"top {wish.Metric.Text} {wish.Range.Name} {TopAggregations.Name(wish.By)} {wish.Lowest} {atMs}",
             wish.Query(nowMs),
             answer =>
             {
@@ -69,7 +69,7 @@ internal sealed class TopPage
         Metric = MetricChoice.Of(SummaryColumn.All[(at + by + SummaryColumn.All.Count) % SummaryColumn.All.Count]);
     }
 
-    public void StepBy() => _by = (_by + 1) % TopWays.All.Length;
+    public void StepBy() => _by = (_by + 1) % TopAggregations.All.Length;
 
     public void Zoom(int by) => ZoomTo(_range + by);
 
@@ -77,7 +77,7 @@ internal sealed class TopPage
 
     public void Reverse() => Lowest = !Lowest;
 
-    public void Take(TopWish wish, TopAnswer answer)
+    public void Take(TopSelection wish, TopAnswer answer)
     {
         if (wish with { AtMs = null } != AnswerTo with { AtMs = null })
         {

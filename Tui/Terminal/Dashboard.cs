@@ -19,9 +19,9 @@ internal sealed record DashboardOptions
     /// <summary>Null: from the environment.</summary>
     public GlyphTier? Tier { get; init; }
 
-    public ThemeBook Themes { get; init; } = ThemeBook.Default;
+    public ThemeCatalog Themes { get; init; } = ThemeCatalog.Default;
 
-    public string Theme { get; init; } = ThemeBook.Auto;
+    public string Theme { get; init; } = ThemeCatalog.Auto;
 
     /// <summary>File for a person's choices; null: they are not stored.</summary>
     public PreferencesFile? Preferences { get; init; }
@@ -44,12 +44,12 @@ internal static class Dashboard
     /// <param name="connecting">The link to the seed; it is closed at the end. Its actors and the terminal take equally long to start, so
     /// both start at the same time.</param>
     /// <exception cref="Hosting.UserError">The seed can't be reached.</exception>
-    public static async Task<AppEnd> RunAsync(Task<SeedLink> connecting, DashboardOptions options, CancellationToken cancel)
+    public static async Task<ExitReason> RunAsync(Task<SeedLink> connecting, DashboardOptions options, CancellationToken cancel)
     {
         var theme = Theme.Detect(options.Environment, options.Depth, options.Tier);
         theme = new Theme(theme.Depth, theme.Tier, options.Themes.Find(options.Theme));
         var state = new AppState(
-            new Clock(options.Time) { NamesZone = Viewer.IsElsewhere(options.Environment) },
+            new Clock(options.Time) { NamesZone = CurrentUser.IsElsewhere(options.Environment) },
             options.SeedAddress,
             theme,
             ViewCatalog.Pages,
@@ -68,10 +68,10 @@ internal static class Dashboard
         using var cancelled = cancel.Register(() =>
         {
             port.Abandon(); // it may be blocked
-            loop.End(AppEnd.Ended);
+            loop.End(ExitReason.Ended);
         });
-        var toAsker = new AskerLine();
-        var links = new WindowLinks(toAsker.Tell, () => loop.End(AppEnd.Quit), loop.Redraw, loop.Stop)
+        var toAsker = new SeedPollerChannel();
+        var links = new WindowCallbacks(toAsker.Tell, () => loop.End(ExitReason.Quit), loop.Redraw, loop.Stop)
         {
             Wake = port.Wake,
             Copy = text => port.Write(TerminalModes.Copy(text)),
@@ -118,14 +118,14 @@ internal static class Dashboard
             try
             {
                 var link = await connecting.ConfigureAwait(false);
-                var settings = new AskerSettings(options.Who, options.Version, options.Time) { Doors = link.Doors };
-                var asker = link.System.ActorOf(Props.Create(() => new Asker(link.Door, settings, window.Post)), "dashboard-asker");
-                link.System.ActorOf(Props.Create(() => new LinkReports(asker)), "dashboard-link");
+                var settings = new SeedPollerOptions(options.Who, options.Version, options.Time) { Doors = link.Doors };
+                var asker = link.System.ActorOf(Props.Create(() => new SeedPoller(link.Door, settings, window.Post)), "dashboard-asker");
+                link.System.ActorOf(Props.Create(() => new ConnectionErrorTracker(asker)), "dashboard-link");
                 toAsker.Meet(asker);
             }
             catch
             {
-                loop.End(AppEnd.Ended);
+                loop.End(ExitReason.Ended);
                 throw;
             }
         }

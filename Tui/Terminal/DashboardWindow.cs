@@ -13,12 +13,12 @@ internal sealed class DashboardWindow : Runnable
 {
     private readonly AppState _state;
     private readonly ConcurrentQueue<Action<AppState>> _posted = new();
-    private readonly WindowLinks _links;
+    private readonly WindowCallbacks _links;
     private FormView? _form;
     private long _second;
     private bool _isTold;
 
-    public DashboardWindow(AppState state, WindowLinks links)
+    public DashboardWindow(AppState state, WindowCallbacks links)
     {
         _state = state;
         _links = links;
@@ -193,7 +193,7 @@ internal sealed class DashboardWindow : Runnable
     private void TellQuestions()
     {
         _isTold = true;
-        _links.ToSeed(new Wanted([.. _state.Questions()], _state.Handled));
+        _links.ToSeed(new ActiveRequests([.. _state.Questions()], _state.Handled));
         while (_state.Requests.TryDequeue(out var order))
         {
             _links.ToSeed(order);
@@ -202,7 +202,7 @@ internal sealed class DashboardWindow : Runnable
 }
 
 /// <param name="ToSeed">Takes questions to the seed: the whole list, or a single order.</param>
-internal sealed record WindowLinks(Action<object> ToSeed, Action Quit, Action Redraw, Action Suspend)
+internal sealed record WindowCallbacks(Action<object> ToSeed, Action Quit, Action Redraw, Action Suspend)
 {
     /// <summary>Something was posted: the loop is to look. From any thread.</summary>
     public Action Wake { get; init; } = static () => { };

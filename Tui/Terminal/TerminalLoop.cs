@@ -3,7 +3,7 @@ using Terminal.Gui.Drivers;
 
 namespace ClusterMonitor.Tui;
 
-internal enum AppEnd
+internal enum ExitReason
 {
     Quit,
     Hangup,
@@ -30,17 +30,17 @@ internal sealed class TerminalLoop(TerminalPort port, AnsiWriter writer, Dashboa
     private DashboardWindow _window = null!;
     private Frames _frames = null!;
     private Action<Action>? _suspend;
-    private readonly TaskCompletionSource<AppEnd> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<ExitReason> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _leftAt;
     private volatile bool _stop;
     private volatile bool _redraw;
 
-    private bool IsGone => _end.Task is { IsCompletedSuccessfully: true, Result: AppEnd.Hangup };
+    private bool IsGone => _end.Task is { IsCompletedSuccessfully: true, Result: ExitReason.Hangup };
 
     /// <summary>Runs until <see cref="End"/>. The terminal is left as it was found.</summary>
     /// <param name="suspend">Called with what stops the process as Ctrl-Z does, and comes back with it; null: it may not be
     /// stopped.</param>
-    public AppEnd Run(DashboardWindow window, Action<Action>? suspend)
+    public ExitReason Run(DashboardWindow window, Action<Action>? suspend)
     {
         _window = window;
         _suspend = suspend;
@@ -68,11 +68,11 @@ internal sealed class TerminalLoop(TerminalPort port, AnsiWriter writer, Dashboa
             }
         }
 
-        return _end.Task.IsCompleted ? _end.Task.Result : AppEnd.Ended;
+        return _end.Task.IsCompleted ? _end.Task.Result : ExitReason.Ended;
     }
 
     /// <summary>From any thread: the loop ends when the terminal has answered, or soon.</summary>
-    public void End(AppEnd how)
+    public void End(ExitReason how)
     {
         _end.TrySetResult(how);
         port.Wake();
@@ -189,7 +189,7 @@ internal sealed class TerminalLoop(TerminalPort port, AnsiWriter writer, Dashboa
                 break;
             case PortEvent.HangUp:
                 port.Detach();
-                End(AppEnd.Hangup);
+                End(ExitReason.Hangup);
                 break;
         }
     }

@@ -26,14 +26,14 @@ internal sealed class TerminalSignals : IDisposable
             On(signal, () =>
             {
                 port.Abandon();
-                loop.End(AppEnd.Ended);
+                loop.End(ExitReason.Ended);
             });
         }
 
         On(PosixSignal.SIGHUP, () =>
         {
             port.Detach();
-            loop.End(AppEnd.Hangup);
+            loop.End(ExitReason.Hangup);
         });
         if (suspends)
         {

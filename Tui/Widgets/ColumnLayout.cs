@@ -7,7 +7,7 @@ namespace ClusterMonitor.Tui;
 internal readonly record struct Column(string Title, int Minimum, int Comfortable, int Maximum, int Priority, bool RightAligned = false);
 
 /// <summary>Position of a column. Zero width: it was dropped.</summary>
-internal readonly record struct Placed(int X, int Width)
+internal readonly record struct ColumnPosition(int X, int Width)
 {
     public bool Shown => Width > 0;
 
@@ -19,7 +19,7 @@ internal static class ColumnLayout
 {
     private const int Gap = 2;
 
-    public static void Place(ReadOnlySpan<Column> columns, int x, int width, Span<Placed> into)
+    public static void Place(ReadOnlySpan<Column> columns, int x, int width, Span<ColumnPosition> into)
     {
         Span<int> widths = stackalloc int[columns.Length];
         for (var i = 0; i < columns.Length; i++)
@@ -35,7 +35,7 @@ internal static class ColumnLayout
         Grow(columns, widths, width - Needed(widths), static c => c.Maximum);
         for (var i = 0; i < columns.Length; i++)
         {
-            into[i] = new Placed(x, Math.Min(widths[i], Math.Max(0, width)));
+            into[i] = new ColumnPosition(x, Math.Min(widths[i], Math.Max(0, width)));
             x += widths[i] > 0 ? widths[i] + Gap : 0;
         }
     }

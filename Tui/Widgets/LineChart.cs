@@ -18,7 +18,8 @@ internal static class LineChart
             return;
         }
 
-        var (bits, owners) = (new byte[plot.Width * plot.Height], new byte[plot.Width * plot.Height]);
+        var bits = new byte[plot.Width * plot.Height];
+        var owners = new byte[plot.Width * plot.Height];
         for (var i = 0; i < lines.Count; i++)
         {
             Trace(lines[i].Values.Span, plot, scale, bits, owners, (byte)i);

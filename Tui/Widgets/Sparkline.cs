@@ -9,7 +9,8 @@ internal static class Sparkline
     /// </summary>
     public static void Draw(TableCell place, CpuTrail trail, long lastSecond, int secondsPerCell, bool stale)
     {
-        var (theme, width) = (place.Theme, place.Place.Width);
+        var theme = place.Theme;
+        var width = place.Place.Width;
         for (var i = 0; i < width; i++)
         {
             var cell = (lastSecond / secondsPerCell) - (width - 1 - i);

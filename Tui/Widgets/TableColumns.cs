@@ -5,11 +5,11 @@ namespace ClusterMonitor.Tui;
 /// <summary>The columns of a table: their positions, headings, and the cells of each row.</summary>
 internal sealed class TableColumns(params Column[] columns)
 {
-    private readonly Placed[] _placed = new Placed[columns.Length];
+    private readonly ColumnPosition[] _placed = new ColumnPosition[columns.Length];
     private readonly char[] _buffer = new char[Quantity.BufferSize];
     private int _headingY = -1;
 
-    public Placed this[int column] => _placed[column];
+    public ColumnPosition this[int column] => _placed[column];
 
     /// <summary>
     /// Places the columns and writes the headings into the first line, if there are any; that of the sort order is highlighted, with a mark
@@ -78,7 +78,7 @@ internal sealed class TableColumns(params Column[] columns)
 /// <summary>A cell of a table. Nothing is drawn where its column has no room.</summary>
 /// <param name="Plain">Style of text, on the background of the selection if the row is selected.</param>
 /// <param name="Name">Style of the row's name, which is highlighted in a selected row.</param>
-internal readonly record struct TableCell(Screen Screen, Placed Place, int Y, Style Plain, Style Name, Theme Theme, char[] Buffer)
+internal readonly record struct TableCell(Screen Screen, ColumnPosition Place, int Y, Style Plain, Style Name, Theme Theme, char[] Buffer)
 {
     public Style Muted => In(Theme.Muted);
 

@@ -41,7 +41,7 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
 
     private HoconValue? ResolveField(FieldNode field)
     {
-        if (field.Known is { } known)
+        if (field.ResolvedValue is { } known)
         {
             return known.Value;
         }
@@ -49,18 +49,18 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
         var outside = _hidden;
         _hidden = int.MaxValue;
         var value = Fold(field);
-        field.Known = Remember(value, outside);
+        field.ResolvedValue = Remember(value, outside);
         return value;
     }
 
     /// <summary>
     /// A value that was resolved from all layers is the same for every reader, except for those of its own self-references.
     /// </summary>
-    private Known? Remember(HoconValue? value, int outside)
+    private ResolvedValue? Remember(HoconValue? value, int outside)
     {
         var isSame = _hidden > _open;
         _hidden = isSame ? outside : Math.Min(outside, _hidden);
-        return isSame ? new Known(value) : null;
+        return isSame ? new ResolvedValue(value) : null;
     }
 
     /// <summary>The newest layer wins; objects merge with those under them, <c>+=</c> adds to the list under it.</summary>
@@ -142,16 +142,16 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
 
             default:
                 var state = node.State!;
-                if (state.Known is null)
+                if (state.ResolvedValue is null)
                 {
                     var outside = _hidden;
                     _hidden = int.MaxValue;
                     var value = ResolveOpen(state, node);
-                    state.Known = Remember(value, outside);
+                    state.ResolvedValue = Remember(value, outside);
                     return value;
                 }
 
-                return state.Known.Value;
+                return state.ResolvedValue.Value;
         }
     }
 

@@ -10,7 +10,7 @@ internal abstract class HoconNode(HoconOrigin origin)
 }
 
 /// <summary>A resolved value; null where an optional substitution found nothing.</summary>
-internal sealed record Known(HoconValue? Value);
+internal sealed record ResolvedValue(HoconValue? Value);
 
 internal sealed class LayerState(FieldNode field, int index)
 {
@@ -22,7 +22,7 @@ internal sealed class LayerState(FieldNode field, int index)
     public int OpenAt { get; set; }
 
     /// <summary>The value, once it is known not to depend on who asks.</summary>
-    public Known? Known { get; set; }
+    public ResolvedValue? ResolvedValue { get; set; }
 }
 
 /// <summary>A value that needs no looking up.</summary>
@@ -160,7 +160,7 @@ internal sealed class FieldNode(string key)
     public int OpenIndex { get; set; } = int.MaxValue;
 
     /// <summary>The value, once it is known not to depend on who asks.</summary>
-    public Known? Known { get; set; }
+    public ResolvedValue? ResolvedValue { get; set; }
 
     /// <summary>One key of several objects that are merged.</summary>
     /// <param name="fields">Newest first.</param>

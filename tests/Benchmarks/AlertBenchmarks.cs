@@ -23,10 +23,10 @@ internal static class AlertBenchmarks
     private static Task Evaluate(int samples, double level)
     {
         var evaluator = new Evaluator(_ => null);
-        evaluator.Use(RuleSetReader.Read(HoconReader.Read(File(), "bench.conf")), new Moment(0, 0));
+        evaluator.Use(RuleSetReader.Read(HoconReader.Read(File(), "bench.conf")), new ClockReading(0, 0));
         for (var n = 0; n < Nodes; n++)
         {
-            evaluator.Identity(Name(n), new NodeIdentity { Name = Name(n) }, new Moment(0, 0));
+            evaluator.Identity(Name(n), new NodeIdentity { Name = Name(n) }, new ClockReading(0, 0));
         }
 
         var schema = Schema();
@@ -34,7 +34,7 @@ internal static class AlertBenchmarks
         var values = Enumerable.Repeat((long)(level * 10_000), schema.Count).ToArray();
         for (var second = 1; second <= samples / Nodes; second++)
         {
-            var now = new Moment(second * 1000L, second * 1000L);
+            var now = new ClockReading(second * 1000L, second * 1000L);
             for (var n = 0; n < Nodes; n++)
             {
                 evaluator.Sample(

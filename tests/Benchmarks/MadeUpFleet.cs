@@ -27,7 +27,7 @@ internal static class MadeUpFleet
         foreach (var (n, node) in nodes.Index())
         {
             var standing = new NodeStanding { State = AvailabilityState.AvailabilityUp };
-            fleet.Tell(new StandingChanged(node.Id, new NodeIdentity { Name = $"load-{n + 1:d5}" }, standing));
+            fleet.Tell(new NodeStatusChanged(node.Id, new NodeIdentity { Name = $"load-{n + 1:d5}" }, standing));
         }
 
         var last = new Sample?[count];

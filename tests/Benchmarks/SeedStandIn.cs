@@ -25,7 +25,7 @@ internal sealed class SeedStandIn
         _system = system;
         Clock = clock;
         Journal = new SqlHistory(HistoryDatabase.Sqlite($"Data Source={database}"), say);
-        var facts = new SeedFacts("bench", "", "0", 0, 1);
+        var facts = new SeedIdentity("bench", "", "0", 0, 1);
         var journal = Journal;
         var membership = system.ActorOf(Props.Create(() => new Admission()), SeedPaths.Membership);
         var fleet = system.ActorOf(Props.Create(() => new FleetProjection(facts, membership, clock, null)), SeedPaths.Fleet);
@@ -40,7 +40,7 @@ internal sealed class SeedStandIn
             Round = TimeSpan.FromSeconds(1),
             Share = 1,
         };
-        system.ActorOf(Props.Create(() => new Archivist(archiving, nodes, fleet, journal, clock)), SeedPaths.Archive);
+        system.ActorOf(Props.Create(() => new Compactor(archiving, nodes, fleet, journal, clock)), SeedPaths.Archive);
         Nodes = nodes;
         History = new NodeHistory(nodes, journal, say);
     }
@@ -96,7 +96,7 @@ internal sealed class SeedStandIn
     {
         public Admission()
         {
-            Receive<AgentClaims>(claim => Sender.Tell(new AgentAdmitted(claim.Hello, claim.Agent), Self));
+            Receive<AdmitAgent>(claim => Sender.Tell(new AgentAdmitted(claim.Hello, claim.Agent), Self));
             ReceiveAny(_ => { });
         }
     }

@@ -94,7 +94,7 @@ internal sealed class LoadRun(LoadPlan plan, TimeProvider time, ProgramLog log)
         await starting.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
-            await new AgentHost(options, state, new AgentSurroundings(time, life, null, Hear, plan.Flood > 0 && number == 1 ? Flood : null))
+            await new AgentHost(options, state, new AgentEnvironment(time, life, null, Hear, plan.Flood > 0 && number == 1 ? Flood : null))
                 .RunAsync(stop).ConfigureAwait(false);
         }
         catch (OperationCanceledException)

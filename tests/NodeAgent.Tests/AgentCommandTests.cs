@@ -79,7 +79,7 @@ public sealed class AgentCommandTests : IDisposable
         var clock = new TestClock(DateTimeOffset.FromUnixTimeMilliseconds(1_000_001_700));
         var left = new Outbox(new OutboxLimits());
         left.Add(Samples.Schema(), Samples.At(1_000_000));
-        using var state = NewState(clock, new KeptOutbox(7, left.Save()));
+        using var state = NewState(clock, new SavedOutbox(7, left.Save()));
 
         var sampler = new Sampler(state, clock);
         Assert.Equal(TimeSpan.Zero, sampler.UntilNext);
@@ -99,7 +99,7 @@ public sealed class AgentCommandTests : IDisposable
         Assert.InRange(first.Values[share], 0, 10_000);
     }
 
-    private AgentState NewState(TimeProvider clock, KeptOutbox? kept)
+    private AgentState NewState(TimeProvider clock, SavedOutbox? kept)
     {
         var settings = SettingsLoader.Load(
             new Dictionary<string, string> { ["MONITOR_DATA"] = _folder.FullName, ["MONITOR_AGENT_SEEDS"] = "s" }, Hocon.HoconObject.Empty);

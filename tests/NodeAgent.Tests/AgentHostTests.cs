@@ -170,7 +170,7 @@ public sealed class AgentHostTests : IAsyncLifetime
     private void Run(MonitorSettings settings) =>
         _running = new AgentHost(AgentOptions.From(settings, "host"), _state, Around()).RunAsync(_stop.Token);
 
-    private AgentSurroundings Around() => new(TimeProvider.System, new Random(1), null, _reports.Enqueue, (system, _) =>
+    private AgentEnvironment Around() => new(TimeProvider.System, new Random(1), null, _reports.Enqueue, (system, _) =>
     {
         _systems.Enqueue(new WeakReference(system));
         _addresses.Enqueue(Cluster.Get(system).SelfAddress);

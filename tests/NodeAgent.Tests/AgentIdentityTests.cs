@@ -76,11 +76,11 @@ public sealed class AgentIdentityTests : IDisposable
     public void A_machine_says_what_it_is()
     {
         Assert.Equal(
-            "Debian GNU/Linux 12 (bookworm)", MachineFacts.ParseOsRelease(["NAME=x", "PRETTY_NAME=\"Debian GNU/Linux 12 (bookworm)\""]));
-        Assert.Null(MachineFacts.ParseOsRelease(["NAME=x"]));
-        var machine = MachineFacts.Read(TimeProvider.System);
+            "Debian GNU/Linux 12 (bookworm)", MachineInfoReader.ParseOsRelease(["NAME=x", "PRETTY_NAME=\"Debian GNU/Linux 12 (bookworm)\""]));
+        Assert.Null(MachineInfoReader.ParseOsRelease(["NAME=x"]));
+        var machine = MachineInfoReader.Read(TimeProvider.System);
         Assert.True(machine.Cores > 0 && machine.MemoryBytes > 0 && machine.BootedMs > 0 && machine.Os.Length > 0);
-        Assert.Equal(0, MachineFacts.Read(TimeProvider.System, _folder.FullName).MemoryBytes);
+        Assert.Equal(0, MachineInfoReader.Read(TimeProvider.System, _folder.FullName).MemoryBytes);
 
         // Started before the clock was set, the kernel says another boot time; the time since then is right. Cores that are switched off
         // are not listed.
@@ -88,7 +88,7 @@ public sealed class AgentIdentityTests : IDisposable
             .With("proc/stat", "cpu 9 9\ncpu0 1\ncpu2 1\ncpu63 1\nbtime 5\n")
             .With("proc/uptime", "3600.25 1.00\n");
         var clock = new TestClock(DateTimeOffset.FromUnixTimeSeconds(1_000_000));
-        machine = MachineFacts.Read(clock, tree.Root);
+        machine = MachineInfoReader.Read(clock, tree.Root);
         Assert.Equal((3, 996_399_750), (machine.Cores, machine.BootedMs));
     }
 }

@@ -10,7 +10,7 @@ public sealed class JobCommandTests : IDisposable
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("job-").FullName;
-    private readonly JobBook _jobs = new(null, TimeProvider.System, Assert.Fail);
+    private readonly JobRegistry _jobs = new(null, TimeProvider.System, Assert.Fail);
     private readonly IDisposable _socket;
 
     public JobCommandTests()

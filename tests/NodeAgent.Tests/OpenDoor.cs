@@ -4,9 +4,9 @@ using ClusterMonitor.Hosting.Links;
 namespace ClusterMonitor.Tests;
 
 /// <summary>A seed's door for tests that are not about it: whoever has a certificate is let in and may say everything.</summary>
-internal sealed class OpenDoor : IEnrolmentDesk
+internal sealed class OpenDoor : IEnrollmentHandler
 {
-    public static LinkGuard Guard { get; } = new(_ => null, (_, _, _) => null, new OpenDoor());
+    public static LinkAuthorizer Guard { get; } = new(_ => null, (_, _, _) => null, new OpenDoor());
 
     public byte[] Greeting => [];
 

@@ -273,7 +273,7 @@ public sealed class OutboxTests
 
     private static List<OutboxItem> Drain(Outbox outbox) => Drain(outbox.To("s"));
 
-    private static List<OutboxItem> Drain(OutboxLane outbox)
+    private static List<OutboxItem> Drain(OutboxCursor outbox)
     {
         var items = new List<OutboxItem>();
         while (outbox.TryNext(out var item))

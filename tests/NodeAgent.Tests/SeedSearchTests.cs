@@ -17,7 +17,7 @@ public sealed class SeedSearchTests : IDisposable
     {
         _seed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         _address = new HostPort("127.0.0.1", ((IPEndPoint)_seed.LocalEndPoint!).Port);
-        _search = new SeedSearch(() => _known, _state, new AgentSurroundings(_clock, new Random(1), null));
+        _search = new SeedSearch(() => _known, _state, new AgentEnvironment(_clock, new Random(1), null));
     }
 
     public void Dispose()

@@ -10,7 +10,7 @@ public sealed class WindowsCommandLineTests
     [InlineData(@"x \""q\"" \\server\share """" \\\""z", "x.exe", @"x|""q""|\\server\share||\""z")]
     [InlineData(@"""C:\a.exe"" C:\x.exe", "x.exe", @"C:\a.exe|C:\x.exe")]
     public void It_is_split_as_programs_split_it(string line, string program, string words) =>
-        Assert.Equal(words.Split('|'), WindowsWords.Split(line, program));
+        Assert.Equal(words.Split('|'), WindowsCommandLine.Split(line, program));
 
     [Theory]
     [InlineData("nginx")]

@@ -225,7 +225,7 @@ public sealed class SeedHostTests : FolderTest
     [InlineData(1, 0, "Stop the seed? Connected: agent a0")]
     [InlineData(5, 1, "Stop the seed? Connected: agents a0, a1, a2 and 2 more; viewer v0")]
     public void The_question_before_the_end_names_who_would_notice(int agents, int viewers, string? question) =>
-        Assert.Equal(question, QuitWords.Question(new ConnectedPeers(
+        Assert.Equal(question, QuitPrompt.Question(new ConnectedPeers(
             [.. Enumerable.Range(0, agents).Select(i => "a" + i)], [.. Enumerable.Range(0, viewers).Select(i => "v" + i)])));
 
     /// <summary>What an agent is answered; what it is to look at may come before that.</summary>

@@ -11,11 +11,11 @@ public sealed class AlertsViewTests : PageTest
     [Fact]
     public void Each_alert_is_on_one_shelf()
     {
-        var shelves = SampleAlerts.Frame().Alerts.ToLookup(AlertBoard.ShelfOf, a => a.Id);
+        var shelves = SampleAlerts.Frame().Alerts.ToLookup(AlertListState.ShelfOf, a => a.Id);
 
-        Assert.Equal(["a17", "a18", "a12", "", "a3"], shelves[AlertShelf.Firing]);
-        Assert.Equal(["a9"], shelves[AlertShelf.Acknowledged]);
-        Assert.Equal(["a15", "a16"], shelves[AlertShelf.Silenced]);
+        Assert.Equal(["a17", "a18", "a12", "", "a3"], shelves[AlertCategory.Firing]);
+        Assert.Equal(["a9"], shelves[AlertCategory.Acknowledged]);
+        Assert.Equal(["a15", "a16"], shelves[AlertCategory.Silenced]);
     }
 
     [Fact]

@@ -9,7 +9,7 @@ public sealed class ClockTests
     [InlineData("SUDO_USER", -210, "14:34:02 UTC-03:30")]
     public void The_zone_is_named_to_who_may_be_in_another(string variable, int minutes, string expected)
     {
-        var clock = new Clock(new Zone(TimeSpan.FromMinutes(minutes))) { NamesZone = Viewer.IsElsewhere(n => n == variable ? "x" : null) };
+        var clock = new Clock(new Zone(TimeSpan.FromMinutes(minutes))) { NamesZone = CurrentUser.IsElsewhere(n => n == variable ? "x" : null) };
         Assert.Equal(expected, clock.Zoned(clock.SeedNowMs, new char[Quantity.BufferSize]).ToString());
     }
 

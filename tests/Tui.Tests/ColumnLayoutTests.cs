@@ -6,7 +6,7 @@ public sealed class ColumnLayoutTests
     public void A_table_drops_its_least_important_columns_and_never_grows_over_its_width()
     {
         Column[] columns = [new("A", 4, 8, 20, 0), new("B", 6, 6, 6, 2), new("C", 6, 6, 6, 1)];
-        var placed = new Placed[3];
+        var placed = new ColumnPosition[3];
         for (var width = 0; width < 60; width++)
         {
             ColumnLayout.Place(columns, 10, width, placed);

@@ -68,7 +68,7 @@ public sealed class CommandLineTests : PageTest
     [Fact]
     public void Every_page_and_every_key_of_the_page_has_a_word()
     {
-        var words = CommandWords.All(_state).Select(w => w.Name).ToList();
+        var words = PaletteCommands.All(_state).Select(w => w.Name).ToList();
         Assert.Empty(_state.Views.Select(v => v.Name).Except(words));
         Assert.False(_state.Nodes.Descending);
         Run("reverse");

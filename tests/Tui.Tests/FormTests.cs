@@ -34,7 +34,7 @@ public sealed class FormTests : WindowTest
 
         // Over the other fields to the first button.
         Type("\t\t\t\t\t\r");
-        var keep = _toSeed.OfType<Question>().Select(q => q.Request).OfType<KeepRule>().Single();
+        var keep = _toSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<KeepRule>().Single();
         Assert.Equal(("cpu-above-75", replay.Rule), (keep.Name, keep.Rule));
         Answer(keep, new OperatorDone { Text = "rule cpu-above-75 holds" });
         Assert.Contains("cpu-above-75 holds", Text);

@@ -57,7 +57,7 @@ public sealed class ReportTests
     {
         var series = Series();
         var answer = new HistoryAnswer { Node = "web-1", StepMs = 10_000 };
-        var text = Json.Text(new SeriesReport(answer, series));
+        var text = Json.Text(new SeriesDto(answer, series));
         Assert.Equal(
             "{\"node\":\"web-1\",\"metric\":\"system.network.io\",\"attributes\":{\"device\":\"eth0\",\"direction\":\"receive\"},"
                 + "\"unit\":\"By/s\",\"step_s\":10,\"points\":[[1000,1,1.5,2],[21000,3,3,null]]}",
@@ -133,7 +133,7 @@ public sealed class ReportTests
         var query = new TopQuery { Selector = Series().Selector, By = TopBy.Max };
         var answer = new TopAnswer { FromMs = 1000, ToMs = 61_000, StepMs = 1000, Unit = "By/s", Nodes = 3, NodesWithout = 1 };
         answer.Entries.Add(new TopEntry { NodeId = "id-1", Node = "web-1", Mean = 1.5, Min = 1, Max = 2, Last = 1, MaxMs = 5000 });
-        var text = Json.Text(new TopReport(query, answer));
+        var text = Json.Text(new TopDto(query, answer));
         Assert.Equal(
             "{\"metric\":\"system.network.io\",\"attributes\":{\"device\":\"eth0\",\"direction\":\"receive\"},\"unit\":\"By/s\","
             + "\"from\":\"1970-01-01T00:00:01.000Z\",\"to\":\"1970-01-01T00:01:01.000Z\",\"step_s\":1,\"by\":\"max\",\"lowest\":false,"
@@ -150,7 +150,7 @@ public sealed class ReportTests
         Assert.Equal(
             "{\"time\":\"1970-01-01T00:00:01.000Z\",\"node\":\"evil\\u001B\\n\",\"from\":\"up\",\"to\":\"suspect\",\"reason\":\"its link "
                 + "\\\"broke\\\"\"}",
-            Json.Text(new EventReport(line)));
+            Json.Text(new EventDto(line)));
     }
 
     [Fact]
@@ -178,7 +178,7 @@ public sealed class ReportTests
                     + "\"reason\":\"refused\",\"service\":true}",
                 "{\"time\":\"1970-01-01T00:00:02.000Z\",\"node\":\"web\",\"from\":\"none\",\"to\":\"up\",\"reason\":\"\"}",
             ],
-            new EventLog().Take(answer).Select(line => Json.Text(new EventReport(line))));
+            new EventLog().Take(answer).Select(line => Json.Text(new EventDto(line))));
     }
 
     [Fact]
@@ -228,7 +228,7 @@ public sealed class ReportTests
             output.ToString(),
             StringComparison.Ordinal);
 
-        using var json = JsonDocument.Parse(Json.Text(new FleetReport(fleet)));
+        using var json = JsonDocument.Parse(Json.Text(new FleetDto(fleet)));
         Assert.Equal(
             "{\"address\":\"10.0.0.5:4053\",\"status\":\"up\",\"roles\":[\"agent\"],\"reachable\":false}",
             json.RootElement.GetProperty("members")[0].GetRawText());
@@ -282,7 +282,7 @@ public sealed class ReportTests
     {
         var fleet = new FleetState();
         fleet.Apply(SampleFleet.Frame(26));
-        return Json.Text(new FleetReport(fleet));
+        return Json.Text(new FleetDto(fleet));
     }
 
     private static string[] Names(JsonElement element) => element.EnumerateObject().Select(p => p.Name).ToArray();

@@ -23,7 +23,7 @@ internal static class SampleActions
     public static void Log(AppState state)
     {
         state.ShowView<UnitsView>();
-        OutputView.Begin(state, new ActSubject(state.Fleet.Rows.First(), "nginx.service"), "log");
+        OutputView.Begin(state, new ActionTarget(state.Fleet.Rows.First(), "nginx.service"), "log");
         Take(state, Allowed);
         var output = new ActionOutput { Id = 7, Next = 40 };
         output.Lines.AddRange(Enumerable.Range(0, 40).Select(i => $"Dec 01 18:0{i / 10}:{i % 10}4 web nginx[812]: " + (i % 7 == 5

@@ -153,7 +153,7 @@ internal static class SampleFleet
         if (open is { } node)
         {
             OpenNode(state, node);
-            var metrics = PastQuestions.Metrics(Detail(node).Metrics);
+            var metrics = HistoryRequests.Metrics(Detail(node).Metrics);
             var values = new NodeDetail();
             values.Metrics.Add(metrics);
             values.Current.Add(metrics.Select((m, k) => m.Name switch

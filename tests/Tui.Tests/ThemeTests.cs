@@ -19,7 +19,7 @@ public sealed class ThemeTests
     [InlineData("colour-blind", 0x000000, 4.4)]
     public void Words_stand_out_from_the_terminal_and_from_tiles(string name, int background, double least)
     {
-        var c = ThemeBook.Default.Find(name)!;
+        var c = ThemeCatalog.Default.Find(name)!;
         Assert.All(
             [c.Text, c.Muted, c.Accent, c.Good, c.Warn, c.Serious, c.Bad, c.Mauve, c.Cyan],
             ink => Assert.InRange(Contrast(ink, Rgb.Hex((uint)background)), least, 21));
@@ -43,11 +43,11 @@ public sealed class ThemeTests
     [Fact]
     public void A_theme_of_ones_own_differs_from_another_in_what_it_says()
     {
-        var themes = ThemeBook.Read(Settings("mine { like = light, good = \"#010203\", heat = [\"#000000\", \"#ffffff\"] }"), _ => null);
+        var themes = ThemeCatalog.Read(Settings("mine { like = light, good = \"#010203\", heat = [\"#000000\", \"#ffffff\"] }"), _ => null);
         var mine = themes.Find("mine")!;
         Assert.Equal((Rgb.Hex(0x010203), Colours.Light.Bad, 2), (mine.Good, mine.Bad, mine.HeatSteps.Count));
         Assert.Contains("mine", themes.Names);
-        Assert.Equal(Colours.Light, ThemeBook.Read(Settings(""), _ => "0;15").Find("auto"));
+        Assert.Equal(Colours.Light, ThemeCatalog.Read(Settings(""), _ => "0;15").Find("auto"));
         Assert.Equal(Colours.Dark, themes.Find("auto"));
     }
 
@@ -59,7 +59,7 @@ public sealed class ThemeTests
     [InlineData("mine { heat = [\"#010203\"] }", "2 to 32 colours")]
     public void What_is_wrong_with_a_theme_is_said_with_its_place(string theme, string problem)
     {
-        var e = Assert.Throws<UserError>(() => ThemeBook.Read(Settings(theme), _ => null));
+        var e = Assert.Throws<UserError>(() => ThemeCatalog.Read(Settings(theme), _ => null));
         Assert.Contains(problem, e.Message, StringComparison.Ordinal);
         Assert.Contains("themes.conf", e.Message, StringComparison.Ordinal);
     }

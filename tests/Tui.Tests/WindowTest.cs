@@ -21,7 +21,7 @@ public abstract class WindowTest : IDisposable
     {
         _app.Init(DriverRegistry.Names.ANSI);
         _app.Driver!.SetScreenSize(width, height);
-        var links = new WindowLinks(_toSeed.Add, () => _asked.Add("quit"), () => _asked.Add("redraw"), () => _asked.Add("suspend"));
+        var links = new WindowCallbacks(_toSeed.Add, () => _asked.Add("quit"), () => _asked.Add("redraw"), () => _asked.Add("suspend"));
         _window = new DashboardWindow(_state, links);
         _session = _app.Begin(_window)!;
     }
@@ -57,15 +57,15 @@ public abstract class WindowTest : IDisposable
     }
 
     /// <summary>What the page asks the seed now.</summary>
-    private protected T Asked<T>() => _toSeed.OfType<Wanted>().Last().Questions.Select(q => q.Request).OfType<T>().Single();
+    private protected T Asked<T>() => _toSeed.OfType<ActiveRequests>().Last().Questions.Select(q => q.Request).OfType<T>().Single();
 
     /// <summary>The seed answers the newest question with this request.</summary>
     private protected void Answer(object request, object answer)
     {
         var question = _toSeed
-            .OfType<Wanted>()
+            .OfType<ActiveRequests>()
             .SelectMany(w => w.Questions)
-            .Concat(_toSeed.OfType<Question>())
+            .Concat(_toSeed.OfType<SeedRequest>())
             .Last(q => ReferenceEquals(q.Request, request) || q.Request.Equals(request));
         _window.Post(state => state.Take(question, answer));
         _ = Text; // the window has taken it

@@ -22,7 +22,7 @@ public sealed class WindowTests : WindowTest
         Type("\r");
         Assert.Contains("availability", Text);
         Assert.Contains(
-            _toSeed.OfType<Wanted>().Last().Questions, q => q.Request is NodeQuery query && query.Node == _state.Nodes.Selected!.Id);
+            _toSeed.OfType<ActiveRequests>().Last().Questions, q => q.Request is NodeQuery query && query.Node == _state.Nodes.Selected!.Id);
         Type("\u007f");
         Assert.Contains("LOAD", Text);
     }
@@ -119,7 +119,7 @@ public sealed class WindowTests : WindowTest
         _window.Rest();
         Assert.False(Fleet().Held);
 
-        Question Fleet() => _toSeed.OfType<Wanted>().Last().Questions.Single(q => q.Request is FleetPull);
+        SeedRequest Fleet() => _toSeed.OfType<ActiveRequests>().Last().Questions.Single(q => q.Request is FleetPull);
     }
 
     private Key Received(string bytes)

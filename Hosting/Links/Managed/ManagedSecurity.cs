@@ -18,7 +18,7 @@ internal sealed class ManagedSecurity : LinkSecurity
 {
     private const string NoPassword = "";
 
-    public override OwnKey NewKey()
+    public override LocalPrivateKey NewKey()
     {
         var maker = GeneratorUtilities.GetKeyPairGenerator("ECDSA");
         maker.Init(new ECKeyGenerationParameters(SecObjectIdentifiers.SecP256r1, new SecureRandom()));
@@ -82,7 +82,7 @@ internal sealed class ManagedSecurity : LinkSecurity
 /// <summary>A certificate with its key.</summary>
 internal sealed record ManagedIdentity(AsymmetricKeyParameter Key, Org.BouncyCastle.X509.X509Certificate Certificate);
 
-internal sealed class ManagedKey(AsymmetricCipherKeyPair pair) : OwnKey
+internal sealed class ManagedKey(AsymmetricCipherKeyPair pair) : LocalPrivateKey
 {
     public override byte[] Request(string name) => new Pkcs10CertificationRequest(
         "SHA256WITHECDSA", new X509Name([X509Name.CN], [name]), pair.Public, new DerSet(), pair.Private).GetEncoded();

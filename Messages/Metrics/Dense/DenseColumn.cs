@@ -214,7 +214,8 @@ internal sealed class DenseColumnWriter
 
         // A base over the longest size only makes all of them longer.
         lengths = lengths[..(ResidualModel.Length(all) + 1)];
-        var (best, least) = (0, long.MaxValue);
+        var best = 0;
+        var least = long.MaxValue;
         for (var baseBits = 0; baseBits <= Math.Min(lengths.Length - 1, DenseColumn.MostBase); baseBits++)
         {
             var bits = 0L;

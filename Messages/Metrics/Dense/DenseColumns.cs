@@ -51,7 +51,8 @@ internal sealed class DenseColumns(ReadOnlyMemory<byte> body)
 
     private void Read(int column, DenseColumnReader reader, Span<long> into, Span<byte> trace, int depth)
     {
-        var (form, rows) = (reader.Form, into.Length);
+        var form = reader.Form;
+        var rows = into.Length;
         var beside = form.Companion > 0 ? Neighbour(column - form.Companion, rows, depth + 1).Trace : null;
         reader.Read(into, beside, [.. form.Terms.Select(t => Neighbour(column - t.Back, rows, depth + 1).Values)], trace);
     }

@@ -73,7 +73,8 @@ internal sealed record DenseForm(int Model, int Companion, DenseTerm[] Terms)
     {
         for (var t = 0; t < terms.Length; t++)
         {
-            var (other, slope) = (terms[t], sign * Terms[t].Slope);
+            var other = terms[t];
+            var slope = sign * Terms[t].Slope;
             for (var i = 1; i < to.Length; i++)
             {
                 to[i] = unchecked(to[i] + (slope * (other[i] - other[i - 1])));

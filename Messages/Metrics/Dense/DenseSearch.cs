@@ -47,7 +47,9 @@ internal sealed class DenseSearch(int rows, int neighbours)
         }
 
         var steps = Steps(values);
-        var (model, least, residuals) = (DenseForm.Difference, Bits(steps), steps);
+        var model = DenseForm.Difference;
+        var least = Bits(steps);
+        var residuals = steps;
         Consider(DenseForm.Level, [.. _rows.Select(r => unchecked(values[r] - values[0]))]);
         Consider(DenseForm.Acceleration, [.. _rows.Select((r, i) => unchecked(steps[i] - (values[r - 1] - values[r - 2])))]);
         var terms = Terms(steps, ref least, ref residuals);
@@ -102,7 +104,8 @@ internal sealed class DenseSearch(int rows, int neighbours)
         var (from, count) = steps.Length == RowsLookedAt ? (3 * Window, 2 * Window) : (0, steps.Length);
         while (terms.Count < DenseForm.MostTerms)
         {
-            var (best, limit) = (default(DenseTerm), least - (Worthwhile * _rows.Length) - (Lesson * _rows.Length / rows));
+            var best = default(DenseTerm);
+            var limit = least - (Worthwhile * _rows.Length) - (Lesson * _rows.Length / rows);
             var glance = Bits(left.AsSpan(from, count));
             foreach (var (back, other) in Candidates(terms))
             {
@@ -146,7 +149,8 @@ internal sealed class DenseSearch(int rows, int neighbours)
         var longest = Math.Max(0, ResidualModel.Length(all) - spare - ResidualModel.Other);
         byte[] classes =
             [.. residuals.Select(r => (byte)Math.Max(r == 0 ? 0 : 1, ResidualModel.Length(ResidualModel.Size(r)) - spare - longest))];
-        var (best, least) = (0, Telling * Bits(classes, null));
+        var best = 0;
+        var least = Telling * Bits(classes, null);
         foreach (var (back, other) in Candidates(terms))
         {
             if (Bits(classes, other.Trace) is var bits && bits < least)
@@ -209,7 +213,8 @@ internal sealed class DenseSearch(int rows, int neighbours)
     {
         Array.Clear(_counts);
         Array.Clear(_lengths);
-        var (bits, kinds) = (0.0, 0);
+        var bits = 0.0;
+        var kinds = 0;
         for (var i = 0; i < classes.Length; i++)
         {
             var known = beside is null ? 0 : beside[i] & ResidualModel.Other;

@@ -4,7 +4,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 /// The last run of each job that was reported, or that has failed, is late or was suspiciously short. Most timers of a machine are the
 /// system's own and always well: those are listed only while somebody looks.
 /// </summary>
-internal sealed class JobCollector(JobBook jobs, TimeProvider time) : ICollector
+internal sealed class JobCollector(JobRegistry jobs, TimeProvider time) : ICollector
 {
     private const int ReadEvery = 5;
     private const double ShortShare = 0.5;

@@ -118,7 +118,8 @@ internal sealed unsafe partial class JobProcess : IDisposable
     {
         try
         {
-            var (bytes, entries) = (File.ReadAllBytes($"/proc/self/{name}"), new List<byte[]>());
+            var bytes = File.ReadAllBytes($"/proc/self/{name}");
+            var entries = new List<byte[]>();
             foreach (var range in bytes.AsSpan().Split((byte)0))
             {
                 entries.Add(bytes[range]);

@@ -12,7 +12,7 @@ internal sealed class JobReports(ILocalPrograms programs, string place)
     private const int MostBytes = 4096;
 
     /// <summary>Null: it can't be made, or another agent has it. Then jobs are reported over HTTP only.</summary>
-    public IDisposable? Listen(JobBook jobs, Action<string> log)
+    public IDisposable? Listen(JobRegistry jobs, Action<string> log)
     {
         try
         {
@@ -40,7 +40,7 @@ internal sealed class JobReports(ILocalPrograms programs, string place)
     /// <summary>Asks the agent to remove a job. False: no agent listens there.</summary>
     public bool Forget(string job) => programs.Send(place, Encoding.UTF8.GetBytes(new JsonObject { ["forget"] = job }.ToJsonString()));
 
-    private static void Take(ReadOnlySpan<byte> message, JobBook jobs)
+    private static void Take(ReadOnlySpan<byte> message, JobRegistry jobs)
     {
         if ((message.Length > MostBytes ? $"a report is larger than {MostBytes} bytes" : Apply(message, jobs)) is { } error)
         {
@@ -49,7 +49,7 @@ internal sealed class JobReports(ILocalPrograms programs, string place)
     }
 
     /// <summary>Returns the error if the message is not a report. Any local user can send anything.</summary>
-    private static string? Apply(ReadOnlySpan<byte> message, JobBook jobs)
+    private static string? Apply(ReadOnlySpan<byte> message, JobRegistry jobs)
     {
         const string Invalid = "a report is not a JSON object like {\"job\": \"backup\", \"exit_code\": 0}";
         try
@@ -57,7 +57,8 @@ internal sealed class JobReports(ILocalPrograms programs, string place)
             var report = message.IsEmpty ? null : JsonNode.Parse(message) as JsonObject;
             if ((string?)report?["job"] is { } job)
             {
-                var (started, code) = ((bool?)report["started"] ?? false, (int?)report["exit_code"] ?? 0);
+                var started = (bool?)report["started"] ?? false;
+                var code = (int?)report["exit_code"] ?? 0;
                 jobs.Report(job, started, code, (long?)report["duration_ms"] ?? 0, (string?)report["output"] ?? "");
             }
             else if ((string?)report?["forget"] is { } name)

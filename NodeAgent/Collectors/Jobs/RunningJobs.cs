@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 
 /// <summary>The last run of each job, for somebody who looks; those in trouble first.</summary>
-internal sealed class RunningJobs(JobBook jobs) : ILiveTable
+internal sealed class RunningJobs(JobRegistry jobs) : ILiveTable
 {
     private static readonly string[] Good = ["good", "running", "waiting"];
 

@@ -8,7 +8,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// </summary>
 /// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
 internal sealed class DiskHealthCollector(string root, HelperClient helper, HardwareInventory inventory)
-    : SeldomCollector("disk-health", 60)
+    : LowFrequencyCollector("disk-health", 60)
 {
     private const string Type = "disk";
 
@@ -17,13 +17,13 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
     private const int RetryInterval = 600;
     private const int StartGrace = 60;
 
-    private HelperReading<DiskFacts>? _request;
+    private HelperReading<DiskHealth>? _request;
     private long _requestedAt;
     private long _measuredAt;
     private string? _devices;
     private bool _needsRetry;
     private bool _isAvailable = true;
-    private List<DiskFacts>? _disks;
+    private List<DiskHealth>? _disks;
 
     protected override void Look(Readings into, long tick, TimeSpan elapsed)
     {
@@ -65,9 +65,9 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
         _needsRetry |= missing.Count > 0;
     }
 
-    private static bool IsIdentified(DiskFacts disk) => disk.Serial is not null || (disk.IsHealthy is not null && !disk.IsUnresponsive);
+    private static bool IsIdentified(DiskHealth disk) => disk.Serial is not null || (disk.IsHealthy is not null && !disk.IsUnresponsive);
 
-    private static KnownPart PartOf(DiskFacts disk) => new(disk.Serial ?? disk.Name, disk.Name);
+    private static KnownPart PartOf(DiskHealth disk) => new(disk.Serial ?? disk.Name, disk.Name);
 
     private static string? SerialOf(KnownPart part) => part.Id == part.Name ? null : part.Id;
 
@@ -86,7 +86,7 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
 
             _devices = devices;
             _requestedAt = tick;
-            _request = new HelperReading<DiskFacts>(helper, "disks", DiskFacts.Parse, askEvery: int.MaxValue);
+            _request = new HelperReading<DiskHealth>(helper, "disks", DiskHealth.Parse, askEvery: int.MaxValue);
         }
 
         if (_request.Newest(tick) is not var (disks, fault))
@@ -109,10 +109,10 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
     }
 
     /// <summary>A disk that sleeps or does not respond has no serial number, so it is matched to a known one by name.</summary>
-    private List<DiskFacts> Identify(IReadOnlyList<DiskFacts> answer)
+    private List<DiskHealth> Identify(IReadOnlyList<DiskHealth> answer)
     {
         var previous = _disks ?? [];
-        List<DiskFacts> disks = [.. answer.Select(d => d with { Serial = d.Serial is null ? null : SafeName.Of(d.Serial, 60) })];
+        List<DiskHealth> disks = [.. answer.Select(d => d with { Serial = d.Serial is null ? null : SafeName.Of(d.Serial, 60) })];
         var unmatched = previous.Where(IsIdentified).Select(PartOf).Concat(inventory.Expected(Type)).DistinctBy(p => p.Id)
             .Where(part => !disks.Exists(d => IsIdentified(d) && PartOf(d).Id == part.Id))
             .ToList();
@@ -123,7 +123,7 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
         Match((disk, part) => !disk.IsRemovable && disks.Exists(d => d.Name == part.Name));
         return [.. disks.OrderBy(d => d.Name, StringComparer.Ordinal)];
 
-        void Match(Func<DiskFacts, KnownPart, bool> isSame)
+        void Match(Func<DiskHealth, KnownPart, bool> isSame)
         {
             for (var i = 0; i < disks.Count; i++)
             {

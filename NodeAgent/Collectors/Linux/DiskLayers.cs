@@ -7,7 +7,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// <param name="by">How disks are named: <c>block</c>, or <c>dev/block</c> for their numbers, such as 8:0.</param>
 internal sealed class DiskLayers(string sys, string by = "block")
 {
-    private readonly DeviceFacts<bool> _disks = new(name => IsDisk($"{sys}/{by}", name));
+    private readonly DeviceInfo<bool> _disks = new(name => IsDisk($"{sys}/{by}", name));
 
     /// <param name="major">Its driver, as far as such numbers are fixed (kernel: admin-guide/devices.txt).</param>
     public bool HasOwnTraffic(long major, ReadOnlySpan<byte> name) => major switch

@@ -4,7 +4,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// Fans: /sys/class/hwmon/hwmon*/fan*_input (kernel: hwmon/sysfs-interface). Standing still is normal for many; the chip's own alarm
 /// counts, of a fan that has turned without it.
 /// </summary>
-internal sealed class FanCollector(string sys, HardwareInventory inventory) : SeldomCollector("fan", 30)
+internal sealed class FanCollector(string sys, HardwareInventory inventory) : LowFrequencyCollector("fan", 30)
 {
     protected override void Look(Readings into, long tick, TimeSpan elapsed)
     {

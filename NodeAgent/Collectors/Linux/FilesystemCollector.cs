@@ -11,7 +11,7 @@ internal sealed class FilesystemCollector(string root) : ICollector
     private readonly KernelFile _file = new($"{root}/proc/self/mountinfo");
     private byte[] _table = [];
     private List<Mount> _mounts = [];
-    private List<SlowReading<FileSystemSize?>?> _slow = [];
+    private List<BackgroundRead<FileSystemSize?>?> _slow = [];
     private long[] _values = [];
 
     public string Name => "filesystem";
@@ -68,7 +68,7 @@ internal sealed class FilesystemCollector(string root) : ICollector
     public void Dispose() => _file.Dispose();
 
     // Disks fill slowly.
-    private static SlowReading<FileSystemSize?> Slowly(byte[] path) => new("statvfs", () => Ask(path), readEvery: 10, goodFor: 30);
+    private static BackgroundRead<FileSystemSize?> Slowly(byte[] path) => new("statvfs", () => Ask(path), readEvery: 10, goodFor: 30);
 
     private static FileSystemSize? Ask(byte[] path) => Native.TryGetFileSystemSize(path, out var size) ? size : null;
 

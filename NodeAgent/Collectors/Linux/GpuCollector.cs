@@ -4,7 +4,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// GPUs of AMD and Intel: /sys/class/drm/cardN (kernel: gpu/amdgpu, ABI/testing/sysfs-driver-intel-*). One that sleeps is not asked, as
 /// that would wake it.
 /// </summary>
-internal sealed class GpuCollector(string sys, HardwareInventory inventory) : SeldomCollector("gpu", 5)
+internal sealed class GpuCollector(string sys, HardwareInventory inventory) : LowFrequencyCollector("gpu", 5)
 {
     private const string Amd = "0x1002";
     private const string Intel = "0x8086";
@@ -76,7 +76,8 @@ internal sealed class GpuCollector(string sys, HardwareInventory inventory) : Se
 
     private static GpuReading ReadAmd(string name, string device)
     {
-        var (used, limit) = (SysFolder.Number($"{device}/mem_info_vram_used"), SysFolder.Number($"{device}/mem_info_vram_total"));
+        var used = SysFolder.Number($"{device}/mem_info_vram_used");
+        var limit = SysFolder.Number($"{device}/mem_info_vram_total");
 
         // One without a maker of its memory has a part of the machine's, and takes more as it needs.
         if (KernelFile.TextOf($"{device}/mem_info_vram_vendor") is null or "unknown"

@@ -11,7 +11,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// <param name="askEvery">In ticks, which are seconds.</param>
 internal sealed class HelperReading<T>(HelperClient helper, string task, Func<string, T> parse, int askEvery)
 {
-    private readonly SlowReading<(IReadOnlyList<T>? Facts, string? Fault)?> _reading =
+    private readonly BackgroundRead<(IReadOnlyList<T>? Facts, string? Fault)?> _reading =
         new(task, () => Ask(helper, task, parse), askEvery, goodFor: int.MaxValue);
 
     public long MeasuredAt => _reading.MeasuredAt;
@@ -26,7 +26,7 @@ internal sealed class HelperReading<T>(HelperClient helper, string task, Func<st
         {
             return ([.. helper.AskAsync(task).GetAwaiter().GetResult().Select(parse)], null);
         }
-        catch (IOException e) when (e.Message.Contains(HelperDoor.Refused, StringComparison.Ordinal))
+        catch (IOException e) when (e.Message.Contains(HelperServer.Refused, StringComparison.Ordinal))
         {
             return (null, null);
         }

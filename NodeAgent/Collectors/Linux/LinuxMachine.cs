@@ -9,16 +9,16 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
 /// <param name="jobs">Takes the runs of what timers start; null: nobody asks for them.</param>
 /// <param name="inventory">The parts that the machine has had; null: nothing is known.</param>
-internal sealed class LinuxMachine(string root, TimeProvider time, JobBook? jobs = null, HardwareInventory? inventory = null) : IMachine
+internal sealed class LinuxMachine(string root, TimeProvider time, JobRegistry? jobs = null, HardwareInventory? inventory = null) : IMachine
 {
     private readonly string _proc = $"{root}/proc";
     private readonly string _sys = $"{root}/sys";
     private readonly ContainerNames _containers = ContainerNames.Of(root, time);
-    private readonly SystemdWatch _systemd = new(new SystemdBus(root, time), jobs ?? new JobBook(null, time, _ => { }), time);
+    private readonly SystemdWatch _systemd = new(new SystemdBus(root, time), jobs ?? new JobRegistry(null, time, _ => { }), time);
 
     public ILocalPrograms Programs { get; } = new LinuxPrograms(root);
 
-    public MachineInfo Look() => MachineFacts.Read(time, root);
+    public MachineInfo Look() => MachineInfoReader.Read(time, root);
 
     /// <summary>A new collector needs its file and a line here.</summary>
     public IEnumerable<ICollector> Collectors(WatchedCommands watched)

@@ -14,14 +14,14 @@ internal sealed class NetworkLayers
     private const string Ethernet = "1";
 
     private readonly string _folder;
-    private readonly DeviceFacts<bool> _cards;
-    private readonly DeviceFacts<int> _others;
+    private readonly DeviceInfo<bool> _cards;
+    private readonly DeviceInfo<int> _others;
 
     public NetworkLayers(string sys)
     {
         _folder = $"{sys}/class/net";
-        _cards = new DeviceFacts<bool>(IsCard);
-        _others = new DeviceFacts<int>(RankOfVirtual);
+        _cards = new DeviceInfo<bool>(IsCard);
+        _others = new DeviceInfo<int>(RankOfVirtual);
     }
 
     /// <summary>

@@ -7,7 +7,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// (/sys/fs/btrfs/ID/devinfo). Only zpool(8) shows the errors of ZFS, so the helper runs it.
 /// </summary>
 internal sealed class PoolCollector(string proc, string sys, HelperClient helper, HardwareInventory inventory)
-    : SeldomCollector("pool", 30)
+    : LowFrequencyCollector("pool", 30)
 {
     // In ticks, which are seconds. Pools may be imported after the agent has started.
     private const int ImportGrace = 120;
@@ -29,7 +29,8 @@ internal sealed class PoolCollector(string proc, string sys, HelperClient helper
     public static long Errors(ReadOnlySpan<byte> text)
     {
         var lines = new KernelText(text);
-        var (sum, any) = (0L, false);
+        var sum = 0L;
+        var any = false;
         while (lines.NextLine(out var line))
         {
             if (line.NextWord().EndsWith("_errs"u8))

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>Batteries and mains: /sys/class/power_supply (kernel: ABI/testing/sysfs-class-power).</summary>
-internal sealed class PowerSupplyCollector(string sys) : SeldomCollector("power-supply", 15)
+internal sealed class PowerSupplyCollector(string sys) : LowFrequencyCollector("power-supply", 15)
 {
     protected override void Look(Readings into, long tick, TimeSpan elapsed)
     {

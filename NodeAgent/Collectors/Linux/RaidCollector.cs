@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>Arrays of the kernel's own RAID: /sys/block/mdN/md, see the kernel's admin-guide/md.</summary>
-internal sealed class RaidCollector(string sys, HardwareInventory inventory) : SeldomCollector("raid", 30)
+internal sealed class RaidCollector(string sys, HardwareInventory inventory) : LowFrequencyCollector("raid", 30)
 {
     /// <param name="level">raid1, raid5, …</param>
     /// <param name="slots">Disks that it should have.</param>
@@ -33,7 +33,8 @@ internal sealed class RaidCollector(string sys, HardwareInventory inventory) : S
         var started = new List<KnownPart>();
         foreach (var block in SysFolder.Folders($"{sys}/block", "md*"))
         {
-            var (name, array) = (Path.GetFileName(block), $"{block}/md");
+            var name = Path.GetFileName(block);
+            var array = $"{block}/md";
             var level = KernelFile.TextOf($"{array}/level");
             if (level is null or "container" || SysFolder.Number($"{array}/raid_disks") is not (> 0 and var slots))
             {

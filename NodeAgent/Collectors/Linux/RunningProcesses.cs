@@ -101,7 +101,8 @@ internal sealed class RunningProcesses(string proc, string passwd) : ILiveTable
     private (long Read, long Written) Io(string folder)
     {
         var text = new KernelText(Read($"{folder}/io"));
-        var (read, written) = (-1L, -1L);
+        var read = -1L;
+        var written = -1L;
         while (text.NextLine(out var line))
         {
             var key = line.NextWord();

@@ -7,7 +7,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// something was installed or the lists were renewed: that costs seconds.
 /// </summary>
 /// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
-internal sealed class UpdatesCollector(string root, HelperClient helper, TimeProvider time) : SeldomCollector("updates", 60)
+internal sealed class UpdatesCollector(string root, HelperClient helper, TimeProvider time) : LowFrequencyCollector("updates", 60)
 {
     // In ticks, which are seconds.
     private const int MinInterval = 600;
@@ -31,11 +31,11 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
     // Only REPO/repodata below these shows a refresh: dnf 4 creates a lock file in the top folder on every run, and dnf5 leaves it alone.
     private static readonly string[] DnfCaches = ["/var/cache/dnf", "/var/cache/libdnf5"];
 
-    private HelperReading<UpdateFacts>? _reading;
-    private SlowReading<UpdateFacts?>? _withoutHelper;
+    private HelperReading<UpdateStatus>? _reading;
+    private BackgroundRead<UpdateStatus?>? _withoutHelper;
     private (DateTime, DateTime) _counted;
     private long _countedAt;
-    private UpdateFacts? _facts;
+    private UpdateStatus? _facts;
 
     /// <summary>Whether a newer kernel of the running flavor is installed.</summary>
     public static bool IsNewerInstalled(string running, IEnumerable<string> installed) =>
@@ -86,7 +86,7 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
         var interval = changed != _counted ? MinInterval : Faults.Count > 0 ? RetryInterval : MaxInterval;
         if (_reading is null || tick - _countedAt >= interval)
         {
-            _reading = new HelperReading<UpdateFacts>(helper, "updates", UpdateFacts.Parse, askEvery: int.MaxValue);
+            _reading = new HelperReading<UpdateStatus>(helper, "updates", UpdateStatus.Parse, askEvery: int.MaxValue);
             _withoutHelper = root.Length > 0 || helper.IsThere || !File.Exists("/etc/alpine-release") ? null : OfAlpine();
             _counted = changed;
             _countedAt = tick;
@@ -103,7 +103,7 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
     }
 
     // It has no systemd, which starts the helper, and its package manager needs no rights and little memory.
-    private static SlowReading<UpdateFacts?> OfAlpine() => new(
+    private static BackgroundRead<UpdateStatus?> OfAlpine() => new(
         "apk",
         () => UpdatesTask.CountAsync("", CancellationToken.None).GetAwaiter().GetResult(),
         readEvery: int.MaxValue,

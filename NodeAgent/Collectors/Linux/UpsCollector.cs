@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// </summary>
 /// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
 internal sealed class UpsCollector(string root, HardwareInventory inventory, int port = UpsCollector.UsualPort)
-    : SeldomCollector("ups", 10)
+    : LowFrequencyCollector("ups", 10)
 {
     private const int UsualPort = 3493;
     private const int MostMs = 5000;
@@ -19,7 +19,7 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
     private const int MaxTestDuration = 2 * 3600;
 
     private readonly Dictionary<string, long> _testingSince = new(StringComparer.Ordinal);
-    private SlowReading<IReadOnlyList<Ups>>? _units;
+    private BackgroundRead<IReadOnlyList<Ups>>? _units;
 
     /// <summary>Reads the answer to LIST: lines of "UPS name "description"" or "VAR ups name "value"", by name.</summary>
     /// <exception cref="IOException">It is another one, or has no end.</exception>
@@ -59,7 +59,7 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
             return;
         }
 
-        _units ??= new SlowReading<IReadOnlyList<Ups>>("ups", Ask, readEvery: 10, goodFor: 60);
+        _units ??= new BackgroundRead<IReadOnlyList<Ups>>("ups", Ask, readEvery: 10, goodFor: 60);
         var units = _units.Newest(tick) ?? [];
         foreach (var ups in units)
         {

@@ -20,7 +20,7 @@ internal sealed class MetricFile(string path, ILocalPrograms programs)
 
     /// <summary>Parses the file if it has changed, or if <paramref name="force"/> is set. Otherwise returns null.</summary>
     /// <param name="budget">What remains of <see cref="MaxFolderBytes"/> in this scan. An unchanged file is charged too.</param>
-    public OwnSource? Read(bool force, ref long budget)
+    public CustomMetricSource? Read(bool force, ref long budget)
     {
         var name = Path.GetFileName(path);
         try
@@ -37,8 +37,8 @@ internal sealed class MetricFile(string path, ILocalPrograms programs)
             }
 
             var readAt = new ReadingTime(stamp.Written.Ticks / TimeSpan.TicksPerMillisecond, IsPushed: true);
-            var source = stamp.Length > OpenMetricsText.MostBytes ? new OwnSource(name, [], OpenMetricsText.TooLarge)
-                : !stamp.Fits ? new OwnSource(name, [], OverBudget)
+            var source = stamp.Length > OpenMetricsText.MostBytes ? new CustomMetricSource(name, [], OpenMetricsText.TooLarge)
+                : !stamp.Fits ? new CustomMetricSource(name, [], OverBudget)
                 : OpenMetricsText.Read(name, ReadAll(file, stamp.Length), readAt, quotesText: IsPublic(file));
             _stamp = stamp;
             return source with { WrittenAt = stamp.Written };
@@ -50,7 +50,7 @@ internal sealed class MetricFile(string path, ILocalPrograms programs)
                 : !File.Exists(path) ? null // removed since the folder was listed
                 : FileStamp.Of(path) == default ? "it is a symbolic link whose target is missing or not accessible"
                 : "it can't be read: may the agent's user do so?";
-            return new OwnSource(name, [], error);
+            return new CustomMetricSource(name, [], error);
         }
     }
 

@@ -29,8 +29,8 @@ internal sealed class MetricFolder(string path, bool runsPrograms, SourceStore s
     private long _scanStarted;
     private bool _isStalled;
 
-    public IReadOnlyList<OwnSource> Sources => _isStalled
-        ? [new OwnSource(path, [], "reading the folder takes more than 30 s; its file system or a link's target is not responding")]
+    public IReadOnlyList<CustomMetricSource> Sources => _isStalled
+        ? [new CustomMetricSource(path, [], "reading the folder takes more than 30 s; its file system or a link's target is not responding")]
         : store.Get(path);
 
     /// <summary>Starts a scan if one is due. Returns true when the folder has stopped responding, or has recovered.</summary>
@@ -88,7 +88,7 @@ internal sealed class MetricFolder(string path, bool runsPrograms, SourceStore s
         store.Retain(path, error is null ? names : new HashSet<string>(names) { Self });
         if (error is not null)
         {
-            store.Put(path, Self, new OwnSource(path, [], error));
+            store.Put(path, Self, new CustomMetricSource(path, [], error));
         }
 
         var budget = MetricFile.MaxFolderBytes;
@@ -102,7 +102,7 @@ internal sealed class MetricFolder(string path, bool runsPrograms, SourceStore s
             {
                 // Whatever goes wrong with one entry is that entry's error.
                 Forget(name);
-                store.Put(path, name, new OwnSource(name, [], SafeName.Of(e.Message)));
+                store.Put(path, name, new CustomMetricSource(name, [], SafeName.Of(e.Message)));
             }
         }
 
@@ -148,7 +148,7 @@ internal sealed class MetricFolder(string path, bool runsPrograms, SourceStore s
         else if (TrustedPath.FindProblem(file) is { } problem)
         {
             Forget(name);
-            store.Put(path, name, new OwnSource(name, [], $"not run: {SafeName.Of(problem)}"));
+            store.Put(path, name, new CustomMetricSource(name, [], $"not run: {SafeName.Of(problem)}"));
         }
         else
         {

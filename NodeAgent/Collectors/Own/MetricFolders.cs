@@ -11,7 +11,7 @@ internal sealed class MetricFolders
 
     private readonly SourceStore _store = new();
     private readonly List<MetricFolder> _folders = [];
-    private readonly List<OwnSource> _configErrors = [];
+    private readonly List<CustomMetricSource> _configErrors = [];
     private CancellationTokenSource _stop = new();
     private int _version = -1;
 
@@ -33,7 +33,7 @@ internal sealed class MetricFolders
         List<string> Resolve(string key, IReadOnlyList<string> entries)
         {
             // The error does not repeat the URL, which may contain a password.
-            _configErrors.AddRange(entries.Index().Where(e => IsAddress(e.Item)).Select(e => new OwnSource(key, [], string.Create(
+            _configErrors.AddRange(entries.Index().Where(e => IsAddress(e.Item)).Select(e => new CustomMetricSource(key, [], string.Create(
                 CultureInfo.InvariantCulture,
                 $"entry {e.Index + 1} is a URL, not a folder; to read an exporter, add a metrics program that runs curl -fsS URL"))));
             return [.. entries.Where(e => e.Length > 0 && !IsAddress(e)).Select(Locate)];
@@ -41,7 +41,7 @@ internal sealed class MetricFolders
     }
 
     /// <summary>The latest results. Programs come before files, so they win when both have the same series.</summary>
-    public IReadOnlyList<OwnSource> Sources =>
+    public IReadOnlyList<CustomMetricSource> Sources =>
         [.. _configErrors, .. _folders.SelectMany(f => f.Sources).OrderBy(s => s.WrittenAt is not null)];
 
     /// <summary>Starts the scans that are due, and returns whether <see cref="Sources"/> has changed. Never blocks.</summary>

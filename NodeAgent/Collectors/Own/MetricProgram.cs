@@ -8,7 +8,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Own;
 /// long.
 /// </summary>
 /// <param name="publish">Receives the result of each run, on any thread.</param>
-internal sealed class MetricProgram(string path, Action<OwnSource> publish, ILocalPrograms programs, TimeProvider time) : IDisposable
+internal sealed class MetricProgram(string path, Action<CustomMetricSource> publish, ILocalPrograms programs, TimeProvider time) : IDisposable
 {
     private const int MaxErrorBytes = 1024;
     private const int SmallOutputBytes = 32 * 1024;
@@ -66,7 +66,7 @@ internal sealed class MetricProgram(string path, Action<OwnSource> publish, ILoc
         {
             // Retried soon, so that a fix does not wait for a long interval.
             DueTick = tick + (long)Shortest.TotalSeconds;
-            publish(new OwnSource(_name, [], $"it can't be started: {Explain(e)}"));
+            publish(new CustomMetricSource(_name, [], $"it can't be started: {Explain(e)}"));
         }
     }
 
@@ -105,7 +105,7 @@ internal sealed class MetricProgram(string path, Action<OwnSource> publish, ILoc
         using var timeout = new CancellationTokenSource(limit, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancelled.Token, timeout.Token);
         program.KillOn(either.Token);
-        OwnSource result;
+        CustomMetricSource result;
         try
         {
             result = await ReadAsync(program, either.Token).ConfigureAwait(false);
@@ -113,12 +113,12 @@ internal sealed class MetricProgram(string path, Action<OwnSource> publish, ILoc
         catch (OperationCanceledException)
         {
             var seconds = limit.TotalSeconds.ToString("0", CultureInfo.InvariantCulture);
-            result = new OwnSource(_name, [], $"ended, as it ran for longer than {seconds} s");
+            result = new CustomMetricSource(_name, [], $"ended, as it ran for longer than {seconds} s");
         }
         catch (Exception e)
         {
             // Nothing else observes this task, and the previous values must not stay.
-            result = new OwnSource(_name, [], Clean(e.Message));
+            result = new CustomMetricSource(_name, [], Clean(e.Message));
         }
 
         // Background processes would accumulate with each run, and count towards the agent's memory limit.
@@ -129,11 +129,13 @@ internal sealed class MetricProgram(string path, Action<OwnSource> publish, ILoc
         }
     }
 
-    private async Task<OwnSource> ReadAsync(RunningProgram program, CancellationToken stop)
+    private async Task<CustomMetricSource> ReadAsync(RunningProgram program, CancellationToken stop)
     {
         var readAt = new ReadingTime((long)time.GetElapsedTime(0).TotalMilliseconds);
         var errors = program.Errors.ReadStartAsync(MaxErrorBytes, stop);
-        var (output, length, hasSlot) = (new byte[4096], 0, false);
+        var output = new byte[4096];
+        var length = 0;
+        var hasSlot = false;
         try
         {
             while (await program.Output.ReadAsync(output.AsMemory(length), stop).ConfigureAwait(false) is > 0 and var read)
@@ -141,7 +143,7 @@ internal sealed class MetricProgram(string path, Action<OwnSource> publish, ILoc
                 length += read;
                 if (length > OpenMetricsText.MostBytes)
                 {
-                    return new OwnSource(_name, [], OpenMetricsText.TooLarge);
+                    return new CustomMetricSource(_name, [], OpenMetricsText.TooLarge);
                 }
 
                 if (length == SmallOutputBytes)
@@ -162,7 +164,7 @@ internal sealed class MetricProgram(string path, Action<OwnSource> publish, ILoc
             var code = exitCode.ToString(CultureInfo.InvariantCulture);
             return exitCode == 0
                 ? OpenMetricsText.Read(_name, output.AsSpan(0, length), readAt)
-                : new OwnSource(_name, [], $"exit code {code}{(error.Length > 0 ? $": {Clean(error)}" : "")}");
+                : new CustomMetricSource(_name, [], $"exit code {code}{(error.Length > 0 ? $": {Clean(error)}" : "")}");
         }
         finally
         {

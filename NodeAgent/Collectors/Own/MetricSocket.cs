@@ -44,7 +44,7 @@ internal sealed class MetricSocket : IDisposable
     }
 
     /// <summary>One source for each sender; null when nothing has changed since the last call.</summary>
-    public IReadOnlyList<OwnSource>? TakeNews()
+    public IReadOnlyList<CustomMetricSource>? TakeNews()
     {
         lock (_series)
         {
@@ -70,7 +70,7 @@ internal sealed class MetricSocket : IDisposable
         var now = _time.GetTimestamp();
         var readAt = new ReadingTime((long)_time.GetElapsedTime(0, now).TotalMilliseconds, IsPushed: true);
         var parsed = message.Length > MostBytes
-            ? new OwnSource(SourceName, [], string.Create(CultureInfo.InvariantCulture, $"a message has at most {MostBytes} bytes"))
+            ? new CustomMetricSource(SourceName, [], string.Create(CultureInfo.InvariantCulture, $"a message has at most {MostBytes} bytes"))
             : OpenMetricsText.Read(SourceName, message.Span, readAt);
         lock (_series)
         {
@@ -108,11 +108,11 @@ internal sealed class MetricSocket : IDisposable
     }
 
     /// <summary>Drops the newest series of senders that exceed their share, and returns what remains.</summary>
-    private List<OwnSource> Trim()
+    private List<CustomMetricSource> Trim()
     {
         var values = _series.Values.OrderBy(s => s.Sequence).ToLookup(s => s.Sender, s => s.Value);
         var senders = _senders.Values.OrderBy(s => s.Name, StringComparer.Ordinal).ToList();
-        var sources = SeriesBudget.Fit([.. senders.Select(s => new OwnSource(s.Name, [.. values[s]], s.Error?.Text))], SeriesBudget.Max);
+        var sources = SeriesBudget.Fit([.. senders.Select(s => new CustomMetricSource(s.Name, [.. values[s]], s.Error?.Text))], SeriesBudget.Max);
         foreach (var (sender, source) in senders.Zip(sources).Where(pair => pair.Second.Dropped > 0))
         {
             sender.Drop(source.Dropped, _time.GetTimestamp());
@@ -146,7 +146,7 @@ internal sealed class MetricSocket : IDisposable
         }
     }
 
-    private readonly record struct Series(OwnValue Value, Sender Sender, long ReceivedAt, long Sequence);
+    private readonly record struct Series(CustomMetricValue Value, Sender Sender, long ReceivedAt, long Sequence);
 
     private sealed class Sender(string name)
     {

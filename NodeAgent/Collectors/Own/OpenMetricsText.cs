@@ -34,18 +34,22 @@ internal static partial class OpenMetricsText
     /// <param name="source">Its name, for people.</param>
     /// <param name="text">UTF-8, or the encoding of its byte-order mark.</param>
     /// <param name="quotesText">Whether an error may contain parts of the text.</param>
-    public static OwnSource Read(string source, ReadOnlySpan<byte> text, ReadingTime readAt = default, bool quotesText = true)
+    public static CustomMetricSource Read(string source, ReadOnlySpan<byte> text, ReadingTime readAt = default, bool quotesText = true)
     {
         if (text.Length > MostBytes)
         {
-            return new OwnSource(source, [], TooLarge);
+            return new CustomMetricSource(source, [], TooLarge);
         }
 
         text = ToUtf8(text);
-        var values = ImmutableArray.CreateBuilder<OwnValue>();
+        var values = ImmutableArray.CreateBuilder<CustomMetricValue>();
         var taken = new HashSet<MetricDescriptor>(SeriesIdentity.Comparer);
         var families = new Dictionary<string, Family>(StringComparer.Ordinal);
-        var (number, faults, first, dropped, size) = (0, 0, "", 0, default(SeriesSize));
+        var number = 0;
+        var faults = 0;
+        var first = "";
+        var dropped = 0;
+        var size = default(SeriesSize);
         while (!text.IsEmpty)
         {
             number++;
@@ -80,9 +84,9 @@ internal static partial class OpenMetricsText
             1 => first,
             _ => string.Create(CultureInfo.InvariantCulture, $"{faults} bad lines, the first is {first}"),
         };
-        return new OwnSource(source, values.ToImmutable(), fault) { Dropped = dropped };
+        return new CustomMetricSource(source, values.ToImmutable(), fault) { Dropped = dropped };
 
-        string? Add(OwnValue value)
+        string? Add(CustomMetricValue value)
         {
             var grown = size + SeriesSize.Of(value.Metric);
             if (!grown.FitsIn(SeriesBudget.Max))
@@ -135,7 +139,7 @@ internal static partial class OpenMetricsText
 
     // "name{label="value"} number time" or "{"name",label="value"} number time". Blanks and tabs may stand between all tokens. Exemplars
     // and the timestamp are ignored.
-    private static string? ReadSample(string line, Dictionary<string, Family> families, out OwnValue value)
+    private static string? ReadSample(string line, Dictionary<string, Family> families, out CustomMetricValue value)
     {
         value = default;
         var rest = line.AsSpan();
@@ -167,7 +171,7 @@ internal static partial class OpenMetricsText
             return word.Length == 0 ? $"{name} has no value" : $"\"{Start(word)}\" is no number{remedy}";
         }
 
-        value = new OwnValue(Describe(name, labels, families), number);
+        value = new CustomMetricValue(Describe(name, labels, families), number);
         return null;
     }
 

@@ -18,7 +18,7 @@ internal readonly record struct SeriesSize(int Series, int Bytes)
         return new SeriesSize(1, bytes);
     }
 
-    public static SeriesSize Of(OwnSource source) => Sum(source.Values.Select(v => Of(v.Metric)));
+    public static SeriesSize Of(CustomMetricSource source) => Sum(source.Values.Select(v => Of(v.Metric)));
 
     public static SeriesSize Sum(IEnumerable<SeriesSize> sizes) => sizes.Aggregate(default(SeriesSize), (sum, size) => sum + size);
 
@@ -34,7 +34,7 @@ internal static class SeriesBudget
     private static readonly SeriesSize SocketReserve = new(Max.Series / 5, Max.Bytes / 5);
 
     /// <summary>Fits all sources into <see cref="Max"/>. Any local user can send to the socket, so it yields down to its reserve.</summary>
-    public static IReadOnlyList<OwnSource> Fit(IReadOnlyList<OwnSource> folders, IReadOnlyList<OwnSource> senders)
+    public static IReadOnlyList<CustomMetricSource> Fit(IReadOnlyList<CustomMetricSource> folders, IReadOnlyList<CustomMetricSource> senders)
     {
         var sent = SeriesSize.Sum(senders.Select(SeriesSize.Of));
         var reserved = new SeriesSize(Math.Min(sent.Series, SocketReserve.Series), Math.Min(sent.Bytes, SocketReserve.Bytes));
@@ -43,7 +43,7 @@ internal static class SeriesBudget
     }
 
     /// <summary>Trims each source to its fair share of the limit.</summary>
-    public static IReadOnlyList<OwnSource> Fit(IReadOnlyList<OwnSource> sources, SeriesSize limit)
+    public static IReadOnlyList<CustomMetricSource> Fit(IReadOnlyList<CustomMetricSource> sources, SeriesSize limit)
     {
         var demands = sources.Select(SeriesSize.Of).ToList();
         var share = FairShare(demands, limit);
@@ -55,10 +55,10 @@ internal static class SeriesBudget
         new(FairShare(demands.Select(d => d.Series), limit.Series), FairShare(demands.Select(d => d.Bytes), limit.Bytes));
 
     /// <summary>Keeps the first series of every metric, then the second, and so on, so that the largest metric is cut first.</summary>
-    public static OwnSource Trim(OwnSource source, SeriesSize share)
+    public static CustomMetricSource Trim(CustomMetricSource source, SeriesSize share)
     {
         var size = default(SeriesSize);
-        ImmutableArray<OwnValue> kept =
+        ImmutableArray<CustomMetricValue> kept =
         [
             .. source.Values.GroupBy(v => v.Metric.Name)
                 .SelectMany(metric => metric.Index())
@@ -70,7 +70,7 @@ internal static class SeriesBudget
     }
 
     /// <summary>The error of a source that has dropped series.</summary>
-    public static string DescribeOverflow(OwnSource source)
+    public static string DescribeOverflow(CustomMetricSource source)
     {
         var largest = source.Values.IsEmpty ? "" : $"; {source.Values.CountBy(v => v.Metric.Name).MaxBy(n => n.Value).Key} has the most";
         return string.Create(

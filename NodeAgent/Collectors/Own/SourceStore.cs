@@ -13,7 +13,7 @@ internal sealed class SourceStore
     /// <summary>Changes whenever a result does.</summary>
     public int Version => Volatile.Read(ref _version);
 
-    public void Put(string folder, string name, OwnSource source)
+    public void Put(string folder, string name, CustomMetricSource source)
     {
         var size = SeriesSize.Of(source);
         lock (_entries)
@@ -46,7 +46,7 @@ internal sealed class SourceStore
         }
     }
 
-    public IReadOnlyList<OwnSource> Get(string folder)
+    public IReadOnlyList<CustomMetricSource> Get(string folder)
     {
         lock (_entries)
         {
@@ -68,12 +68,12 @@ internal sealed class SourceStore
         Interlocked.Increment(ref _version);
     }
 
-    private sealed class Entry(OwnSource source, SeriesSize demand)
+    private sealed class Entry(CustomMetricSource source, SeriesSize demand)
     {
         /// <summary>The size before trimming.</summary>
         public SeriesSize Demand { get; } = demand;
 
-        public OwnSource Source { get; set; } = source;
+        public CustomMetricSource Source { get; set; } = source;
 
         public SeriesSize Size { get; set; } = demand;
 

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
 /// <summary>Questions to Windows. Up to 255 they are classes of NtQuerySystemInformation; each other one has a call of its own.</summary>
-internal enum WindowsQuestion
+internal enum WindowsInfoClass
 {
     /// <summary>SYSTEM_PERFORMANCE_INFORMATION.</summary>
     Performance = 2,
@@ -39,11 +39,11 @@ internal interface IWindows
     /// <param name="buffer">Is replaced by a larger one when it is too small. Valid until it is used again.</param>
     /// <returns>Empty: this Windows does not know the question.</returns>
     /// <exception cref="IOException">It does not answer.</exception>
-    WindowsAnswer Ask(WindowsQuestion question, ref byte[] buffer);
+    WindowsInfoBuffer Ask(WindowsInfoClass question, ref byte[] buffer);
 
     /// <summary>DISK_PERFORMANCE of a disk; empty: there is no such disk, or it never counts.</summary>
     /// <exception cref="IOException">It does not count now.</exception>
-    WindowsAnswer AskDisk(int number, ref byte[] buffer);
+    WindowsInfoBuffer AskDisk(int number, ref byte[] buffer);
 
     /// <summary>The local volumes, each where it is mounted.</summary>
     IReadOnlyList<Volume> Volumes();
@@ -60,7 +60,7 @@ internal interface IWindows
 
 /// <summary>An answer with 64-bit pointers into itself.</summary>
 /// <param name="address">Of its first byte, when it was given.</param>
-internal readonly ref struct WindowsAnswer(ReadOnlySpan<byte> bytes, long address)
+internal readonly ref struct WindowsInfoBuffer(ReadOnlySpan<byte> bytes, long address)
 {
     public ReadOnlySpan<byte> Bytes { get; } = bytes;
 

@@ -24,7 +24,7 @@ internal sealed class InterfaceCollector(IWindows windows) : ICollector
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
     /// <summary>True when the cards are others than before.</summary>
-    public static bool Parse(in WindowsAnswer answer, DeviceTable into)
+    public static bool Parse(in WindowsInfoBuffer answer, DeviceTable into)
     {
         into.BeginRead();
         Span<byte> name = stackalloc byte[2 * AliasBytes];
@@ -52,7 +52,7 @@ internal sealed class InterfaceCollector(IWindows windows) : ICollector
 
     public void Read(in CollectorTick tick)
     {
-        if (Parse(windows.Ask(WindowsQuestion.Interfaces, ref _buffer), _cards))
+        if (Parse(windows.Ask(WindowsInfoClass.Interfaces, ref _buffer), _cards))
         {
             Descriptors = _cards.Describe(SystemColumns.Network);
         }
@@ -63,7 +63,7 @@ internal sealed class InterfaceCollector(IWindows windows) : ICollector
     private readonly record struct Counters(long Bytes, long Packets, long Errors, long Drops)
     {
         /// <summary>Bytes, packets to one and to many machines, drops, errors.</summary>
-        public static Counters At(in WindowsAnswer answer, int at) => new(
+        public static Counters At(in WindowsInfoBuffer answer, int at) => new(
             answer.At<long>(at),
             answer.At<long>(at + 8) + answer.At<long>(at + 16),
             answer.At<long>(at + 32),

@@ -22,10 +22,10 @@ internal sealed class MemoryCollector(IWindows windows) : ICollector
     ];
 
     /// <summary>Bytes of the machine, and those that programs can have at once.</summary>
-    public static (long Total, long Available) Parse(in WindowsAnswer answer) =>
+    public static (long Total, long Available) Parse(in WindowsInfoBuffer answer) =>
         (answer.At<long>(TotalAt), answer.At<long>(AvailableAt));
 
-    public void Read(in CollectorTick tick) => (_total, _available) = Parse(windows.Ask(WindowsQuestion.Memory, ref _buffer));
+    public void Read(in CollectorTick tick) => (_total, _available) = Parse(windows.Ask(WindowsInfoClass.Memory, ref _buffer));
 
     public void Write(Span<long> values)
     {

@@ -34,9 +34,10 @@ internal sealed class PagingCollector(IWindows windows) : ICollector
     ];
 
     /// <summary>Pages of all page files, and those in use. Each begins with the distance to the next, 0 at the last.</summary>
-    public static (long Size, long Used) ParseFiles(in WindowsAnswer answer)
+    public static (long Size, long Used) ParseFiles(in WindowsInfoBuffer answer)
     {
-        var (size, used) = (0L, 0L);
+        var size = 0L;
+        var used = 0L;
         for (int at = 0, next = answer.Bytes.Length; next > 0; at += next)
         {
             size += answer.At<uint>(at + SizeAt);
@@ -48,13 +49,13 @@ internal sealed class PagingCollector(IWindows windows) : ICollector
     }
 
     /// <summary>Pages written, faults that read from a disk, and all faults. They have 32 bits, and begin again at 0.</summary>
-    public static uint[] ParseCounters(in WindowsAnswer answer) =>
+    public static uint[] ParseCounters(in WindowsInfoBuffer answer) =>
         [answer.At<uint>(PagesWrittenAt), answer.At<uint>(ReadsAt), answer.At<uint>(FaultsAt)];
 
     public void Read(in CollectorTick tick)
     {
-        (_size, _used) = ParseFiles(windows.Ask(WindowsQuestion.PageFiles, ref _buffer));
-        var now = ParseCounters(windows.Ask(WindowsQuestion.Performance, ref _buffer));
+        (_size, _used) = ParseFiles(windows.Ask(WindowsInfoClass.PageFiles, ref _buffer));
+        var now = ParseCounters(windows.Ask(WindowsInfoClass.Performance, ref _buffer));
         for (var i = 0; i < now.Length; i++)
         {
             _totals[i] += unchecked(now[i] - (_before?[i] ?? 0));

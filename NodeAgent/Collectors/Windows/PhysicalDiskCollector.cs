@@ -30,7 +30,7 @@ internal sealed class PhysicalDiskCollector(IWindows windows) : ICollector
     public IReadOnlyList<string> Faults { get; private set; } = [];
 
     /// <summary>The columns of a disk. Its busy time is counted from a time that means nothing.</summary>
-    public static void Parse(in WindowsAnswer answer, Span<long> row)
+    public static void Parse(in WindowsInfoBuffer answer, Span<long> row)
     {
         (row[0], row[1]) = (answer.At<long>(BytesReadAt), answer.At<long>(BytesWrittenAt));
         (row[2], row[3]) = (answer.At<uint>(ReadsAt), answer.At<uint>(WritesAt));

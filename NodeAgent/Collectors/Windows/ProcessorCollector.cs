@@ -24,7 +24,7 @@ internal sealed class ProcessorCollector(IWindows windows) : ICollector
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
     /// <summary>Times by state, of all cores first and then of each.</summary>
-    public static long[] Parse(in WindowsAnswer answer)
+    public static long[] Parse(in WindowsInfoBuffer answer)
     {
         var times = new long[((answer.Bytes.Length / CoreBytes) + 1) * States.Length];
         for (var at = 0; at + CoreBytes <= answer.Bytes.Length; at += CoreBytes)
@@ -48,7 +48,7 @@ internal sealed class ProcessorCollector(IWindows windows) : ICollector
 
     public void Read(in CollectorTick tick)
     {
-        (_before, _now) = (_now, Parse(windows.Ask(WindowsQuestion.Processors, ref _buffer)));
+        (_before, _now) = (_now, Parse(windows.Ask(WindowsInfoClass.Processors, ref _buffer)));
         if (_now.Length != _before.Length)
         {
             Descriptors =

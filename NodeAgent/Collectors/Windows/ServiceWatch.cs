@@ -33,7 +33,7 @@ internal sealed class ServiceWatch(IWindows windows) : IUnits
 
     public string? Problem { get; private set; }
 
-    public static ServiceRow[] Parse(in WindowsAnswer answer)
+    public static ServiceRow[] Parse(in WindowsInfoBuffer answer)
     {
         var services = new ServiceRow[answer.At<long>(0)];
         for (var i = 0; i < services.Length; i++)
@@ -54,7 +54,7 @@ internal sealed class ServiceWatch(IWindows windows) : IUnits
     {
         try
         {
-            var services = Parse(windows.Ask(WindowsQuestion.Services, ref _buffer));
+            var services = Parse(windows.Ask(WindowsInfoClass.Services, ref _buffer));
             Units = [.. services.Select(s => new WindowsService(s.Name, Active(s), s.Process))];
             Problem = null;
         }

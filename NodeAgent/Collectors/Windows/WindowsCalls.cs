@@ -17,20 +17,20 @@ internal sealed unsafe partial class WindowsCalls : IWindows
 
     public int Cores => GetActiveProcessorCount(AllGroups);
 
-    public WindowsAnswer Ask(WindowsQuestion question, ref byte[] buffer)
+    public WindowsInfoBuffer Ask(WindowsInfoClass question, ref byte[] buffer)
     {
         buffer = buffer.Length == 0 ? NewBuffer(FirstBytes) : buffer;
         return question switch
         {
-            WindowsQuestion.Memory => AskMemory(buffer),
-            WindowsQuestion.Interfaces => AskInterfaces(ref buffer),
-            WindowsQuestion.Services => AskServices(ref buffer),
-            WindowsQuestion.Processors => AskProcessors(ref buffer),
+            WindowsInfoClass.Memory => AskMemory(buffer),
+            WindowsInfoClass.Interfaces => AskInterfaces(ref buffer),
+            WindowsInfoClass.Services => AskServices(ref buffer),
+            WindowsInfoClass.Processors => AskProcessors(ref buffer),
             _ => AskSystem(question, ref buffer),
         };
     }
 
-    public WindowsAnswer AskDisk(int number, ref byte[] buffer)
+    public WindowsInfoBuffer AskDisk(int number, ref byte[] buffer)
     {
         buffer = buffer.Length == 0 ? NewBuffer(FirstBytes) : buffer;
 
@@ -46,7 +46,7 @@ internal sealed unsafe partial class WindowsCalls : IWindows
         {
             if (DeviceIoControl(disk, DiskPerformance, 0, 0, b, buffer.Length, out var length, 0) != 0)
             {
-                return new WindowsAnswer(buffer.AsSpan(0, length), (long)b);
+                return new WindowsInfoBuffer(buffer.AsSpan(0, length), (long)b);
             }
         }
 
@@ -95,7 +95,7 @@ internal sealed unsafe partial class WindowsCalls : IWindows
         {
             // A UNICODE_STRING, and its text behind it.
             return !handle.IsInvalid && NtQueryInformationProcess(handle, ProcessCommandLine, b, buffer.Length, out _) == 0
-                ? new WindowsAnswer(buffer, (long)b).Text(((long*)b)[1], *(ushort*)b / sizeof(char))
+                ? new WindowsInfoBuffer(buffer, (long)b).Text(((long*)b)[1], *(ushort*)b / sizeof(char))
                 : "";
         }
     }
@@ -136,7 +136,7 @@ internal sealed unsafe partial class WindowsCalls : IWindows
         }
     }
 
-    private static WindowsAnswer AskSystem(WindowsQuestion question, ref byte[] buffer)
+    private static WindowsInfoBuffer AskSystem(WindowsInfoClass question, ref byte[] buffer)
     {
         while (true)
         {
@@ -145,7 +145,7 @@ internal sealed unsafe partial class WindowsCalls : IWindows
                 var status = NtQuerySystemInformation((int)question, b, buffer.Length, out var length);
                 if (status == 0)
                 {
-                    return new WindowsAnswer(buffer.AsSpan(0, length), (long)b);
+                    return new WindowsInfoBuffer(buffer.AsSpan(0, length), (long)b);
                 }
 
                 if (status is InvalidClass or NotImplemented)
@@ -164,9 +164,9 @@ internal sealed unsafe partial class WindowsCalls : IWindows
     /// <summary>
     /// Windows refuses a buffer that is not a whole number of records, even a larger one. Each call covers one group of up to 64 cores.
     /// </summary>
-    private static WindowsAnswer AskProcessors(ref byte[] buffer)
+    private static WindowsInfoBuffer AskProcessors(ref byte[] buffer)
     {
-        const int Question = (int)WindowsQuestion.Processors;
+        const int Question = (int)WindowsInfoClass.Processors;
         var groups = GetActiveProcessorGroupCount();
         var capacity = groups * 64 * ProcessorBytes;
         buffer = buffer.Length < capacity ? NewBuffer(capacity) : buffer;
@@ -182,22 +182,22 @@ internal sealed unsafe partial class WindowsCalls : IWindows
                 all += status == 0 ? length : throw Failed(RtlNtStatusToDosError(status));
             }
 
-            return new WindowsAnswer(buffer.AsSpan(0, all), (long)b);
+            return new WindowsInfoBuffer(buffer.AsSpan(0, all), (long)b);
         }
     }
 
-    private static WindowsAnswer AskMemory(byte[] buffer)
+    private static WindowsInfoBuffer AskMemory(byte[] buffer)
     {
         fixed (byte* b = buffer)
         {
             *(int*)b = MemoryStatusBytes;
             return GlobalMemoryStatusEx(b) != 0
-                ? new WindowsAnswer(buffer.AsSpan(0, MemoryStatusBytes), (long)b)
+                ? new WindowsInfoBuffer(buffer.AsSpan(0, MemoryStatusBytes), (long)b)
                 : throw Failed(Marshal.GetLastPInvokeError());
         }
     }
 
-    private static WindowsAnswer AskInterfaces(ref byte[] buffer)
+    private static WindowsInfoBuffer AskInterfaces(ref byte[] buffer)
     {
         var error = GetIfTable2(out var table);
         if (error != 0)
@@ -210,7 +210,7 @@ internal sealed unsafe partial class WindowsCalls : IWindows
             var length = CountBytes + (*(int*)table * InterfaceBytes);
             buffer = buffer.Length < length ? NewBuffer(2 * length) : buffer;
             new ReadOnlySpan<byte>(table, length).CopyTo(buffer);
-            return new WindowsAnswer(buffer.AsSpan(0, length), (long)table);
+            return new WindowsInfoBuffer(buffer.AsSpan(0, length), (long)table);
         }
         finally
         {
@@ -218,7 +218,7 @@ internal sealed unsafe partial class WindowsCalls : IWindows
         }
     }
 
-    private static WindowsAnswer AskServices(ref byte[] buffer)
+    private static WindowsInfoBuffer AskServices(ref byte[] buffer)
     {
         var manager = OpenSCManagerW(0, 0, EnumerateServices);
         if (manager == 0)
@@ -235,7 +235,7 @@ internal sealed unsafe partial class WindowsCalls : IWindows
 
             fixed (byte* b = buffer)
             {
-                return new WindowsAnswer(buffer, (long)b);
+                return new WindowsInfoBuffer(buffer, (long)b);
             }
         }
         finally

@@ -27,7 +27,7 @@ internal sealed class WindowsMachine(IWindows windows, ILocalPrograms programs, 
             SafeName.Of($"{name} {windows.RegistryValue(Release, "DisplayVersion")}".Trim(), 100),
             SafeName.Of($"10.0.{build}{(update.Length > 0 ? "." : "")}{update}"),
             windows.Cores,
-            MemoryCollector.Parse(windows.Ask(WindowsQuestion.Memory, ref buffer)).Total,
+            MemoryCollector.Parse(windows.Ask(WindowsInfoClass.Memory, ref buffer)).Total,
             time.GetUtcNow().ToUnixTimeMilliseconds() - (long)windows.Uptime.TotalMilliseconds);
     }
 

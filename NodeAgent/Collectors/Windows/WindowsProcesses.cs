@@ -119,7 +119,7 @@ internal sealed class WindowsProcesses(IWindows windows)
     /// <summary>The processes of the last look, by id.</summary>
     public IReadOnlyDictionary<int, WindowsProcess> All => _all;
 
-    public void Look() => Take(windows.Ask(WindowsQuestion.Processes, ref _buffer));
+    public void Look() => Take(windows.Ask(WindowsInfoClass.Processes, ref _buffer));
 
     /// <summary>
     /// The number of processes that match; null if none does, but one may. Without SeDebugPrivilege the command lines of most other
@@ -131,7 +131,7 @@ internal sealed class WindowsProcesses(IWindows windows)
         return count == 0 && _all.Values.Any(p => p.MayMatch(windows, pattern)) ? null : count;
     }
 
-    private void Take(in WindowsAnswer answer)
+    private void Take(in WindowsInfoBuffer answer)
     {
         (_all, _before) = (_before, _all);
         _all.Clear();

@@ -25,8 +25,8 @@ internal sealed record ActionRights
     /// <summary>Whether processes may be ended.</summary>
     public bool EndsProcesses { get; private init; }
 
-    public ImmutableSortedDictionary<string, OwnersCommand> Commands { get; private init; } =
-        ImmutableSortedDictionary<string, OwnersCommand>.Empty;
+    public ImmutableSortedDictionary<string, AllowedCommand> Commands { get; private init; } =
+        ImmutableSortedDictionary<string, AllowedCommand>.Empty;
 
     /// <exception cref="UserError">A key is unknown, or a value is none.</exception>
     public static ActionRights Of(MonitorSettings settings)
@@ -69,13 +69,13 @@ internal sealed record ActionRights
     public static string UnitName(string name) =>
         Suffixes.Any(s => name.EndsWith(s, StringComparison.Ordinal)) ? name : name + Suffixes[0];
 
-    private static ImmutableSortedDictionary<string, OwnersCommand> CommandsOf(ConfigBlock? block)
+    private static ImmutableSortedDictionary<string, AllowedCommand> CommandsOf(ConfigBlock? block)
     {
-        var commands = ImmutableSortedDictionary.CreateBuilder<string, OwnersCommand>(StringComparer.Ordinal);
+        var commands = ImmutableSortedDictionary.CreateBuilder<string, AllowedCommand>(StringComparer.Ordinal);
         foreach (var name in block?.Keys ?? [])
         {
             var one = block!.Inner(name)!;
-            commands.Add(OwnersCommand.Checked(name, block), new OwnersCommand(
+            commands.Add(AllowedCommand.Checked(name, block), new AllowedCommand(
                 one.Text("command"),
                 one.Text("user"),
                 one.Duration("timeout", TimeSpan.FromHours(1), TimeSpan.FromSeconds(1), HelperCatalog.LongestAction)));
@@ -88,7 +88,7 @@ internal sealed record ActionRights
 
 /// <param name="Line">For sh.</param>
 /// <param name="User">Name or number of the user that runs it.</param>
-internal sealed record OwnersCommand(string Line, string User, TimeSpan Timeout)
+internal sealed record AllowedCommand(string Line, string User, TimeSpan Timeout)
 {
     private const int LongestName = 60;
 

@@ -35,16 +35,16 @@ internal static class ActionsTask
 }
 
 /// <summary>
-/// Does one thing: its arguments are an <see cref="ActionOrder"/>. Lines of output start with <c>&gt;</c>; the last line is the exit code,
+/// Does one thing: its arguments are an <see cref="ActionRequest"/>. Lines of output start with <c>&gt;</c>; the last line is the exit code,
 /// a blank, and the state afterwards.
 /// </summary>
-internal static class ActTask
+internal static class RunActionTask
 {
     public const char Output = '>';
 
     public static async Task RunAsync(HelperRequest request)
     {
-        var order = ActionOrder.Read(request.Arguments);
+        var order = ActionRequest.Read(request.Arguments);
         if (order.Verb == ActionVerbs.Log)
         {
             throw new IOException("logs are read by another task");
@@ -53,7 +53,7 @@ internal static class ActTask
         request.Log($"{order.Who}: {order.Verb} {order.Target}");
         var (code, text) = await (order switch
         {
-            { Verb: ActionVerbs.End } => ProcessEnd.DoAsync(order, request),
+            { Verb: ActionVerbs.End } => ProcessTerminator.DoAsync(order, request),
             { Verb: ActionVerbs.Run } => CommandRun.DoAsync(order, request),
             _ when ActionRights.IsContainer(order.Target) => ContainerActions.DoAsync(order, request),
             _ => UnitActions.DoAsync(order, request),
@@ -63,7 +63,7 @@ internal static class ActTask
     }
 }
 
-/// <summary>Reads a log, as <see cref="ActTask"/> does something. It ends when the agent hangs up or the permission is removed.</summary>
+/// <summary>Reads a log, as <see cref="RunActionTask"/> does something. It ends when the agent hangs up or the permission is removed.</summary>
 internal static class LogTask
 {
     /// <summary>The newest lines that are searched for a text.</summary>
@@ -73,7 +73,7 @@ internal static class LogTask
 
     public static async Task RunAsync(HelperRequest request)
     {
-        var order = ActionOrder.Read(request.Arguments);
+        var order = ActionRequest.Read(request.Arguments);
         if (order.Verb != ActionVerbs.Log)
         {
             throw new IOException("this task only reads logs");
@@ -94,12 +94,12 @@ internal static class LogTask
         await request.AnswerAsync("0 end of the log").ConfigureAwait(false);
 
         Task PrintAsync(string line) => line.Contains(order.Filter, StringComparison.OrdinalIgnoreCase)
-            ? request.AnswerAsync(ActTask.Output + line)
+            ? request.AnswerAsync(RunActionTask.Output + line)
             : Task.CompletedTask;
     }
 
     /// <summary>Throws as soon as the config no longer allows the log or can't be read.</summary>
-    private static async Task WatchPermissionAsync(ActionOrder order, HelperRequest request)
+    private static async Task WatchPermissionAsync(ActionRequest order, HelperRequest request)
     {
         do
         {

@@ -25,7 +25,7 @@ internal static class CommandRun
         return list;
     }
 
-    public static async Task<(int ExitCode, string Text)> DoAsync(ActionOrder order, HelperRequest request)
+    public static async Task<(int ExitCode, string Text)> DoAsync(ActionRequest order, HelperRequest request)
     {
         if (!request.Rights.Commands.TryGetValue(order.Target, out var command))
         {
@@ -50,7 +50,7 @@ internal static class CommandRun
                 // systemd replaces ${VARIABLES} itself, unless their dollar sign is doubled: systemd.service(5).
                 "--", "/bin/sh", "-c", command.Line.Replace("$", "$$", StringComparison.Ordinal),
             ],
-            line => request.AnswerAsync(ActTask.Output + line),
+            line => request.AnswerAsync(RunActionTask.Output + line),
             request.Stop).ConfigureAwait(false);
         return code == 0 ? (0, "done")
             : request.Time.GetElapsedTime(started) >= command.Timeout ? (code, $"ended after {Say(command.Timeout)}, its time limit")

@@ -21,20 +21,20 @@ internal static class ContainerActions
         ];
     }
 
-    public static async Task<(int ExitCode, string Text)> DoAsync(ActionOrder order, HelperRequest request)
+    public static async Task<(int ExitCode, string Text)> DoAsync(ActionRequest order, HelperRequest request)
     {
         var container = await AllowedAsync(order, request).ConfigureAwait(false);
         await EngineClient.DoAsync(container, order.Verb, request.Stop).ConfigureAwait(false);
         return (0, StateOf(await FindAsync(container.Name, request).ConfigureAwait(false)));
     }
 
-    public static async Task ReadLogAsync(ActionOrder order, HelperRequest request, Func<string, Task> print)
+    public static async Task ReadLogAsync(ActionRequest order, HelperRequest request, Func<string, Task> print)
     {
         var container = await AllowedAsync(order, request).ConfigureAwait(false);
         await EngineClient.ReadLogAsync(container, order.Lines, order.Follow, print, request.Stop).ConfigureAwait(false);
     }
 
-    private static async Task<ContainerFacts> AllowedAsync(ActionOrder order, HelperRequest request)
+    private static async Task<ContainerInfo> AllowedAsync(ActionRequest order, HelperRequest request)
     {
         var name = order.Target[ActionRights.Container.Length..];
         return request.Rights.Allows(order.Verb, order.Target)
@@ -42,10 +42,10 @@ internal static class ContainerActions
             : throw new NotAllowedException(order.What, $"{ActionRights.Key}.{order.Verb}");
     }
 
-    private static async Task<ContainerFacts> FindAsync(string name, HelperRequest request) =>
+    private static async Task<ContainerInfo> FindAsync(string name, HelperRequest request) =>
         (await ContainerEngines.ListAsync(request.Root, request.Stop).ConfigureAwait(false)).FirstOrDefault(c => c.Name == name)
             ?? throw new IOException($"this machine has no container {name}");
 
-    private static string StateOf(ContainerFacts container) =>
+    private static string StateOf(ContainerInfo container) =>
         container.Health.Length > 0 ? $"{container.State} ({container.Health})" : container.State;
 }

@@ -30,7 +30,7 @@ internal static partial class UnitActions
     }
 
     /// <returns>The exit code of systemctl, and the unit's state afterwards.</returns>
-    public static async Task<(int ExitCode, string Text)> DoAsync(ActionOrder order, HelperRequest request)
+    public static async Task<(int ExitCode, string Text)> DoAsync(ActionRequest order, HelperRequest request)
     {
         var systemctl = new Systemctl(request);
         var unit = await AllowedAsync(order, request, systemctl).ConfigureAwait(false);
@@ -45,10 +45,10 @@ internal static partial class UnitActions
         async Task<string> StateAsync() => (await systemctl.StatesAsync([unit]).ConfigureAwait(false))[0];
 
         Task<int> RunAsync(string verb) => systemctl.Tool.FollowAsync(
-            ["--no-ask-password", "--no-pager", verb, "--", unit], line => request.AnswerAsync(ActTask.Output + line), request.Stop);
+            ["--no-ask-password", "--no-pager", verb, "--", unit], line => request.AnswerAsync(RunActionTask.Output + line), request.Stop);
     }
 
-    public static async Task ReadLogAsync(ActionOrder order, HelperRequest request, Func<string, Task> print)
+    public static async Task ReadLogAsync(ActionRequest order, HelperRequest request, Func<string, Task> print)
     {
         var unit = await AllowedAsync(order, request, new Systemctl(request)).ConfigureAwait(false);
         var journalctl = MachineTool.Find(request.Root, "journalctl") ?? throw new IOException("this machine has no journalctl");
@@ -66,9 +66,10 @@ internal static partial class UnitActions
     /// The unit's whole name. A pattern allows only units that are there: those of a template, app@ANYTHING, would be an argument from
     /// elsewhere.
     /// </summary>
-    private static async Task<string> AllowedAsync(ActionOrder order, HelperRequest request, Systemctl systemctl)
+    private static async Task<string> AllowedAsync(ActionRequest order, HelperRequest request, Systemctl systemctl)
     {
-        var (unit, patterns) = (ActionRights.UnitName(order.Target), request.Rights.Units.GetValueOrDefault(order.Verb, []));
+        var unit = ActionRights.UnitName(order.Target);
+        var patterns = request.Rights.Units.GetValueOrDefault(order.Verb, []);
         if (!UnitNames.IsMatch(unit) || !request.Rights.Allows(order.Verb, order.Target))
         {
             throw new NotAllowedException(order.What, $"{ActionRights.Key}.{order.Verb}");

@@ -28,7 +28,7 @@ internal static class ConditionCatalog
 
     /// <summary>Whether the block has the key of a condition, possibly misspelled.</summary>
     public static bool MayHaveCondition(ConfigBlock fields) =>
-        fields.Keys.Any(key => Nearest.To(key, Subjects.Select(s => s.Key)) is not null);
+        fields.Keys.Any(key => DidYouMean.To(key, Subjects.Select(s => s.Key)) is not null);
 
     private static Condition ReadMetric(ConfigBlock fields)
     {

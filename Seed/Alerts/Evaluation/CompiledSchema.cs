@@ -62,7 +62,7 @@ internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTa
     }
 
     /// <summary>The targets of the rules that apply to one node, with its overrides. Overrides never change a rule's columns.</summary>
-    public CompiledSchema For(NodeFace node)
+    public CompiledSchema For(AlertSubject node)
     {
         var rules = Targets.Select(t => t.Rule).DistinctBy(r => r.Name).ToDictionary(r => r.Name, r => r.For(node.Name, node.Labels));
         return Targets.All(t => ReferenceEquals(rules[t.Rule.Name], t.Rule)) ? this : this with

@@ -21,13 +21,13 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
 
     private readonly Dictionary<string, NodeConditions> _nodes = new(StringComparer.Ordinal);
     private readonly Dictionary<(ulong Hash, bool IsFacts), CompiledSchema> _compiled = [];
-    private readonly Dictionary<AlertKey, (NodeConditions Node, NodeCheck? NodeCheck, ConditionProgress Progress)> _waiting = [];
-    private List<Finding> _findings = [];
-    private readonly WantedPasts _pasts = new();
+    private readonly Dictionary<AlertKey, (NodeConditions Node, RuleInstance? NodeCheck, ConditionState Progress)> _waiting = [];
+    private List<ConditionResult> _findings = [];
+    private readonly BackfillQueue _pasts = new();
 
     public RuleSet Rules { get; private set; } = RuleSet.Empty;
 
-    public IEnumerable<Finding> Pending => _waiting.Values
+    public IEnumerable<ConditionResult> Pending => _waiting.Values
         .Where(w => w.Progress.Phase == ConditionPhase.Pending)
         .Select(w => Describe(w.Node, w.NodeCheck, w.Progress, ConditionStep.Began, ""));
 
@@ -52,7 +52,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         : Rules.Find(alert.Rule)?.For(alert.Node, alert.Labels) is not null;
 
     /// <summary>All known nodes and services.</summary>
-    public IEnumerable<NodeFace> Subjects => _nodes.Values.Where(n => n.IsNamed && n.Face.Id != AlertKey.SeedNode).Select(n => n.Face);
+    public IEnumerable<AlertSubject> Subjects => _nodes.Values.Where(n => n.IsNamed && n.Face.Id != AlertKey.SeedNode).Select(n => n.Face);
 
     /// <summary>Changes whenever <see cref="Subjects"/> or <see cref="Rules"/> do.</summary>
     public long Revision { get; private set; }
@@ -66,10 +66,10 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
     public bool AnyHeld { get; private set; }
 
     /// <summary>Whether an operator expects a node to be away.</summary>
-    public bool IsHeld(string nodeId, Moment now) => _nodes.GetValueOrDefault(nodeId) is { } node
+    public bool IsHeld(string nodeId, ClockReading now) => _nodes.GetValueOrDefault(nodeId) is { } node
         && (node.State is AvailabilityExpectedOff || node.MaintenanceUntilMs > now.WallMs);
 
-    public IReadOnlyList<Finding> Take()
+    public IReadOnlyList<ConditionResult> Take()
     {
         var taken = _findings;
         _findings = [];
@@ -77,7 +77,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
     }
 
     /// <summary>Other rules: what goes on under the same name keeps how far it has got.</summary>
-    public void Use(RuleSet rules, Moment now)
+    public void Use(RuleSet rules, ClockReading now)
     {
         Rules = rules;
         Revision++;
@@ -89,20 +89,21 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         }
     }
 
-    public void Identity(string nodeId, NodeIdentity identity, Moment now) =>
-        Introduce(new NodeFace(nodeId, identity.Name, identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal)), now);
+    public void Identity(string nodeId, NodeIdentity identity, ClockReading now) =>
+        Introduce(new AlertSubject(nodeId, identity.Name, identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal)), now);
 
     /// <summary>A service's state has changed. True as with <see cref="Standing"/>.</summary>
-    public bool Service(ServiceStands service, Moment now)
+    public bool Service(ServiceStatusChanged service, ClockReading now)
     {
-        var (id, labels) = (NodeFace.ServicePrefix + service.Name, service.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal));
-        Introduce(new NodeFace(id, service.Name, labels) { MachineId = service.MachineId }, now);
+        var id = AlertSubject.ServicePrefix + service.Name;
+        var labels = service.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal);
+        Introduce(new AlertSubject(id, service.Name, labels) { MachineId = service.MachineId }, now);
         NodeOf(id).Warning = service.Warning;
         return Standing(id, service.Standing, now);
     }
 
     /// <summary>Takes a node's state from the ledger. True when its alerts were held and are no longer, or the other way round.</summary>
-    public bool Standing(string nodeId, NodeStanding standing, Moment now, bool leftBeforeUpgrade = false)
+    public bool Standing(string nodeId, NodeStanding standing, ClockReading now, bool leftBeforeUpgrade = false)
     {
         var node = NodeOf(nodeId);
         var wasHeld = IsHeld(nodeId, now);
@@ -126,7 +127,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         return wasHeld != IsHeld(nodeId, now);
     }
 
-    public void Sample(NodeSampled taken, Moment now)
+    public void Sample(NodeSampled taken, ClockReading now)
     {
         var node = NodeOf(taken.NodeId);
         if (!node.IsNamed)
@@ -141,10 +142,10 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         Feed(node, node.Facts, SeedMetrics.OfNode, facts, now);
     }
 
-    public void Seed(Sample sample, Moment now)
+    public void Seed(Sample sample, ClockReading now)
     {
         var node = NodeOf(AlertKey.SeedNode);
-        node.Face = NodeFace.Seed;
+        node.Face = AlertSubject.Seed;
         node.IsNamed = true;
         Feed(node, node.Facts, SeedMetrics.OfSeed, sample, now);
     }
@@ -161,7 +162,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         }
     }
 
-    public void Tick(Moment now)
+    public void Tick(ClockReading now)
     {
         if (_waiting.Count == 0)
         {
@@ -175,12 +176,12 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
     }
 
     /// <summary>Every few seconds, looks for removed subjects.</summary>
-    public void Sweep(Moment now)
+    public void Sweep(ClockReading now)
     {
         AnyHeld = _nodes.Values.Any(n => n.MaintenanceUntilMs > now.WallMs);
         foreach (var node in _nodes.Values.Where(n => n.Measured.HasMissing || n.Facts.HasMissing))
         {
-            foreach (var source in (Source[])[node.Measured, node.Facts])
+            foreach (var source in (NodeSampleEvaluator[])[node.Measured, node.Facts])
             {
                 foreach (var check in source.Missing.Where(s => now.MonoMs - s.MissingSinceMs >= GoneAfterMs).ToList())
                 {
@@ -194,7 +195,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
     }
 
     /// <summary>The next node whose trends lack a past, and the part to read; null: none.</summary>
-    public WantedPast? NextPast() => _pasts.Next();
+    public BackfillRequest? NextPast() => _pasts.Next();
 
     public void Recall(string nodeId, MetricDescriptor column, IReadOnlyList<(long TimeMs, double Value)> past)
     {
@@ -208,7 +209,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         }
     }
 
-    private void TestState(NodeConditions node, Moment now)
+    private void TestState(NodeConditions node, ClockReading now)
     {
         if (node is not { StateSinceMs: { } stateSinceMs, WatchedSinceMs: { } watchedSinceMs })
         {
@@ -235,7 +236,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         }
     }
 
-    private void Introduce(NodeFace face, Moment now)
+    private void Introduce(AlertSubject face, ClockReading now)
     {
         var node = NodeOf(face.Id);
         var known = node.Face;
@@ -248,7 +249,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         }
     }
 
-    private void Feed(NodeConditions node, Source source, MetricSchema schema, Sample sample, Moment now)
+    private void Feed(NodeConditions node, NodeSampleEvaluator source, MetricSchema schema, Sample sample, ClockReading now)
     {
         if (source.Compiled is null || source.Compiled.Schema.Hash != schema.Hash)
         {
@@ -258,9 +259,9 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         source.Take(sample, now.MonoMs, (check, step) => Note(node, check, check.Progress, step));
     }
 
-    private void Recompile(NodeConditions node, Moment now)
+    private void Recompile(NodeConditions node, ClockReading now)
     {
-        foreach (var source in (Source[])[node.Measured, node.Facts])
+        foreach (var source in (NodeSampleEvaluator[])[node.Measured, node.Facts])
         {
             if (source.Compiled is { } compiled)
             {
@@ -291,7 +292,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         }
     }
 
-    private void Compile(NodeConditions node, Source source, MetricSchema schema, Moment now)
+    private void Compile(NodeConditions node, NodeSampleEvaluator source, MetricSchema schema, ClockReading now)
     {
         if (!_compiled.TryGetValue((schema.Hash, source.IsFacts), out var compiled))
         {
@@ -320,9 +321,9 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         }
     }
 
-    private ConditionProgress Make(NodeConditions node, Rule rule, string instance, Moment now)
+    private ConditionState Make(NodeConditions node, Rule rule, string instance, ClockReading now)
     {
-        var progress = new ConditionProgress(rule, new AlertKey(rule.Name, node.Face.Id, instance));
+        var progress = new ConditionState(rule, new AlertKey(rule.Name, node.Face.Id, instance));
         if (recall(progress.Key) is { } known)
         {
             progress.Recall(unknown: !known, now.MonoMs);
@@ -331,7 +332,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         return progress;
     }
 
-    private void Note(NodeConditions node, NodeCheck? check, ConditionProgress progress, ConditionStep step)
+    private void Note(NodeConditions node, RuleInstance? check, ConditionState progress, ConditionStep step)
     {
         if (progress.Waits != progress.IsListed)
         {
@@ -352,7 +353,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
         }
     }
 
-    private static Finding Describe(NodeConditions node, NodeCheck? check, ConditionProgress progress, ConditionStep step, string why)
+    private static ConditionResult Describe(NodeConditions node, RuleInstance? check, ConditionState progress, ConditionStep step, string why)
     {
         var attributes = check?.Target.Attributes ?? [];
         var unit = check?.Target.Unit ?? "";
@@ -362,8 +363,8 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
             ConditionStep.Cleared => progress.Rule.ClearText,
             _ => TextTemplate.Empty,
         };
-        var text = template.Fill(name => FindingWords.Of(name, node, check, progress));
-        return new Finding(progress, step, node.Face, attributes, unit, text, progress.SinceMs, why);
+        var text = template.Fill(name => AlertTemplateValues.Of(name, node, check, progress));
+        return new ConditionResult(progress, step, node.Face, attributes, unit, text, progress.SinceMs, why);
     }
 
     private NodeConditions NodeOf(string nodeId)

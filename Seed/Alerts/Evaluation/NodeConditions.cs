@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 internal sealed class NodeConditions(string nodeId)
 {
-    public NodeFace Face { get; set; } = new(nodeId, nodeId, ImmutableSortedDictionary<string, string>.Empty);
+    public AlertSubject Face { get; set; } = new(nodeId, nodeId, ImmutableSortedDictionary<string, string>.Empty);
 
     /// <summary>Whether membership has sent the identity.</summary>
     public bool IsNamed { get; set; }
@@ -18,22 +18,22 @@ internal sealed class NodeConditions(string nodeId)
     /// <summary>When this evaluator got the node's first state, on the steady clock.</summary>
     public long? WatchedSinceMs { get; set; }
 
-    /// <summary>See <see cref="StandingChanged.LeftBeforeUpgrade"/>.</summary>
+    /// <summary>See <see cref="NodeStatusChanged.LeftBeforeUpgrade"/>.</summary>
     public bool LeftBeforeUpgrade { get; set; }
 
     /// <summary>Until when an operator expects it to be away; 0 = not announced.</summary>
     public long MaintenanceUntilMs { get; set; }
 
-    /// <summary>See <see cref="ServiceStands.Warning"/>.</summary>
+    /// <summary>See <see cref="ServiceStatusChanged.Warning"/>.</summary>
     public CheckWarning? Warning { get; set; }
 
     public IReadOnlyList<string> Collectors { get; set; } = [];
-    public Source Measured { get; } = new(isFacts: false);
+    public NodeSampleEvaluator Measured { get; } = new(isFacts: false);
 
     /// <summary>The seed's own facts about it.</summary>
-    public Source Facts { get; } = new(isFacts: true);
+    public NodeSampleEvaluator Facts { get; } = new(isFacts: true);
 
-    public List<ConditionProgress> States { get; set; } = [];
+    public List<ConditionState> States { get; set; } = [];
 
-    public IEnumerable<NodeCheck> Checks => Measured.Checks.Concat(Facts.Checks);
+    public IEnumerable<RuleInstance> Checks => Measured.Checks.Concat(Facts.Checks);
 }

@@ -163,7 +163,8 @@ internal sealed class Trend(long overMs)
             return;
         }
 
-        var (all, lately) = (Line(_first), Line(_count - Math.Max(3, used / 3)));
+        var all = Line(_first);
+        var lately = Line(_count - Math.Max(3, used / 3));
         Slope = all * lately <= 0 ? 0 : Math.Abs(lately) < Math.Abs(all) ? lately : all;
     }
 

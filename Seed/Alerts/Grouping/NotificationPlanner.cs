@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Alerts.Grouping;
 /// message about an incident once, about alerts that join it after the interval, a reminder after the repeat interval while nobody has
 /// acknowledged, and its end if it got its start. Decides by the book alone, except for the time that a group has been gathering. Pure.
 /// </summary>
-internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
+internal sealed class NotificationPlanner(AlertsState book, AlertLifecycle life)
 {
     private const long LookAgainMs = 15_000;
 
@@ -17,7 +17,7 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
     /// <summary>Latest time of the next planning, steady clock.</summary>
     public long NextMs { get; private set; } = long.MaxValue;
 
-    public void Plan(Situation situation, Moment now)
+    public void Plan(AlertSuppressions situation, ClockReading now)
     {
         NextMs = situation.NextRepairMs is var wait and < long.MaxValue ? now.MonoMs + wait : long.MaxValue;
         Gather(situation, now);
@@ -36,7 +36,7 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
     /// When quiet hours are over, a receiver is told of each incident that lasts, and in one message of all that came and went.
     /// On-call services get no such summary: they have no open alert to show it on.
     /// </summary>
-    private void TellHeld(string receiver, Situation situation, Moment now)
+    private void TellHeld(string receiver, AlertSuppressions situation, ClockReading now)
     {
         if (situation.Rules.Quiet.TryGetValue(receiver, out var quiet) && quiet.Hold(Severity.Info, now.WallMs))
         {
@@ -56,7 +56,7 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
                     Kind = (int)NotificationKind.Resolved,
                     TimeMs = now.WallMs,
                     Severity = severity,
-                    Title = $"{NotificationWords.Title(NotificationKind.Resolved, severity, over)} (in quiet hours)",
+                    Title = $"{NotificationBuilder.Title(NotificationKind.Resolved, severity, over)} (in quiet hours)",
                     Alerts = { over.OrderBy(a => a.FiredMs).Select(a => a.Id) },
                 },
                 now);
@@ -65,7 +65,7 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
         life.Do(new PageHeld { Receiver = receiver }, now);
     }
 
-    private void Gather(Situation situation, Moment now)
+    private void Gather(AlertSuppressions situation, ClockReading now)
     {
         var groups = new Dictionary<string, List<string>>(StringComparer.Ordinal);
         foreach (var alert in book.Open.Values.Where(situation.Speaks))
@@ -109,7 +109,7 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
     }
 
     /// <summary>Others of the group that would fire soon are waited for.</summary>
-    private static long ReadyMs(string group, long firstMs, Situation situation)
+    private static long ReadyMs(string group, long firstMs, AlertSuppressions situation)
     {
         var plan = situation.Rules.Grouping;
         var ready = firstMs + plan.WaitMs;
@@ -127,7 +127,7 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
     }
 
     /// <summary>The incident of a group that new alerts still join: no message about it was sent yet, or only just.</summary>
-    private string? Running(string group, Situation situation, Moment now) => book.Incidents.Values
+    private string? Running(string group, AlertSuppressions situation, ClockReading now) => book.Incidents.Values
         .Where(i => i.Group == group && (i.LastToldMonoMs is not { } last || now.MonoMs - last < situation.Rules.Grouping.IntervalMs))
         .MaxBy(i => i.OpenedMonoMs)?.Id;
 
@@ -135,7 +135,7 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
         .Any(i => i.Group == destination.Group
             || destination.Steps[0].Receivers.Any(r => i.Receivers.TryGetValue(r, out var told) && told.Alerts.Contains(alert.Id)));
 
-    private void Tell(AlertIncident incident, Situation situation, Moment now)
+    private void Tell(AlertIncident incident, AlertSuppressions situation, ClockReading now)
     {
         var open = incident.Alerts.Select(id => book.Open.GetValueOrDefault(id)).OfType<AlertInfo>().ToList();
         if (open.Count == 0)
@@ -173,7 +173,7 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
     }
 
     private void Tell(
-        AlertIncident incident, string receiver, int step, List<AlertInfo> speaking, long repeatMs, Situation situation, Moment now)
+        AlertIncident incident, string receiver, int step, List<AlertInfo> speaking, long repeatMs, AlertSuppressions situation, ClockReading now)
     {
         var told = incident.Receivers.GetValueOrDefault(receiver);
         var news = told is null ? speaking : speaking.Where(a => !told.Alerts.Contains(a.Id)).ToList();
@@ -207,7 +207,7 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
         }
     }
 
-    private void TellEnd(AlertIncident incident, Situation situation, Moment now)
+    private void TellEnd(AlertIncident incident, AlertSuppressions situation, ClockReading now)
     {
         foreach (var (receiver, told) in incident.Receivers.Where(r => r.Value.Kind != NotificationKind.Resolved).ToList())
         {
@@ -230,7 +230,7 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
     }
 
     private void Plan(
-        AlertIncident incident, string receiver, NotificationKind kind, int step, List<AlertInfo> alerts, Situation situation, Moment now)
+        AlertIncident incident, string receiver, NotificationKind kind, int step, List<AlertInfo> alerts, AlertSuppressions situation, ClockReading now)
     {
         var severity = alerts.Count == 0 ? Severity.Info : alerts.Max(a => a.Severity);
 
@@ -258,7 +258,7 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
             TimeMs = now.WallMs,
             Step = step,
             Severity = severity,
-            Title = NotificationWords.Title(kind, severity, alerts),
+            Title = NotificationBuilder.Title(kind, severity, alerts),
             FirstMessage = incident.Receivers.GetValueOrDefault(receiver)?.FirstMessage ?? "",
             EarlierSeverities = { incident.Receivers.GetValueOrDefault(receiver)?.Severities ?? [] },
         };
@@ -266,7 +266,7 @@ internal sealed class NotificationPlanner(AlertBook book, AlertLife life)
         life.Do(notification, now);
     }
 
-    private static bool TracksIncidents(string receiver, Situation situation) =>
+    private static bool TracksIncidents(string receiver, AlertSuppressions situation) =>
         situation.Rules.Channels.ByName.GetValueOrDefault(receiver) is { Channel.TracksIncidents: true };
 
     private void Wake(long monoMs) => NextMs = Math.Min(NextMs, monoMs);

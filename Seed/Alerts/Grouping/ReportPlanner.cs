@@ -10,7 +10,7 @@ internal static class ReportPlanner
     /// <summary>Of reports that fell due while no seed ran, the newest are sent.</summary>
     private const int MostMissed = 2;
 
-    public static void Plan(AlertBook book, AlertLife life, RuleSet rules, Moment now)
+    public static void Plan(AlertsState book, AlertLifecycle life, RuleSet rules, ClockReading now)
     {
         foreach (var (receiver, plan) in rules.Reports)
         {

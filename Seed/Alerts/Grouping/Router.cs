@@ -59,7 +59,7 @@ internal static class Router
         return [.. names.Where(n => n != broken).Distinct(StringComparer.Ordinal)];
     }
 
-    private static string GroupOf(AlertInfo alert, GroupingPlan plan, ImmutableArray<string> receivers) =>
+    private static string GroupOf(AlertInfo alert, GroupingConfig plan, ImmutableArray<string> receivers) =>
         string.Join(
             '\n', plan.By.Select(key => key == "node" ? alert.NodeId : AlertFields.Of(alert, key)).Prepend(string.Join(',', receivers)));
 }

@@ -5,10 +5,10 @@ namespace ClusterMonitor.Seed.Alerts.Life;
 /// <summary>Alerts that are reported together, and the last message of each receiver.</summary>
 internal sealed class AlertIncident
 {
-    private readonly Dictionary<string, Told> _told = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, LastNotification> _told = new(StringComparer.Ordinal);
     private readonly HashSet<string> _alerts = new(StringComparer.Ordinal);
 
-    public AlertIncident(IncidentInfo info, Moment now)
+    public AlertIncident(IncidentInfo info, ClockReading now)
     {
         Id = info.Id;
         Group = info.Group;
@@ -17,7 +17,7 @@ internal sealed class AlertIncident
         _alerts.UnionWith(info.Alerts);
         foreach (var mark in info.Pages)
         {
-            _told[mark.Receiver] = new Told(
+            _told[mark.Receiver] = new LastNotification(
                 mark.TimeMs,
                 Mono(mark.TimeMs, now),
                 (NotificationKind)mark.Kind,
@@ -42,7 +42,7 @@ internal sealed class AlertIncident
 
     public IReadOnlyCollection<string> Alerts => _alerts;
 
-    public IReadOnlyDictionary<string, Told> Receivers => _told;
+    public IReadOnlyDictionary<string, LastNotification> Receivers => _told;
 
     /// <summary>Everybody who heard of it has got its end.</summary>
     public bool IsDone => _told.Values.All(t => t.Kind == NotificationKind.Resolved);
@@ -59,7 +59,7 @@ internal sealed class AlertIncident
     public void Join(IEnumerable<string> alerts) => _alerts.UnionWith(alerts);
 
     /// <summary>A notification was planned. A known one changes nothing.</summary>
-    public void Told(PagePlanned notification, Moment now)
+    public void LastNotification(PagePlanned notification, ClockReading now)
     {
         var before = _told.GetValueOrDefault(notification.Receiver);
         if (before is not null && NumberOf(notification.Key) <= before.Count)
@@ -70,7 +70,7 @@ internal sealed class AlertIncident
         HashSet<string> known = before is null ? [] : [.. before.Alerts];
         known.UnionWith(notification.Alerts);
         var severities = before?.Severities ?? [];
-        _told[notification.Receiver] = new Told(
+        _told[notification.Receiver] = new LastNotification(
             notification.TimeMs,
             Mono(notification.TimeMs, now),
             (NotificationKind)notification.Kind,
@@ -121,13 +121,13 @@ internal sealed class AlertIncident
             ? number
             : int.MaxValue;
 
-    private static long Mono(long wallMs, Moment now) => now.MonoMs - Math.Max(0, now.WallMs - wallMs);
+    private static long Mono(long wallMs, ClockReading now) => now.MonoMs - Math.Max(0, now.WallMs - wallMs);
 }
 
 /// <param name="Alerts">All alerts that the receiver got so far.</param>
 /// <param name="FirstMessage">What the receiver's service calls the first message; may be empty.</param>
 /// <param name="Severities">Of the first notification, and of each later one that raised the severity.</param>
-internal sealed record Told(
+internal sealed record LastNotification(
     long TimeMs,
     long MonoMs,
     NotificationKind Kind,

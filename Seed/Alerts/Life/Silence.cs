@@ -7,7 +7,7 @@ internal sealed class Silence
 {
     private readonly long _untilMonoMs;
 
-    public Silence(SilenceInfo info, Moment now)
+    public Silence(SilenceInfo info, ClockReading now)
     {
         Info = info;
         _untilMonoMs = now.MonoMs + Math.Clamp(info.UntilMs - now.WallMs, 0, Math.Max(0, info.UntilMs - info.FromMs));
@@ -19,7 +19,7 @@ internal sealed class Silence
     /// The same with times that match a wall clock that was set back; null when they match. Without that, a restart, which knows only the
     /// wall clock, would make it longer.
     /// </summary>
-    public SilenceInfo? Reset(Moment now)
+    public SilenceInfo? Reset(ClockReading now)
     {
         var early = Info.UntilMs - (now.WallMs + _untilMonoMs - now.MonoMs);
         if (early < 1000)
@@ -39,7 +39,7 @@ internal sealed class Silence
             .Where(part => part.Length > 0)
             .Concat(info.Labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => $"{l.Key}={l.Value}")));
 
-    public bool IsOver(Moment now) => now.WallMs >= Info.UntilMs || now.MonoMs >= _untilMonoMs;
+    public bool IsOver(ClockReading now) => now.WallMs >= Info.UntilMs || now.MonoMs >= _untilMonoMs;
 
     public bool Fits(AlertInfo alert) =>
         (Info.AlertId.Length == 0 || Info.AlertId == alert.Id)

@@ -6,12 +6,12 @@ namespace ClusterMonitor.Seed.Alerts.Notify;
 /// <summary>Something that <c>Seed notify add</c> asks for, and writes under this key.</summary>
 /// <param name="IsSecret">The answer goes into a file of its own.</param>
 /// <param name="IsAsked">Also without an option.</param>
-internal sealed record ChannelQuestion(string Key, string Text, bool IsOptional = false, bool IsSecret = false, bool IsAsked = true);
+internal sealed record ChannelField(string Key, string Text, bool IsOptional = false, bool IsSecret = false, bool IsAsked = true);
 
 /// <summary>A way to reach people, as the catalog has it.</summary>
 /// <param name="Read">Reads the rest of the block.</param>
 internal sealed record ChannelType(
-    string What, Func<ReceiverFields, ChannelDependencies, IChannel> Read, params ImmutableArray<ChannelQuestion> Questions);
+    string What, Func<ReceiverFields, ChannelDependencies, IChannel> Read, params ImmutableArray<ChannelField> Questions);
 
 /// <summary>The only list of channels, by the word behind <c>type =</c>.</summary>
 internal static class ChannelCatalog
@@ -100,11 +100,11 @@ internal static class ChannelCatalog
     private static ChannelType ChatWebhook(string description, string format) =>
         new(description, (fields, needs) => WebhookChannel.Read(fields, needs, format), Secret("url", "URL of the incoming webhook"));
 
-    private static ChannelQuestion Text(string key, string text) => new(key, text);
+    private static ChannelField Text(string key, string text) => new(key, text);
 
-    private static ChannelQuestion Optional(string key, string text) => new(key, text, IsOptional: true);
+    private static ChannelField Optional(string key, string text) => new(key, text, IsOptional: true);
 
-    private static ChannelQuestion Option(string key, string text) => new(key, text, IsOptional: true, IsAsked: false);
+    private static ChannelField Option(string key, string text) => new(key, text, IsOptional: true, IsAsked: false);
 
-    private static ChannelQuestion Secret(string key, string text, bool isOptional = false) => new(key, text, isOptional, IsSecret: true);
+    private static ChannelField Secret(string key, string text, bool isOptional = false) => new(key, text, isOptional, IsSecret: true);
 }

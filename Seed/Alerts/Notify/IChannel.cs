@@ -17,7 +17,7 @@ internal interface IChannel
     /// <summary>The service keeps an alert open, and escalates it, until it gets the resolved notification.</summary>
     bool TracksIncidents => false;
 
-    Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token);
+    Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token);
 
     /// <summary>Nothing more will be sent for now: what was kept open between notifications is closed. Most keep nothing.</summary>
     Task LeaveAsync() => Task.CompletedTask;
@@ -27,10 +27,10 @@ internal interface IChannel
 internal sealed record ChannelDependencies(TimeProvider Clock, Func<string, string?> Environment)
 {
     /// <summary>Where restricted receivers may go: where the checks of this machine may.</summary>
-    public Reach Reach { get; init; } = Reach.Any;
+    public EgressPolicy Reach { get; init; } = EgressPolicy.Any;
 
     /// <summary>Limits the receiver that is read or sent to; null: it may go anywhere.</summary>
-    public Reach? Limit { get; init; }
+    public EgressPolicy? Limit { get; init; }
 
     /// <summary>
     /// Labels of secrets that a user has entered and that are in no file yet. A receiver may use one as a secret reference, and
@@ -39,5 +39,5 @@ internal sealed record ChannelDependencies(TimeProvider Clock, Func<string, stri
     public IReadOnlyCollection<string> UnsavedSecrets { get; init; } = [];
 
     /// <exception cref="UserError">They are wrong.</exception>
-    public ChannelDependencies With(MonitorSettings settings) => this with { Reach = CheckRights.From(settings).Reach ?? Reach.Any };
+    public ChannelDependencies With(MonitorSettings settings) => this with { Reach = CheckRights.From(settings).Reach ?? EgressPolicy.Any };
 }

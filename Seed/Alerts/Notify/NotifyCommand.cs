@@ -19,7 +19,7 @@ internal static class NotifyCommand
         verb.OnRun(async run =>
         {
             var needs = new ChannelDependencies(run.Context.Time, run.Context.Environment.GetValueOrDefault).With(run.Settings);
-            if (run.Arguments.GetValue(name) == SignOfLifePlan.Key)
+            if (run.Arguments.GetValue(name) == DeadMansSwitchConfig.Key)
             {
                 return await SendSignAsync(run, needs).ConfigureAwait(false);
             }
@@ -55,18 +55,18 @@ internal static class NotifyCommand
 
         var remark = delivery.Why.Length > 0 ? $", {delivery.Why}" : "";
         var line = $"delivered: {receiver.Channel.Where}, in {took:0.0} s{remark}";
-        await context.Out.WriteLineAsync(Printable.Escape(line)).ConfigureAwait(false);
+        await context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
     }
 
     private static async Task<int> SendSignAsync(ProgramRun run, ChannelDependencies needs)
     {
         var file = run.RulesFile();
         var plan = File.Exists(file)
-            ? SignOfLifePlan.Read(HoconFile.Read(file, run.Context.Environment.GetValueOrDefault).Find([SignOfLifePlan.Key]), needs)
+            ? DeadMansSwitchConfig.Read(HoconFile.Read(file, run.Context.Environment.GetValueOrDefault).Find([DeadMansSwitchConfig.Key]), needs)
             : null;
         if (plan is null)
         {
-            throw new UserError($"{file} has no {SignOfLifePlan.Key}; docs/ALERTS.md shows how to write one");
+            throw new UserError($"{file} has no {DeadMansSwitchConfig.Key}; docs/ALERTS.md shows how to write one");
         }
 
         return await plan.SendAsync().ConfigureAwait(false) is { } problem
@@ -86,6 +86,6 @@ internal static class NotifyCommand
         var all = ReceiverSet.Read(HoconFile.Read(path, run.Context.Environment.GetValueOrDefault).Find(["receivers"]), needs).ByName;
         return all.GetValueOrDefault(name) ?? throw new UserError(all.IsEmpty
             ? $"{path} names no receivers; docs/RECEIVERS.md shows how to write one"
-            : $"{path} has no receiver {name}; it has {string.Join(", ", all.Keys)}{Nearest.Hint(name, all.Keys)}");
+            : $"{path} has no receiver {name}; it has {string.Join(", ", all.Keys)}{DidYouMean.Hint(name, all.Keys)}");
     }
 }

@@ -21,7 +21,7 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
     /// <summary>One attempt. Whatever goes wrong is an outcome: one line, without secrets, nothing that a terminal would obey.</summary>
     public async Task<Delivery> TryAsync(Notification notification, ChannelDependencies needs)
     {
-        var vault = new Vault(needs.Environment);
+        var vault = new SecretRedactor(needs.Environment);
         using var patience = new CancellationTokenSource(Patience, needs.Clock);
 
         // An id means something only where it was given, and the receiver may lead somewhere else by now.
@@ -51,7 +51,7 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
         var why = (IsRestricted ? delivery.Status : null) ?? delivery.Why;
         return delivery with
         {
-            Why = Clean.Line(vault.Scrub(why), LongestReason),
+            Why = TextSanitizer.Line(vault.Scrub(why), LongestReason),
             MessageId = delivery.MessageId.Length == 0 ? "" : here + delivery.MessageId,
         };
     }

@@ -97,7 +97,7 @@ internal sealed record WebAddress(Uri? Plain, Secret? Hidden)
         HostNames.TryUrl(text, out var uri) && uri.UserInfo.Length == 0 ? uri : null;
 
     /// <exception cref="SecretException">It is not where it should be, or is no address.</exception>
-    public Uri Reveal(Vault vault)
+    public Uri Reveal(SecretRedactor vault)
     {
         var uri = Plain
             ?? TryParse(vault.Reveal(Hidden!))
@@ -116,5 +116,5 @@ internal sealed record WebAddress(Uri? Plain, Secret? Hidden)
 
     /// <summary>The address of a path below this one.</summary>
     /// <param name="path">Without a slash at its beginning.</param>
-    public Uri Reveal(Vault vault, string path) => new($"{Reveal(vault).GetLeftPart(UriPartial.Path).TrimEnd('/')}/{path}");
+    public Uri Reveal(SecretRedactor vault, string path) => new($"{Reveal(vault).GetLeftPart(UriPartial.Path).TrimEnd('/')}/{path}");
 }

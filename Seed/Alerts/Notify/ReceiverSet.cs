@@ -44,7 +44,7 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
         if (!ChannelCatalog.Types.TryGetValue(type, out var channelType))
         {
             throw fields.Wrong(
-                TypeKey, $"one of {string.Join(", ", ChannelCatalog.Types.Keys)}{Nearest.Hint(type, ChannelCatalog.Types.Keys)}");
+                TypeKey, $"one of {string.Join(", ", ChannelCatalog.Types.Keys)}{DidYouMean.Hint(type, ChannelCatalog.Types.Keys)}");
         }
 
         var patience = fields.Duration("timeout", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10));

@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Alerts.Replaying;
 /// </summary>
 internal static class Absences
 {
-    public static SpanReader Of(NodePast past, Func<MetricSchema, int[]> columns, CancellationToken cancel)
+    public static SpanReader Of(NodeHistoryReader past, Func<MetricSchema, int[]> columns, CancellationToken cancel)
     {
         var gauge = past.Schemas.SelectMany(s => s.Descriptors).FirstOrDefault(d => d.Kind == MetricKind.Gauge);
         return (from, to, step) =>
@@ -19,9 +19,9 @@ internal static class Absences
             }
 
             var any = past.Read(
-                [new PastSeries(schema => schema.IndexOf(gauge) is >= 0 and var column ? [column] : [], gauge)], from, to, step, cancel)[0];
+                [new SeriesSelection(schema => schema.IndexOf(gauge) is >= 0 and var column ? [column] : [], gauge)], from, to, step, cancel)[0];
             var there = past.Schemas.FirstOrDefault(s => columns(s).Length > 0) is { } schema
-                ? past.Read([new PastSeries(columns, schema.Descriptors[columns(schema)[0]])], from, to, step, cancel)[0].ToDictionary(
+                ? past.Read([new SeriesSelection(columns, schema.Descriptors[columns(schema)[0]])], from, to, step, cancel)[0].ToDictionary(
                     p => p.TimeMs, p => p.Count)
                 : [];
             return [.. any.Select(p => Point(p, there.GetValueOrDefault(p.TimeMs)))];

@@ -12,7 +12,7 @@ internal sealed record Firing(long FromMs, long? ToMs, double Value);
 internal sealed class Replay(Rule rule)
 {
     private readonly List<Firing> _firings = [];
-    private readonly ConditionProgress _progress = new(rule, new AlertKey(rule.Name, "", ""));
+    private readonly ConditionState _progress = new(rule, new AlertKey(rule.Name, "", ""));
     private readonly Trend? _trend = rule.TrendOverMs is { } overMs ? new Trend(overMs) : null;
 
     public IReadOnlyList<Firing> Firings => _firings;

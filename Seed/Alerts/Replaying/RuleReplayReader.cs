@@ -103,7 +103,7 @@ internal sealed class RuleReplayReader(INodeHistory history)
         return answer;
     }
 
-    private static List<ReplayedFiring> ReadNode(Rule rule, NodePast past, long fromMs, long toMs, CancellationToken cancel)
+    private static List<ReplayedFiring> ReadNode(Rule rule, NodeHistoryReader past, long fromMs, long toMs, CancellationToken cancel)
     {
         // A node's things come and go with its schemas; each has one life over all of them.
         var compiled = past.Schemas.ToDictionary(s => s.Hash, s => CompiledSchema.Of(s, [rule], absences: true).Targets);
@@ -112,13 +112,14 @@ internal sealed class RuleReplayReader(INodeHistory history)
             .DistinctBy(c => c.Target.Instance)
             .ToList();
         var open = past.OpenHours(fromMs, toMs);
-        var series = targets.ConvertAll(c => new PastSeries(
+        var series = targets.ConvertAll(c => new SeriesSelection(
             ColumnsOf(c.Target), c.Target.Columns is [var first, ..] ? c.Schema.Descriptors[first] : c.Schema.Descriptors[0]));
         var together = new Dictionary<(long, long, long), IReadOnlyList<IReadOnlyList<HistoryPoint>>>();
         var firings = new List<ReplayedFiring>();
         for (var i = 0; i < targets.Count; i++)
         {
-            var (at, target) = (i, targets[i].Target);
+            var at = i;
+            var target = targets[i].Target;
             var replay = new SpanReplay(
                 rule,
                 target.Condition.IsAboutAbsence

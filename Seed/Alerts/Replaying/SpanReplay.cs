@@ -65,7 +65,8 @@ internal sealed class SpanReplay(Rule rule, SpanReader read)
 
     private static int FirstAt(IReadOnlyList<HistoryPoint> points, long timeMs)
     {
-        var (low, high) = (0, points.Count);
+        var low = 0;
+        var high = points.Count;
         while (low < high)
         {
             var middle = (low + high) / 2;
@@ -88,7 +89,8 @@ internal sealed class SpanReplay(Rule rule, SpanReader read)
     private bool Passes(IReadOnlyList<HistoryPoint> spans, int at, long spanMs)
     {
         var span = spans[at];
-        var (least, most) = (Replay.Test(span.Min), Replay.Test(span.Max));
+        var least = Replay.Test(span.Min);
+        var most = Replay.Test(span.Max);
         var isWhole = span.Count >= spanMs / SecondMs;
         if (least == most && rule.Condition is ColumnCondition && (isWhole || (least is false && Replay.IsClear)))
         {

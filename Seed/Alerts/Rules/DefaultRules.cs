@@ -35,11 +35,12 @@ internal static class DefaultRules
     {
         foreach (var (name, value) in (file.Find(["rules"]) as HoconObject)?.Fields ?? [])
         {
-            var (path, shipped) = ($"rules.{HoconPath.Render([name])}", Set.Find(name));
+            var path = $"rules.{HoconPath.Render([name])}";
+            var shipped = Set.Find(name);
             if (shipped is null && value is HoconObject { Fields: [{ Key: "enabled" }] })
             {
                 yield return $"{value.Origin}: {path} is disabled, but no rule has this name"
-                    + Nearest.Hint(name, Set.Rules.Select(r => r.Name));
+                    + DidYouMean.Hint(name, Set.Rules.Select(r => r.Name));
             }
             else if (shipped is not null && rules.Find(name) is { Nodes.IsPositive: true } edited)
             {
@@ -68,7 +69,7 @@ internal static class DefaultRules
             return new HoconScalar("null", quoted: false, clear.Origin);
         }
 
-        return LimitText.TryParse(written.Text, out var threshold) && threshold != inherited.Threshold
+        return ThresholdParser.TryParse(written.Text, out var threshold) && threshold != inherited.Threshold
             ? new HoconScalar(inherited.ClearFor(threshold).ToString(CultureInfo.InvariantCulture), quoted: true, written.Origin)
             : null;
     }

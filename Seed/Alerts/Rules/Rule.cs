@@ -27,7 +27,7 @@ internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin
     public TextTemplate Text { get; init; } = TextTemplate.Empty;
     public TextTemplate ClearText { get; init; } = TextTemplate.Empty;
     public ImmutableArray<Inhibition> Inhibits { get; init; } = [];
-    public RepairPlan? Repair { get; init; }
+    public RemediationConfig? Repair { get; init; }
 
     /// <summary>Where several match a node and set the same key, the later one wins.</summary>
     public ImmutableArray<RuleOverride> Overrides { get; init; } = [];
@@ -50,7 +50,8 @@ internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin
             return null;
         }
 
-        var (rule, isEnabled) = (this, true);
+        var rule = this;
+        var isEnabled = true;
         foreach (var match in Overrides.Where(o => o.Nodes.Fit(name, labels)))
         {
             isEnabled = match.Enabled ?? isEnabled;

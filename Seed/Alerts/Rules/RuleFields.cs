@@ -9,7 +9,7 @@ internal static class RuleFields
         (long)fields.Duration(key, TimeSpan.FromMilliseconds(ifAbsent), TimeSpan.Zero, Longest).TotalMilliseconds;
 
     /// <summary>A value of a metric; null: it is not set.</summary>
-    public static double? Quantity(this ConfigBlock fields, string key) => fields.Read<double>(key, LimitText.TryParse, LimitText.Hint);
+    public static double? Quantity(this ConfigBlock fields, string key) => fields.Read<double>(key, ThresholdParser.TryParse, ThresholdParser.Hint);
 
     public static Patterns Patterns(this ConfigBlock fields, string key) => new(fields.Texts(key), ofHosts: key == "node");
 

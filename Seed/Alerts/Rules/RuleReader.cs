@@ -32,7 +32,7 @@ internal static class RuleReader
 
         if (!ConditionCatalog.MayHaveCondition(fields))
         {
-            var hint = Nearest.Hint(name, (ruleNames ?? []).Where(other => other != name));
+            var hint = DidYouMean.Hint(name, (ruleNames ?? []).Where(other => other != name));
             if (hint.Length > 0 || block.Fields is [{ Key: "overrides" }])
             {
                 throw fields.Problem($"there is no rule with this name to change{hint}");
@@ -51,7 +51,7 @@ internal static class RuleReader
             ClearText = ReadText(fields, "clear-text", condition.ClearText),
             Nodes = ReadNodes(fields),
             Inhibits = ReadInhibitions(fields),
-            Repair = RepairPlan.Read(fields),
+            Repair = RemediationConfig.Read(fields),
             Overrides = RuleOverride.ReadAll(fields, condition),
         };
         fields.NoOthers();

@@ -7,27 +7,27 @@ namespace ClusterMonitor.Seed.Alerts.Rules;
 internal sealed record RuleSet(
     ImmutableArray<Rule> Rules,
     ImmutableArray<Route> Routes,
-    GroupingPlan Grouping,
-    FlappingPlan Flapping,
+    GroupingConfig Grouping,
+    FlappingConfig Flapping,
     ImmutableSortedDictionary<string, HoconObject> Receivers,
     ImmutableSortedDictionary<string, QuietHours> Quiet)
 {
     public static RuleSet Empty { get; } = new(
-        [], [], new GroupingPlan(), new FlappingPlan(), ImmutableSortedDictionary<string, HoconObject>.Empty,
+        [], [], new GroupingConfig(), new FlappingConfig(), ImmutableSortedDictionary<string, HoconObject>.Empty,
         ImmutableSortedDictionary<string, QuietHours>.Empty);
 
     public ImmutableArray<string> Doubts { get; init; } = [];
 
     /// <summary>The key is the receiver's name.</summary>
-    public ImmutableSortedDictionary<string, ReportPlan> Reports { get; init; } = ImmutableSortedDictionary<string, ReportPlan>.Empty;
+    public ImmutableSortedDictionary<string, ReportSchedule> Reports { get; init; } = ImmutableSortedDictionary<string, ReportSchedule>.Empty;
 
-    public ImmutableArray<MaintenancePlan> Maintenance { get; init; } = [];
+    public ImmutableArray<MaintenanceSchedule> Maintenance { get; init; } = [];
 
     /// <summary>For a node the first one counts that fits its name.</summary>
     public ImmutableArray<TrafficQuota> Quotas { get; init; } = [];
 
     public ReceiverSet Channels { get; init; } = ReceiverSet.Empty;
-    public SignOfLifePlan? SignOfLife { get; init; }
+    public DeadMansSwitchConfig? SignOfLife { get; init; }
 
     public Rule? Find(string name) => Rules.FirstOrDefault(r => r.Name == name);
 
@@ -50,7 +50,7 @@ internal sealed record RuleSet(
 }
 
 /// <summary>How alerts are grouped into messages, and how often these are sent.</summary>
-internal sealed record GroupingPlan
+internal sealed record GroupingConfig
 {
     /// <summary>The common properties of alerts in one message: <c>rule</c>, <c>node</c>, a label or an attribute.</summary>
     public ImmutableArray<string> By { get; init; } = ["rule"];
@@ -69,7 +69,7 @@ internal sealed record GroupingPlan
 }
 
 /// <summary>When an alert counts as flapping: then it is over only after a longer calm.</summary>
-internal sealed record FlappingPlan
+internal sealed record FlappingConfig
 {
     /// <summary>So often it fires…</summary>
     public int Fires { get; init; } = 4;

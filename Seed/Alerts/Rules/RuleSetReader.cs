@@ -39,7 +39,7 @@ internal static class RuleSetReader
             Quotas = [.. root.Pairs("quota").Select(q => TrafficQuota.TryParse(q.Key, q.Value)
                 ?? throw root.Problem("quota", $"has \"{q.Value}\" for {q.Key}; it must be {TrafficQuota.Hint}"))],
         };
-        _ = root.Has(SignOfLifePlan.Key); // read by RulesFile, as receivers are
+        _ = root.Has(DeadMansSwitchConfig.Key); // read by RulesFile, as receivers are
         root.NoOthers();
         EscalationStep[] everyone = [new(0, [.. receivers.Keys])];
         return !set.Routes.IsEmpty || receivers.IsEmpty ? set : set with
@@ -69,10 +69,10 @@ internal static class RuleSetReader
         return blocks.ToImmutable();
     }
 
-    private static GroupingPlan ReadGrouping(ConfigBlock fields)
+    private static GroupingConfig ReadGrouping(ConfigBlock fields)
     {
-        var plan = new GroupingPlan();
-        return new GroupingPlan
+        var plan = new GroupingConfig();
+        return new GroupingConfig
         {
             By = fields.Texts("by") is { IsEmpty: false } by ? by : plan.By,
             WaitMs = fields.Time("wait", plan.WaitMs),
@@ -82,10 +82,10 @@ internal static class RuleSetReader
         };
     }
 
-    private static FlappingPlan ReadFlapping(ConfigBlock fields)
+    private static FlappingConfig ReadFlapping(ConfigBlock fields)
     {
-        var plan = new FlappingPlan();
-        return new FlappingPlan
+        var plan = new FlappingConfig();
+        return new FlappingConfig
         {
             Fires = fields.Integer("fires", plan.Fires, least: 2),
             WithinMs = fields.Time("within", plan.WithinMs),
@@ -93,7 +93,7 @@ internal static class RuleSetReader
         };
     }
 
-    private static Route ReadRoute(ConfigBlock fields, GroupingPlan grouping, ImmutableSortedDictionary<string, HoconObject> receivers)
+    private static Route ReadRoute(ConfigBlock fields, GroupingConfig grouping, ImmutableSortedDictionary<string, HoconObject> receivers)
     {
         var (rule, severities, labels) = fields.Block("match", match => (
             match.Patterns("rule"), match.Words("severity", RuleReader.Severities), match.Keyed("labels", "owner", "node")));
@@ -145,14 +145,14 @@ internal static class RuleSetReader
     private static QuietTime ReadTime(ConfigBlock fields, TimeZoneInfo zone) =>
         new(ReadHours(fields, zone), fields.Word("except", Severity.Critical, RuleReader.Severities));
 
-    public static ReportPlan ReadReport(ConfigBlock receiver) => receiver.Block(
+    public static ReportSchedule ReadReport(ConfigBlock receiver) => receiver.Block(
         "report",
-        report => new ReportPlan(
+        report => new ReportSchedule(
             report.Word("every", ReportLength.Month, Lengths),
             ReadZone(report, ReadZone(receiver, TimeZoneInfo.Utc)),
             report.Flag("decimal-comma", ifAbsent: false)));
 
-    private static MaintenancePlan ReadMaintenance(string name, HoconObject block)
+    private static MaintenanceSchedule ReadMaintenance(string name, HoconObject block)
     {
         var fields = new ConfigBlock(block, $"maintenance.{name}");
         if (!NodeName.IsValid(name))
@@ -165,7 +165,7 @@ internal static class RuleSetReader
         var end = hours.Length is null ? $"to {hours.To:HH:mm}" : $"for {fields.Text("for")}";
         var nodes = RuleReader.ReadNodes(fields);
         var labels = nodes.Labels.Keys.SelectMany(key => nodes.Labels.Of(key)!.All.Select(pattern => $"{key}={pattern}"));
-        var plan = new MaintenancePlan(
+        var plan = new MaintenanceSchedule(
             name,
             nodes,
             string.Join(' ', nodes.Name.All.Concat(labels).DefaultIfEmpty("all")),

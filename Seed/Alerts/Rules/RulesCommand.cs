@@ -45,7 +45,7 @@ internal static class RulesCommand
     {
         var rules = Read(run, path, out var read);
         var line = $"{read}: {rules.Rules.Length} rules, {rules.Receivers.Count} receivers, {rules.Routes.Length} routes";
-        await run.Context.Out.WriteLineAsync(Printable.Escape(line)).ConfigureAwait(false);
+        await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
         var unmatched = await UnmatchedAsync(run, rules).ConfigureAwait(false);
         foreach (var doubt in rules.Doubts.Concat(RouteCoverage.Warnings(rules)).Concat(unmatched))
         {
@@ -92,7 +92,8 @@ internal static class RulesCommand
 
     private static RuleSet Read(ProgramRun run, string? path, out string read)
     {
-        var (own, environment) = (run.RulesFile(), (Func<string, string?>)run.Context.Environment.GetValueOrDefault);
+        var own = run.RulesFile();
+        var environment = (Func<string, string?>)run.Context.Environment.GetValueOrDefault;
         read = path ?? own;
         var file = new RulesFile(read, environment, new ChannelDependencies(run.Context.Time, environment));
         return path is null && !File.Exists(own) ? file.Default : file.Read();
@@ -102,14 +103,14 @@ internal static class RulesCommand
     {
         var rules = Read(run, path, out var read);
         var rule = rules.Find(name)
-            ?? throw new UserError($"{read} has no rule {name}{Nearest.Hint(name, rules.Rules.Select(r => r.Name))}");
+            ?? throw new UserError($"{read} has no rule {name}{DidYouMean.Hint(name, rules.Rules.Select(r => r.Name))}");
         await using var link = run.OpenLink();
         var now = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var query = new ReplayQuery { Name = name, Rule = rule.Definition, FromMs = now - (long)since.TotalMilliseconds, ToMs = now };
         var answer = await link.AskAsync<ReplayAnswer>(query, ReplayPatience).ConfigureAwait(false);
         foreach (var firing in answer.Firings.OrderBy(f => f.FromMs))
         {
-            await run.Context.Out.WriteLineAsync(Printable.Escape(Line(firing))).ConfigureAwait(false);
+            await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(Line(firing))).ConfigureAwait(false);
         }
 
         var things = rule.Condition is StateCondition { IsAboutServices: true } ? "services" : "nodes";

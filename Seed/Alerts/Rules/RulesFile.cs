@@ -20,7 +20,7 @@ internal interface IRulesFile
 /// <param name="environment">Looks up <c>${?…}</c>, for secrets.</param>
 internal sealed class RulesFile(string path, Func<string, string?> environment, ChannelDependencies channels) : IRulesFile
 {
-    private readonly EditedFile _file = new(path);
+    private readonly FileChangeDetector _file = new(path);
     private IReadOnlyDictionary<string, FileStamp> _secrets = new Dictionary<string, FileStamp>();
 
     public RuleSet Default => DefaultRules.Set;
@@ -59,8 +59,8 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
         return rules with
         {
             Channels = ReceiverSet.Read(file.Find(["receivers"]), channels),
-            SignOfLife = SignOfLifePlan.Read(file.Find([SignOfLifePlan.Key]), channels),
-            Doubts = [.. DefaultRules.Warnings(file, rules), .. RuleDoubts.Of(file, rules.Rules)],
+            SignOfLife = DeadMansSwitchConfig.Read(file.Find([DeadMansSwitchConfig.Key]), channels),
+            Doubts = [.. DefaultRules.Warnings(file, rules), .. RuleLinter.Of(file, rules.Rules)],
         };
     }
 }

@@ -5,19 +5,19 @@ using ClusterMonitor.Seed.Membership;
 namespace ClusterMonitor.Seed.Checks.Judging;
 
 /// <summary>A service that is watched: its check, the places that look, and what was concluded.</summary>
-internal sealed class Service(Check check, Ledger ledger)
+internal sealed class Service(Check check, AvailabilityHistory ledger)
 {
     private const int MostOfLedger = 100;
 
     public Check Check { get; set; } = check;
 
-    public Ledger Ledger => ledger;
+    public AvailabilityHistory Ledger => ledger;
 
     /// <summary>The places that look now, in the order of the plan.</summary>
-    public List<PlaceView> Views { get; set; } = [];
+    public List<LocationState> Views { get; set; } = [];
 
     /// <summary>The node it runs on; null: not known.</summary>
-    public Place? Machine { get; set; }
+    public ProbeLocation? Machine { get; set; }
 
     /// <summary>The newest reason, which may change while the state does not.</summary>
     public string Reason { get; set; } = "";
@@ -53,7 +53,7 @@ internal sealed class Service(Check check, Ledger ledger)
     /// <param name="withLedger">Whether to include its past.</param>
     public ServiceInfo ToInfo(long nowMs, IEnumerable<PlaceSeen> passedOver, bool withLedger)
     {
-        var outages = withLedger ? ledger.Outages(Ledger.WindowsMs[^1], nowMs) : [];
+        var outages = withLedger ? ledger.Outages(AvailabilityHistory.WindowsMs[^1], nowMs) : [];
         return new ServiceInfo
         {
             Name = Check.Name,

@@ -9,12 +9,12 @@ internal sealed class AgentMesh(string seedName)
     private const long KeptMs = 3_600_000;
 
     private readonly Dictionary<(string From, string To), Ping> _pings = [];
-    private readonly Dictionary<string, Distance> _links = new(StringComparer.Ordinal);
-    private ImmutableDictionary<string, Place> _agents = ImmutableDictionary<string, Place>.Empty;
+    private readonly Dictionary<string, RoundTripStats> _links = new(StringComparer.Ordinal);
+    private ImmutableDictionary<string, ProbeLocation> _agents = ImmutableDictionary<string, ProbeLocation>.Empty;
     private ILookup<string, Ping> _asked = Array.Empty<Ping>().ToLookup(_ => "");
 
     /// <summary>Other agents can look than before, or one of them is to ping others.</summary>
-    public void Plan(IEnumerable<Place> agents, Moment now)
+    public void Plan(IEnumerable<ProbeLocation> agents, ClockReading now)
     {
         foreach (var old in _pings.Where(p => now.MonoMs - p.Value.HeardMonoMs > KeptMs).Select(p => p.Key).ToList())
         {
@@ -31,11 +31,11 @@ internal sealed class AgentMesh(string seedName)
     public IEnumerable<CheckTask> TasksOf(string nodeId) => _asked[nodeId].Select(p => p.Task);
 
     /// <summary>Takes an agent's measurements. True when its list of places to ping has changed.</summary>
-    public bool Take(ChecksSeen seen, Moment now)
+    public bool Take(ChecksSeen seen, ClockReading now)
     {
         if (seen.RoundTripUs > 0)
         {
-            _links.TryAdd(seen.NodeId, new Distance());
+            _links.TryAdd(seen.NodeId, new RoundTripStats());
             _links[seen.NodeId].Take(seen.RoundTripUs, now.WallMs);
         }
 
@@ -56,7 +56,7 @@ internal sealed class AgentMesh(string seedName)
     public void Forget(string nodeId) => _links.Remove(nodeId);
 
     /// <summary>All pairs, worst first: without an answer, then by distance, then unknown ones.</summary>
-    public MeshFrame Show(Moment now)
+    public MeshFrame Show(ClockReading now)
     {
         var links = _agents.Values
             .Where(a => _links.ContainsKey(a.NodeId))
@@ -70,7 +70,7 @@ internal sealed class AgentMesh(string seedName)
         return new MeshFrame { TimeMs = now.WallMs, Pairs = { pairs } };
     }
 
-    private static MeshPair PairOf(string from, string to, Distance distance, string reason, bool isSeed) =>
+    private static MeshPair PairOf(string from, string to, RoundTripStats distance, string reason, bool isSeed) =>
         new()
         {
             From = from,
@@ -82,7 +82,7 @@ internal sealed class AgentMesh(string seedName)
             IsSeed = isSeed,
         };
 
-    private Ping PingOf(Place from, Place to, Moment now)
+    private Ping PingOf(ProbeLocation from, ProbeLocation to, ClockReading now)
     {
         _pings.TryAdd((from.NodeId, to.NodeId), new Ping(now));
         var ping = _pings[(from.NodeId, to.NodeId)];

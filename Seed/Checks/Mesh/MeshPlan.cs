@@ -17,9 +17,9 @@ internal static class MeshPlan
     /// <param name="agents">Those that can look now.</param>
     /// <param name="isDeaf">Whether the second one never answered the first.</param>
     /// <returns>Whom each agent pings, by the id of its node.</returns>
-    public static Dictionary<string, ImmutableArray<Place>> Make(IEnumerable<Place> agents, Func<Place, Place, bool> isDeaf)
+    public static Dictionary<string, ImmutableArray<ProbeLocation>> Make(IEnumerable<ProbeLocation> agents, Func<ProbeLocation, ProbeLocation, bool> isDeaf)
     {
-        Place[] ring = [.. agents.OrderBy(p => StableHash.Of(p.NodeId)).ThenBy(p => p.NodeId, StringComparer.Ordinal)];
+        ProbeLocation[] ring = [.. agents.OrderBy(p => StableHash.Of(p.NodeId)).ThenBy(p => p.NodeId, StringComparer.Ordinal)];
         return ring.Index().ToDictionary(
             at => at.Item.NodeId,
             at => ring.Skip(at.Index + 1).Concat(ring.Take(at.Index))
@@ -32,8 +32,8 @@ internal static class MeshPlan
     }
 
     /// <summary>An agent on its seed's machine has a loopback address, which on any other machine is that machine itself.</summary>
-    private static bool CanReach(Place from, Place to) => to.Host.Length > 0 && (IsLoopback(from) || !IsLoopback(to));
+    private static bool CanReach(ProbeLocation from, ProbeLocation to) => to.Host.Length > 0 && (IsLoopback(from) || !IsLoopback(to));
 
-    private static bool IsLoopback(Place place) =>
+    private static bool IsLoopback(ProbeLocation place) =>
         place.Host == "localhost" || (IPAddress.TryParse(place.Host, out var address) && IPAddress.IsLoopback(address));
 }

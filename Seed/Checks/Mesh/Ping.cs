@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Checks.Places;
 namespace ClusterMonitor.Seed.Checks.Mesh;
 
 /// <summary>The pings from one agent to another. Pure.</summary>
-internal sealed class Ping(Moment asked)
+internal sealed class Ping(ClockReading asked)
 {
     private const int EveryMs = 10_000;
     private const int TimeoutMs = 3_000;
@@ -19,13 +19,13 @@ internal sealed class Ping(Moment asked)
 
     private CheckResult? _last;
 
-    public Place From { get; private set; } = null!;
+    public ProbeLocation From { get; private set; } = null!;
 
-    public Place To { get; private set; } = null!;
+    public ProbeLocation To { get; private set; } = null!;
 
     public CheckTask Task { get; private set; } = new();
 
-    public Distance Distance { get; } = new();
+    public RoundTripStats Distance { get; } = new();
 
     public long HeardMonoMs { get; private set; } = asked.MonoMs;
 
@@ -36,7 +36,7 @@ internal sealed class Ping(Moment asked)
     public static string? PeerOf(CheckResult result) => result.Check.StartsWith(Mark) ? result.Check[1..] : null;
 
     /// <summary>Updates both ends: names and addresses change.</summary>
-    public void Between(Place from, Place to)
+    public void Between(ProbeLocation from, ProbeLocation to)
     {
         From = from;
         To = to;
@@ -54,7 +54,7 @@ internal sealed class Ping(Moment asked)
     }
 
     /// <summary>Takes its agent's result. After each hello the agent repeats it.</summary>
-    public void Take(CheckResult result, Moment now)
+    public void Take(CheckResult result, ClockReading now)
     {
         HeardMonoMs = now.MonoMs;
         if (_last?.TimeMs == result.TimeMs)
@@ -70,7 +70,7 @@ internal sealed class Ping(Moment asked)
     }
 
     /// <summary>Why there is no round trip; empty: there is one.</summary>
-    public string Reason(Moment now) =>
+    public string Reason(ClockReading now) =>
         Distance.RoundTripUs > 0 ? ""
         : _last is not null ? _last.Reason
         : now.MonoMs - HeardMonoMs < SilentMs ? "not measured yet"

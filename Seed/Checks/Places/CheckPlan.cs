@@ -13,17 +13,17 @@ internal static class CheckPlan
 
     /// <param name="mayLook">Whether an agent may run this check; one that refused is skipped.</param>
     /// <returns>The places of each check by its name, best ranked first.</returns>
-    public static Dictionary<string, ImmutableArray<Place>> Make(
-        IReadOnlyList<Check> checks, IReadOnlyCollection<Place> places, Func<Check, Place, bool> mayLook)
+    public static Dictionary<string, ImmutableArray<ProbeLocation>> Make(
+        IReadOnlyList<Check> checks, IReadOnlyCollection<ProbeLocation> places, Func<Check, ProbeLocation, bool> mayLook)
     {
-        var plan = new Dictionary<string, ImmutableArray<Place>>(checks.Count, StringComparer.Ordinal);
+        var plan = new Dictionary<string, ImmutableArray<ProbeLocation>>(checks.Count, StringComparer.Ordinal);
         var hashes = places.ToDictionary(p => p.NodeId, p => StableHash.Of(p.NodeId), StringComparer.Ordinal);
         var load = places.ToDictionary(p => p.NodeId, _ => 0, StringComparer.Ordinal);
         var wanted = checks.Where(c => c.Places < places.Count).Sum(c => (long)c.Places);
         var most = (int)Math.Ceiling(wanted * MostOverShare / Math.Max(1, places.Count));
         foreach (var check in checks)
         {
-            List<Place> candidates = [.. places.Where(p => check.From.Fit(p.Name, p.Labels) && mayLook(check, p))];
+            List<ProbeLocation> candidates = [.. places.Where(p => check.From.Fit(p.Name, p.Labels) && mayLook(check, p))];
             if (candidates.Count > check.Places)
             {
                 var name = StableHash.Of(check.Name);
@@ -41,7 +41,7 @@ internal static class CheckPlan
     }
 
     /// <summary>The task of each place. In an interval they look one after the other, and different checks at different times.</summary>
-    public static IEnumerable<(string NodeId, CheckTask Task)> TasksOf(Check check, ImmutableArray<Place> places)
+    public static IEnumerable<(string NodeId, CheckTask Task)> TasksOf(Check check, ImmutableArray<ProbeLocation> places)
     {
         var interval = (ulong)check.Task.IntervalMs;
         var first = StableHash.Of(check.Name) % interval;

@@ -109,7 +109,8 @@ internal static class CheckReader
             throw fields.Problem("on which machines? Set from = all, from = \"web-*\" or from { LABEL = VALUE }");
         }
 
-        var (from, places) = (NodeSelector.All, DefaultPlaces);
+        var from = NodeSelector.All;
+        var places = DefaultPlaces;
         if (fields.IsBlock("from"))
         {
             from = new NodeSelector(Patterns.Any, fields.Keyed("from"));

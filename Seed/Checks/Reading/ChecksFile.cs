@@ -8,7 +8,7 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment)
 {
     private const int MostLinesOfCheck = 100;
 
-    private readonly EditedFile _file = new(path);
+    private readonly FileChangeDetector _file = new(path);
 
     /// <summary>The checks if they are other ones than at the last look; null: nothing has changed.</summary>
     /// <exception cref="HoconException">The file is broken: file, line, column, key. Said once for each change.</exception>
@@ -47,7 +47,7 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment)
         {
             try
             {
-                return SharedFile.Remove(path, removed.Origin.Line, lines, file => Texts(FieldsOf(file)).SetEquals(rest)
+                return ConfigFileEditor.Remove(path, removed.Origin.Line, lines, file => Texts(FieldsOf(file)).SetEquals(rest)
                     ? true
                     : throw new HoconException(removed.Origin, "something else would change"));
             }
@@ -57,7 +57,7 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment)
             }
         }
 
-        return SharedFile.Add(path, "", $"{HoconPath.Render([name])} = null\n", file => Texts(FieldsOf(file)).SetEquals(rest));
+        return ConfigFileEditor.Add(path, "", $"{HoconPath.Render([name])} = null\n", file => Texts(FieldsOf(file)).SetEquals(rest));
     }
 
     public IReadOnlyList<Check> Read() => CheckReader.Read(HoconFile.Read(path, environment));

@@ -37,7 +37,8 @@ internal static class DatabaseFile
     {
         // The copy that it makes, and the log by which it can be undone.
         var bytes = FileStamp.Of(path).Length;
-        var (needed, free) = (2 * bytes, new DriveInfo(path).AvailableFreeSpace);
+        var needed = 2 * bytes;
+        var free = new DriveInfo(path).AvailableFreeSpace;
         if (free < needed)
         {
             note(
@@ -57,7 +58,7 @@ internal static class DatabaseFile
         }
         catch (SqliteException e)
         {
-            note($"that failed, and {path} is used as it was: {DatabaseTrouble.Explain(e)}");
+            note($"that failed, and {path} is used as it was: {DatabaseErrors.Explain(e)}");
         }
     }
 

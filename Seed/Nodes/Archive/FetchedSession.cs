@@ -128,7 +128,8 @@ internal sealed class FetchedSession(IHistorySession session, long fromMs, long 
             ("@manifest", SqlHistory.BlockManifest));
         while (reader.Read())
         {
-            var (nodeId, sequenceNr) = (reader.GetString(0), reader.GetInt64(1));
+            var nodeId = reader.GetString(0);
+            var sequenceNr = reader.GetInt64(1);
             if (parse(HistoryContext.PersistenceIdOf(nodeId), sequenceNr, reader.GetFieldValue<byte[]>(2)) is { } stored)
             {
                 _blocks[nodeId].Add(new HotBlock(sequenceNr, stored));
@@ -146,7 +147,9 @@ internal sealed class FetchedSession(IHistorySession session, long fromMs, long 
             ("@to", toMs));
         while (reader.Read())
         {
-            var (nodeId, tier, hourMs) = (reader.GetString(0), (ArchiveTier)reader.GetInt32(1), reader.GetInt64(2));
+            var nodeId = reader.GetString(0);
+            var tier = (ArchiveTier)reader.GetInt32(1);
+            var hourMs = reader.GetInt64(2);
             _rows[(nodeId, tier, hourMs)] =
                 tier == ArchiveTier.Lead && RawHour.Locate(reader.GetFieldValue<byte[]>(3), fromMs, toMs) is var (head, offset, length)
                     ? new Part(nodeId, hourMs, head, offset, length)

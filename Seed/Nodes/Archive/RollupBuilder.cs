@@ -123,12 +123,14 @@ internal sealed class RateMaker(SampleRun run, EarlierSample before)
     /// <summary>The values of one column; valid until the next call.</summary>
     public long[] Of(int column)
     {
-        var (times, values) = (run.Samples.Times, run.Samples.Values[column]);
+        var times = run.Samples.Times;
+        var values = run.Samples.Values[column];
         var earlier = Earlier(column);
         var earlierMs = before.Schema is null ? long.MinValue / 2 : before.TimeMs;
         for (var i = 0; i < times.Length; i++)
         {
-            var (elapsed, value) = (times[i] - earlierMs, values[i]);
+            var elapsed = times[i] - earlierMs;
+            var value = values[i];
             _rates[i] = elapsed is > 0 and <= CounterRate.LongestGapMs && earlier != MetricValue.Missing && value >= earlier
                 ? Rate(earlier, value, elapsed)
                 : MetricValue.Missing;

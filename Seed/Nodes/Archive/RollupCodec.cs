@@ -109,7 +109,8 @@ internal sealed class RollupRunReader
     {
         for (var s = 0; s < sums.Count; s++)
         {
-            var (sum, other) = (sums[s], others[s].Columns);
+            var sum = sums[s];
+            var other = others[s].Columns;
             for (var c = 0; c < sum.Length; c++)
             {
                 if (other.Count != sum.Length || other[c] != sum[c])
@@ -141,7 +142,9 @@ internal sealed class RollupRunReader
         var lastBefore = MetricValue.Missing;
         for (var i = 0; i < buckets.Length; i++)
         {
-            var (count, least, last) = (columns[0][i], columns[1][i], columns[4][i]);
+            var count = columns[0][i];
+            var least = columns[1][i];
+            var last = columns[4][i];
             if (count is < 0 or > int.MaxValue)
             {
                 throw new InvalidDataException($"a rollup counts {count} samples");

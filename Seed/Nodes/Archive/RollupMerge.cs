@@ -68,7 +68,8 @@ internal static class RollupMerge
     /// <summary>The buckets that start within [<paramref name="fromMs"/>, <paramref name="toMs"/>).</summary>
     private static RollupSeries Part(RollupSeries series, long fromMs, long toMs)
     {
-        var (from, to) = (FirstAt(series.Times, fromMs), FirstAt(series.Times, toMs));
+        var from = FirstAt(series.Times, fromMs);
+        var to = FirstAt(series.Times, toMs);
         return new RollupSeries(series.Layout, series.Times[from..to], [.. series.Buckets.Select(b => b[from..to])]);
     }
 

@@ -125,7 +125,10 @@ internal struct Rollup
     /// <summary>Takes levels or rates; those that are missing are left out.</summary>
     public void Add(ReadOnlySpan<long> levels)
     {
-        var (count, least, most, sum) = (0, long.MaxValue, long.MinValue, 0L);
+        var count = 0;
+        var least = long.MaxValue;
+        var most = long.MinValue;
+        var sum = 0L;
         foreach (var level in levels)
         {
             if (level != MetricValue.Missing)

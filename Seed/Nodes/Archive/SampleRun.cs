@@ -63,7 +63,8 @@ internal sealed record SampleRun(ulong Incarnation, bool Sealed, MetricSchema Sc
             while (waiting.Count > 0)
             {
                 // A second sample of the same second goes to a run of its own.
-                var (run, again) = (new List<SamplePiece>(), new List<(long TimeMs, int Lot, int Row)>());
+                var run = new List<SamplePiece>();
+                var again = new List<(long TimeMs, int Lot, int Row)>();
                 var last = long.MinValue;
                 foreach (var row in waiting)
                 {

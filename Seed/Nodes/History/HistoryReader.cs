@@ -109,7 +109,7 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> warn)
         asked.StepMs = choice.StepMs;
         var range = HistoryRange.Of(asked, oldest, Math.Min(newest, Math.Max(context.NewestMs, context.NowMs)), context.NowMs, mostPoints);
 
-        var schemas = new NodePast(session, context, warn).Schemas;
+        var schemas = new NodeHistoryReader(session, context, warn).Schemas;
         var metrics = query.Selectors.Select(s => SeriesPlan.FirstFitting(schemas, s)).ToList();
         return new HistoryPlan(choice.Tier, range, metrics);
     }

@@ -35,7 +35,7 @@ internal interface INodeHistory
     /// <param name="read">Reads a node's; called on several threads at once.</param>
     /// <param name="cancel">Ends it between two nodes.</param>
     Task<IReadOnlyDictionary<string, T>> EachAsync<T>(
-        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodePast, T?> read, CancellationToken cancel = default)
+        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancel = default)
         where T : class;
 }
 
@@ -45,4 +45,4 @@ internal interface INodeHistory
 /// </summary>
 /// <param name="FromMs">Nothing before this is wanted.</param>
 /// <param name="ToMs">Nothing from this on.</param>
-internal sealed record HistoryWanted(string NodeId, long FromMs, long ToMs);
+internal sealed record GetHistoryContext(string NodeId, long FromMs, long ToMs);

@@ -29,7 +29,7 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
     /// <inheritdoc/>
     public async IAsyncEnumerable<HistoryAnswer> ReadAsync(HistoryQuery query, [EnumeratorCancellation] CancellationToken cancel = default)
     {
-        var context = await Context(new HistoryWanted(query.Node, query.FromMs, query.ToMs), cancel).ConfigureAwait(false);
+        var context = await Context(new GetHistoryContext(query.Node, query.FromMs, query.ToMs), cancel).ConfigureAwait(false);
         await foreach (var part in _reader.Read(query, context, cancel).ConfigureAwait(false))
         {
             yield return part;
@@ -40,7 +40,8 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
     public Task<IReadOnlyDictionary<string, NodeAtInstant>> AtAsync(
         IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancel = default)
     {
-        var (fromMs, toMs) = (timeMs - InstantReader.BeforeMs, timeMs + 1);
+        var fromMs = timeMs - InstantReader.BeforeMs;
+        var toMs = timeMs + 1;
         return EachAsync(nodeIds, fromMs, toMs, Reader, cancel);
 
         Func<HistoryContext, NodeAtInstant?> Reader(IHistorySession session, HistoryContext[] nodes)
@@ -52,8 +53,8 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
 
     /// <inheritdoc/>
     public Task<IReadOnlyDictionary<string, T>> EachAsync<T>(
-        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodePast, T?> read, CancellationToken cancel = default)
-        where T : class => EachAsync<T>(nodeIds, fromMs, toMs, (session, _) => node => read(new NodePast(session, node, warn)), cancel);
+        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancel = default)
+        where T : class => EachAsync<T>(nodeIds, fromMs, toMs, (session, _) => node => read(new NodeHistoryReader(session, node, warn)), cancel);
 
     private async Task<IReadOnlyDictionary<string, T>> EachAsync<T>(
         IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, ReaderOf<T> read, CancellationToken cancel)
@@ -65,13 +66,13 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
         foreach (var ids in nodeIds.Chunk(MostAsked))
         {
             // The aggregates first, then the database: blocks stored in between are read twice, and returned once.
-            var contexts = await Task.WhenAll(ids.Select(id => Known(new HistoryWanted(id, fromMs, toMs), cancel))).ConfigureAwait(false);
+            var contexts = await Task.WhenAll(ids.Select(id => Known(new GetHistoryContext(id, fromMs, toMs), cancel))).ConfigureAwait(false);
             var known = contexts.OfType<HistoryContext>().ToArray();
             var parts = new ConcurrentQueue<HistoryContext[]>(
                 known.Chunk(Math.Clamp((known.Length + SideBySide - 1) / SideBySide, 1, MostOfSession)));
 
             // Reading blocks its thread. On the pool it would hold up the actors, and with them the heartbeats of the seeds.
-            var readers = Enumerable.Range(0, Math.Min(SideBySide, parts.Count)).Select(_ => OwnThread.Run(() => ReadAll(parts)));
+            var readers = Enumerable.Range(0, Math.Min(SideBySide, parts.Count)).Select(_ => DedicatedThread.Run(() => ReadAll(parts)));
             await Task.WhenAll(readers).ConfigureAwait(false);
         }
 
@@ -110,7 +111,7 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
     }
 
     /// <summary>Null for a node that is unknown, or whose journal is not available.</summary>
-    private async Task<HistoryContext?> Known(HistoryWanted wanted, CancellationToken cancel)
+    private async Task<HistoryContext?> Known(GetHistoryContext wanted, CancellationToken cancel)
     {
         try
         {
@@ -122,7 +123,7 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
         }
     }
 
-    private async Task<HistoryContext> Context(HistoryWanted wanted, CancellationToken cancel) =>
+    private async Task<HistoryContext> Context(GetHistoryContext wanted, CancellationToken cancel) =>
         await nodes.Ask<object>(wanted, Patience, cancel).ConfigureAwait(false) switch
         {
             HistoryContext context => context,

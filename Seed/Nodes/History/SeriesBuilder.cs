@@ -86,7 +86,8 @@ internal sealed class SeriesBuilder : IDisposable
         }
 
         var rate = metric.Kind == MetricKind.Counter ? 1000 : 1;
-        var (least, most) = (metric.ToDouble(rollup.Min) / rate, metric.ToDouble(rollup.Max) / rate);
+        var least = metric.ToDouble(rollup.Min) / rate;
+        var most = metric.ToDouble(rollup.Max) / rate;
         var i = (int)((timeMs - _range.FromMs) / _range.StepMs);
         _min[i] = _count[i] == 0 ? least : Math.Min(_min[i], least);
         _max[i] = _count[i] == 0 ? most : Math.Max(_max[i], most);

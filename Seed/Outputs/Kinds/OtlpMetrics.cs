@@ -12,7 +12,8 @@ internal static class OtlpMetrics
     /// <summary>The requests for a round.</summary>
     public static IEnumerable<ExportMetricsServiceRequest> Requests(IEnumerable<OutputSample> round)
     {
-        var (request, points) = (new ExportMetricsServiceRequest(), 0);
+        var request = new ExportMetricsServiceRequest();
+        var points = 0;
         foreach (var sample in round)
         {
             if (points > 0 && points + sample.Newest.Schema.Count > MostPoints)
@@ -57,7 +58,8 @@ internal static class OtlpMetrics
 
     private static IEnumerable<Metric> MetricsOf(OutputSample sample)
     {
-        var (columns, values) = (sample.Newest.Schema.Descriptors, sample.Newest.Sample.Values);
+        var columns = sample.Newest.Schema.Descriptors;
+        var values = sample.Newest.Sample.Values;
 
         // The average of all cores would count twice in sums over the cores.
         var hasCores = columns.Any(IsCore);

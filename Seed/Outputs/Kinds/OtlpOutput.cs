@@ -74,7 +74,7 @@ internal sealed record OtlpOutput(
     }
 
     /// <summary>Sends a request without samples, which receivers must accept.</summary>
-    public async Task TryAsync(Vault vault, CancellationToken token)
+    public async Task TryAsync(SecretRedactor vault, CancellationToken token)
     {
         using var http = Client(vault);
         using var answer = await PostAsync(http, [], compress: false, vault, token).ConfigureAwait(false);
@@ -123,7 +123,7 @@ internal sealed record OtlpOutput(
         return ($"{Where}: {refusal}", gzip);
     }
 
-    private async Task<HttpResponseMessage> PostAsync(HttpClient http, byte[] body, bool compress, Vault vault, CancellationToken token)
+    private async Task<HttpResponseMessage> PostAsync(HttpClient http, byte[] body, bool compress, SecretRedactor vault, CancellationToken token)
     {
         var uri = Address.Reveal(vault);
         using var content = new ByteArrayContent(compress ? Compressed(body) : body);
@@ -163,7 +163,7 @@ internal sealed record OtlpOutput(
         }
     }
 
-    private HttpClient Client(Vault vault) => new(new SocketsHttpHandler
+    private HttpClient Client(SecretRedactor vault) => new(new SocketsHttpHandler
     {
         AllowAutoRedirect = false,
         UseCookies = false,

@@ -69,7 +69,7 @@ internal sealed record RabbitMqOutput(
         }
     }
 
-    public async Task TryAsync(Vault vault, CancellationToken token)
+    public async Task TryAsync(SecretRedactor vault, CancellationToken token)
     {
         await using var session = await RabbitMqSession.OpenAsync(this, vault, token).ConfigureAwait(false);
         await SendTestAsync(session, token).ConfigureAwait(false);
@@ -86,7 +86,7 @@ internal sealed record RabbitMqOutput(
         {
             try
             {
-                await session.AnswerAsync(question => NodeQuestion.AnswerAsync(question, run, token), token).ConfigureAwait(false);
+                await session.AnswerAsync(question => RpcRequestHandler.AnswerAsync(question, run, token), token).ConfigureAwait(false);
                 run.SetDegraded("");
                 return;
             }

@@ -54,7 +54,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
     public Action<string> Blocked { get; set; } = _ => { };
 
     /// <exception cref="OutputException">It is refused, or there is no answer.</exception>
-    public static async Task<RabbitMqSession> OpenAsync(RabbitMqOutput output, Vault vault, CancellationToken token)
+    public static async Task<RabbitMqSession> OpenAsync(RabbitMqOutput output, SecretRedactor vault, CancellationToken token)
     {
         var doubt = "";
         var factory = new ConnectionFactory
@@ -116,7 +116,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
             return new AmqpTcpEndpoint(server.Host, server.Port, new SslOption(server.Host, enabled: true)
             {
                 CertificateValidationCallback = (_, certificate, sent, errors) =>
-                    (doubt = TlsDoubt.Of(certificate as X509Certificate2, sent, errors, policy)).Length == 0,
+                    (doubt = CertificateValidator.Of(certificate as X509Certificate2, sent, errors, policy)).Length == 0,
             });
         }
     }
@@ -137,7 +137,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         };
         try
         {
-            var key = Clean.ShortUtf8(string.Join('.', words), LongestKey);
+            var key = TextSanitizer.ShortUtf8(string.Join('.', words), LongestKey);
             await (isKept ? _kept : _fleeting)
                 .BasicPublishAsync(_exchange, key, mandatory: false, properties, json, token)
                 .AsTask()

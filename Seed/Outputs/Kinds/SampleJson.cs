@@ -14,7 +14,7 @@ internal static class SampleJson
             json.WriteStartObject();
             json.WriteString(
                 "time",
-                Words.Instant(sample.Newest.Sample.TimeMs).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture));
+                TimestampFormat.Instant(sample.Newest.Sample.TimeMs).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture));
             json.WriteString("node", sample.Node.Name);
             json.WriteString("id", sample.Newest.NodeId);
             json.WriteStartArray("metrics");

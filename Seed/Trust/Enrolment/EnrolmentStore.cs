@@ -7,10 +7,10 @@ internal sealed class EnrolmentStore(DataFolder folder, TimeProvider time)
 {
     private static readonly TimeSpan Keep = TimeSpan.FromDays(30);
 
-    private readonly BookFile<EnrolmentContent> _file = new(
+    private readonly JsonFileStore<EnrolmentContent> _file = new(
         Path.Combine(folder.Seed, "enrolment.json"),
         EnrolmentJson.Default.EnrolmentContent,
-        EnrolmentContent.Of(EnrolmentBook.Empty),
+        EnrolmentContent.Of(EnrollmentRegistry.Empty),
         "restore it from a backup; without it nobody would be shut out who was revoked")
     {
         LockFile = Path.Combine(folder.Seed, "enrolment.lock"),
@@ -22,11 +22,11 @@ internal sealed class EnrolmentStore(DataFolder folder, TimeProvider time)
     public FileStamp Stamp => _file.Stamp;
 
     /// <exception cref="UserError">It is damaged or can't be read.</exception>
-    public EnrolmentBook Read() => _file.Read().Book;
+    public EnrollmentRegistry Read() => _file.Read().Book;
 
     /// <summary>Changes it; <paramref name="change"/> returns the new book, and a result for the caller.</summary>
     /// <exception cref="UserError">It can't be written, or others hold it for too long.</exception>
-    public async Task<T> UpdateAsync<T>(Func<EnrolmentBook, (EnrolmentBook Book, T Result)> change)
+    public async Task<T> UpdateAsync<T>(Func<EnrollmentRegistry, (EnrollmentRegistry Book, T Result)> change)
     {
         if (!Directory.Exists(folder.Seed))
         {
@@ -49,14 +49,14 @@ internal sealed class EnrolmentStore(DataFolder folder, TimeProvider time)
     }
 }
 
-internal sealed record EnrolmentContent(int Version, IReadOnlyList<TokenEntry> Tokens, IReadOnlyList<CertificateEntry> Certificates) : IBook
+internal sealed record EnrolmentContent(int Version, IReadOnlyList<TokenEntry> Tokens, IReadOnlyList<CertificateEntry> Certificates) : IVersionedDocument
 {
     [JsonIgnore]
-    public EnrolmentBook Book => field ??= new EnrolmentBook(
-        EnrolmentBook.Empty.Tokens.SetItems(Tokens.Select(t => KeyValuePair.Create(t.Id, t))),
-        EnrolmentBook.Empty.Certificates.SetItems(Certificates.Select(c => KeyValuePair.Create(c.Serial, c))));
+    public EnrollmentRegistry Book => field ??= new EnrollmentRegistry(
+        EnrollmentRegistry.Empty.Tokens.SetItems(Tokens.Select(t => KeyValuePair.Create(t.Id, t))),
+        EnrollmentRegistry.Empty.Certificates.SetItems(Certificates.Select(c => KeyValuePair.Create(c.Serial, c))));
 
-    public static EnrolmentContent Of(EnrolmentBook book) => new(1, [.. book.Tokens.Values], [.. book.Certificates.Values]);
+    public static EnrolmentContent Of(EnrollmentRegistry book) => new(1, [.. book.Tokens.Values], [.. book.Certificates.Values]);
 }
 
 [JsonSourceGenerationOptions(

@@ -10,20 +10,20 @@ internal sealed class ApiIncidents(PublicPage? page, TimeProvider time)
         "there is no public page: monitor.seed.web.public.enabled switches it on", StatusCodes.Status404NotFound);
 
     /// <summary>All, the newest first.</summary>
-    public Task<IEnumerable<IncidentReport>> ListAsync(ApiRequest request) =>
+    public Task<IEnumerable<IncidentDto>> ListAsync(ApiRequest request) =>
         Task.FromResult(Page.Incidents.Read().Incidents.Reverse().Select(i => PublicJson.Of(i, time.GetUtcNow())));
 
     /// <summary>
     /// <c>{"title": "Orders are slow", "text": "…", "services": ["Orders"], "alert": "a17"}</c>; a maintenance has <c>from</c> and
     /// <c>for</c>.
     /// </summary>
-    public Task<IncidentReport> OpenAsync(ApiRequest request, IncidentBody body)
+    public Task<IncidentDto> OpenAsync(ApiRequest request, IncidentRequest body)
     {
         var now = time.GetUtcNow();
         var begin = now;
-        if (body.From is { Length: > 0 } from && !Moments.TryParse(from, time, out begin))
+        if (body.From is { Length: > 0 } from && !TimeParser.TryParse(from, time, out begin))
         {
-            throw new UserError($"from must be {Moments.Hint}");
+            throw new UserError($"from must be {TimeParser.Hint}");
         }
 
         var opened = new Incident(
@@ -39,11 +39,11 @@ internal sealed class ApiIncidents(PublicPage? page, TimeProvider time)
     }
 
     /// <summary><c>{"text": "A disk was full."}</c>.</summary>
-    public Task<IncidentReport> UpdateAsync(ApiRequest request, TextBody body) =>
+    public Task<IncidentDto> UpdateAsync(ApiRequest request, TextRequest body) =>
         ChangeAsync(book => book.Update(Id(request), Update(request, body.Text)));
 
     /// <summary>A last text may be left out.</summary>
-    public Task<IncidentReport> EndAsync(ApiRequest request, TextBody body) =>
+    public Task<IncidentDto> EndAsync(ApiRequest request, TextRequest body) =>
         ChangeAsync(book => book.End(Id(request), Update(request, body.Text)));
 
     private static int Id(ApiRequest request) =>
@@ -51,6 +51,6 @@ internal sealed class ApiIncidents(PublicPage? page, TimeProvider time)
 
     private IncidentUpdate Update(ApiRequest request, string? text) => new(time.GetUtcNow(), text ?? "", request.Guest.Name);
 
-    private Task<IncidentReport> ChangeAsync(Func<IncidentBook, (IncidentBook Book, Incident Incident)> change) =>
+    private Task<IncidentDto> ChangeAsync(Func<StatusIncidents, (StatusIncidents Book, Incident Incident)> change) =>
         Task.FromResult(PublicJson.Of(Page.Incidents.Update(change), time.GetUtcNow()));
 }

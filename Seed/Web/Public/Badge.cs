@@ -38,14 +38,16 @@ internal static class Badge
             .Select(s => state.Availability(state.Of(s), days))
             .Where(double.IsFinite)
             .ToList();
-        var text = shares.Count == 0 ? "not watched" : $"{PublicWords.Percent(shares.Average())} in {days} days";
+        var text = shares.Count == 0 ? "not watched" : $"{PublicStateNames.Percent(shares.Average())} in {days} days";
         return Write(service?.Name ?? state.Page.Title, text, "#2a5bc8");
     }
 
     private static byte[] Write(string name, string text, string colour)
     {
-        var (left, right) = (Columns(name), Columns(text));
-        var (begin, all) = (left + (2 * Margin), left + right + (4 * Margin));
+        var left = Columns(name);
+        var right = Columns(text);
+        var begin = left + (2 * Margin);
+        var all = left + right + (4 * Margin);
         return Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"""
             <svg xmlns="http://www.w3.org/2000/svg" width="{all:0.#}" height="20" role="img" aria-label="{Say(name)}: {Say(text)}">
               <title>{Say(name)}: {Say(text)}</title>

@@ -44,11 +44,11 @@ internal enum IncidentPhase
 internal sealed record FeedName(string Id, int After);
 
 /// <summary>The page of the seed that runs, for verbs: their process may have other settings, and another time zone.</summary>
-internal sealed record ShownPage(ImmutableArray<string> Services, string Zone);
+internal sealed record StatusPageInfo(ImmutableArray<string> Services, string Zone);
 
 /// <summary>All public incidents, <c>DATA/seed/incidents.json</c>. Pure.</summary>
 /// <param name="Incidents">Oldest first.</param>
-internal sealed record IncidentBook(int Last, ImmutableArray<Incident> Incidents) : IBook
+internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incidents) : IVersionedDocument
 {
     private const int LongestTitle = 200;
     private const int LongestText = 4_000;
@@ -60,15 +60,15 @@ internal sealed record IncidentBook(int Last, ImmutableArray<Incident> Incidents
     public FeedName? Feed { get; init; }
 
     /// <summary>Null: no seed had one yet.</summary>
-    public ShownPage? Page { get; init; }
+    public StatusPageInfo? Page { get; init; }
 
-    public static IncidentBook Empty { get; } = new(0, []);
+    public static StatusIncidents Empty { get; } = new(0, []);
 
-    public static BookFile<IncidentBook> In(DataFolder folder) =>
-        new(Path.Combine(folder.Seed, "incidents.json"), BookJson.Default.IncidentBook, Empty, "move it away, and inform the public again");
+    public static JsonFileStore<StatusIncidents> In(DataFolder folder) =>
+        new(Path.Combine(folder.Seed, "incidents.json"), WebJsonContext.Default.StatusIncidents, Empty, "move it away, and inform the public again");
 
     /// <summary>Opens one. Its id is given here.</summary>
-    public (IncidentBook Book, Incident Opened) Open(Incident incident, DateTimeOffset now)
+    public (StatusIncidents Book, Incident Opened) Open(Incident incident, DateTimeOffset now)
     {
         if (incident.Until <= incident.From)
         {
@@ -87,41 +87,42 @@ internal sealed record IncidentBook(int Last, ImmutableArray<Incident> Incidents
 
     /// <summary>Names the feed once and for all.</summary>
     /// <param name="id">No other monitor has it.</param>
-    public IncidentBook NameFeed(string id) => Feed is null ? this with { Feed = new FeedName(id, Last) } : this;
+    public StatusIncidents NameFeed(string id) => Feed is null ? this with { Feed = new FeedName(id, Last) } : this;
 
-    public IncidentBook On(ShownPage page) =>
+    public StatusIncidents On(StatusPageInfo page) =>
         Page?.Zone == page.Zone && Page.Services.SequenceEqual(page.Services) ? this : this with { Page = page };
 
     /// <summary>
     /// The same for readers, with the current or next time of each maintenance that comes back and is announced. It is not stored.
     /// </summary>
-    public IncidentBook With(IEnumerable<PlannedMaintenance> plans) => this with
+    public StatusIncidents With(IEnumerable<PlannedMaintenance> plans) => this with
     {
         Incidents =
         [
             .. Incidents,
             .. plans.Where(p => p.Announcement.Length > 0 && p.FromMs > 0).Select((p, i) =>
             {
-                var (from, to) = (DateTimeOffset.FromUnixTimeMilliseconds(p.FromMs), DateTimeOffset.FromUnixTimeMilliseconds(p.ToMs));
+                var from = DateTimeOffset.FromUnixTimeMilliseconds(p.FromMs);
+                var to = DateTimeOffset.FromUnixTimeMilliseconds(p.ToMs);
                 return new Incident(-1 - i, p.Announcement, [], "", from, to, null, []);
             }),
         ],
     };
 
     /// <summary>Tells more of one that is not over.</summary>
-    public (IncidentBook Book, Incident Changed) Update(int id, IncidentUpdate update)
+    public (StatusIncidents Book, Incident Changed) Update(int id, IncidentUpdate update)
     {
         var read = Read(update);
         return Change(id, update.Time, incident => incident with { Updates = incident.Updates.Add(read) });
     }
 
-    public (IncidentBook Book, Incident Changed) End(int id, IncidentUpdate update) => Change(id, update.Time, incident => incident with
+    public (StatusIncidents Book, Incident Changed) End(int id, IncidentUpdate update) => Change(id, update.Time, incident => incident with
     {
         Ended = update.Time,
         Updates = update.Text.Length > 0 ? incident.Updates.Add(Read(update)) : incident.Updates,
     });
 
-    private (IncidentBook Book, Incident Changed) Change(int id, DateTimeOffset now, Func<Incident, Incident> change)
+    private (StatusIncidents Book, Incident Changed) Change(int id, DateTimeOffset now, Func<Incident, Incident> change)
     {
         var incident = Incidents.FirstOrDefault(i => i.Id == id && i.Phase(now) != IncidentPhase.Over)
             ?? throw new UserError($"no incident {id} is open; see Seed web incident list");

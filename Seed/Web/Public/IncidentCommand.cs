@@ -26,7 +26,7 @@ internal static class IncidentCommand
         var from = new Option<string>("--from")
         {
             HelpName = "TIME",
-            Description = $"Start of the incident: {Moments.Hint}",
+            Description = $"Start of the incident: {TimeParser.Hint}",
             DefaultValueFactory = _ => "now",
         };
         var length = new Option<string?>("--for") { HelpName = "TIME", Description = "Duration of a maintenance: 30m, 2h, …" };
@@ -34,11 +34,12 @@ internal static class IncidentCommand
         verb.Add(title, text, services, from, length, alert);
         verb.OnRun(async run =>
         {
-            var (arguments, time) = (run.Arguments, run.Context.Time);
+            var arguments = run.Arguments;
+            var time = run.Context.Time;
             var page = new PageTime(time, Book(run).Read().Page?.Zone);
-            if (!Moments.TryParse(arguments.GetValue(from)!, page, out var begin))
+            if (!TimeParser.TryParse(arguments.GetValue(from)!, page, out var begin))
             {
-                throw new UsageError($"--from is \"{arguments.GetValue(from)}\"; it must be {Moments.Hint}");
+                throw new UsageError($"--from is \"{arguments.GetValue(from)}\"; it must be {TimeParser.Hint}");
             }
 
             var lasts = TimeSpan.Zero;
@@ -80,7 +81,7 @@ internal static class IncidentCommand
         var now = run.Context.Time.GetUtcNow();
         foreach (var incident in Book(run).Read().Incidents)
         {
-            var state = PublicWords.Of(incident.Phase(now));
+            var state = PublicStateNames.Of(incident.Phase(now));
             await run.PrintAsync($"{incident.Id}  {state}  {incident.From.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z  {incident.Title}")
                 .ConfigureAwait(false);
         }
@@ -96,7 +97,7 @@ internal static class IncidentCommand
             "there is no public page: monitor.seed.web.public.enabled switches it on. If the seed was started with --config FILE, give "
                 + "that here too");
 
-    private static BookFile<IncidentBook> Book(ProgramRun run) => IncidentBook.In(WebCommand.Folder(run));
+    private static JsonFileStore<StatusIncidents> Book(ProgramRun run) => StatusIncidents.In(WebCommand.Folder(run));
 
     /// <summary>Reads times as the page shows them.</summary>
     /// <param name="zone">Time zone of the seed; null or unknown here: that of this program.</param>

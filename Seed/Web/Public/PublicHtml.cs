@@ -73,7 +73,8 @@ internal sealed class PublicHtml(PublicState state)
 
     private string Service(PublicService service)
     {
-        var (past, current) = (state.Of(service), state.StateOf(service));
+        var past = state.Of(service);
+        var current = state.StateOf(service);
         var (share, (word, _, look)) = (state.Availability(past), PublicState.Shown(current));
         var days = state.Days.Select(d => Day(past, d.Day, d.FromMs, d.ToMs)).ToList();
         var troubles = string.Join("; ", days.Where(d => d.IsTrouble).Select(d => $"{d.Date} {d.Text}"));
@@ -82,7 +83,7 @@ internal sealed class PublicHtml(PublicState state)
                   <div class="span service">
                     <div class="line">
                       <h3>{Sign(current)}{Say(service.Name)} <span class="{(current == ServiceState.Works ? "quiet" : look)}">{word}</span></h3>
-                      <output>{(double.IsFinite(share) ? PublicWords.Percent(share) : "")}</output>
+                      <output>{(double.IsFinite(share) ? PublicStateNames.Percent(share) : "")}</output>
                     </div>
                     <div class="strip days" role="img" aria-label="{summary}">
                       {All(days, d => $"<i class=\"{d.Look}\" data-say=\"{d.Date}  {d.Text}\"></i>")}

@@ -7,35 +7,35 @@ internal static class PublicJson
     private const int MostOutages = 5_000;
 
     /// <summary>All of it.</summary>
-    public static PublicReport Of(PublicState state) => new(
+    public static PublicDto Of(PublicState state) => new(
         state.Page.Title,
         state.Now,
         state.Answer().Text,
-        state.Page.Groups.Select(g => new PublicGroupReport(g.Name, g.Services.Select(s => Of(state, s)))),
+        state.Page.Groups.Select(g => new PublicGroupDto(g.Name, g.Services.Select(s => Of(state, s)))),
         state.Incidents.Incidents.Reverse().Select(i => Of(i, state.Now)));
 
     /// <summary>One incident.</summary>
-    public static IncidentReport Of(Incident incident, DateTimeOffset now) => new(
+    public static IncidentDto Of(Incident incident, DateTimeOffset now) => new(
         incident.Id,
         incident.Title,
         incident.Until is null ? "incident" : "maintenance",
-        PublicWords.Of(incident.Phase(now)),
+        PublicStateNames.Of(incident.Phase(now)),
         incident.Services,
         incident.From,
         incident.End,
-        incident.Updates.Select(u => new IncidentUpdateReport(u.Time, u.Text)));
+        incident.Updates.Select(u => new IncidentUpdateDto(u.Time, u.Text)));
 
-    private static PublicServiceReport Of(PublicState state, PublicService service)
+    private static PublicServiceDto Of(PublicState state, PublicService service)
     {
         var past = state.Of(service);
-        return new PublicServiceReport(
+        return new PublicServiceDto(
             service.Name,
-            PublicWords.Of(state.StateOf(service)),
+            PublicStateNames.Of(state.StateOf(service)),
             Json.Number(Math.Floor(state.Availability(past) * 1_000_000) / 1_000_000),
             past.Spells
                 .Where(s => s.State is ServiceState.Down or ServiceState.Limited or ServiceState.Maintenance
                     && (s.ToMs == 0 || s.ToMs > state.Days[0].FromMs))
                 .TakeLast(MostOutages)
-                .Select(s => new PublicOutageReport(PublicWords.Of(s.State), Json.Time(s.FromMs), Json.Time(s.ToMs))));
+                .Select(s => new PublicOutageDto(PublicStateNames.Of(s.State), Json.Time(s.FromMs), Json.Time(s.ToMs))));
     }
 }

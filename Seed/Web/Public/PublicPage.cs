@@ -21,7 +21,7 @@ internal sealed class PublicPage : IAsyncDisposable
     private readonly IActorRef _door;
     private readonly TimeProvider _time;
     private readonly Action<string> _warn;
-    private readonly Lazy<FormerServices> _former;
+    private readonly Lazy<LegacyServiceHistory> _former;
     private readonly CancellationTokenSource _end = new();
     private readonly Task _running;
     private readonly long _startedAt;
@@ -29,7 +29,7 @@ internal sealed class PublicPage : IAsyncDisposable
     private List<string> _unmatched = [];
     private List<string> _reported = [];
     private long _readMs;
-    private (object? Past, IncidentBook Incidents, string Planned) _shown = (null, IncidentBook.Empty, "");
+    private (object? Past, StatusIncidents Incidents, string Planned) _shown = (null, StatusIncidents.Empty, "");
     private Answers _answers;
 
     /// <param name="warn">Gets errors that keep the page from being updated, and settings that match nothing.</param>
@@ -40,15 +40,15 @@ internal sealed class PublicPage : IAsyncDisposable
         _time = time;
         _warn = warn;
         _startedAt = time.GetTimestamp();
-        _former = new Lazy<FormerServices>(() => FormerServices.Read(folder.Seed), LazyThreadSafetyMode.PublicationOnly);
-        Incidents = IncidentBook.In(folder);
-        _answers = Make(IncidentBook.Empty);
+        _former = new Lazy<LegacyServiceHistory>(() => LegacyServiceHistory.Read(folder.Seed), LazyThreadSafetyMode.PublicationOnly);
+        Incidents = StatusIncidents.In(folder);
+        _answers = Make(StatusIncidents.Empty);
         _running = RunAsync();
     }
 
     public PublicSettings Settings { get; }
 
-    public BookFile<IncidentBook> Incidents { get; }
+    public JsonFileStore<StatusIncidents> Incidents { get; }
 
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -66,14 +66,14 @@ internal sealed class PublicPage : IAsyncDisposable
             return SendAsync(EmbeddedFor)(http);
         });
 
-        void Map(string path, RequestDelegate answer) => app.MapGet(path, answer).WithMetadata(new OpenToAll());
+        void Map(string path, RequestDelegate answer) => app.MapGet(path, answer).WithMetadata(new AllowAnonymousMetadata());
 
         // Caches between the seed and its readers may keep it for a few seconds.
-        static RequestDelegate SendAsync(Func<HttpRequest, Packed> answer) =>
+        static RequestDelegate SendAsync(Func<HttpRequest, CompressedResponse> answer) =>
             http => answer(http.Request).SendChangedAsync(http, "public, max-age=10");
 
         // Scripts of other websites may read it (Fetch Standard, 3.3).
-        static RequestDelegate SendToAllSitesAsync(Func<HttpRequest, Packed> answer) => http =>
+        static RequestDelegate SendToAllSitesAsync(Func<HttpRequest, CompressedResponse> answer) => http =>
         {
             http.Response.Headers.AccessControlAllowOrigin = "*";
             return SendAsync(answer)(http);
@@ -88,9 +88,10 @@ internal sealed class PublicPage : IAsyncDisposable
     }
 
     /// <summary><c>?service=Orders&amp;availability=30d</c>; without a service it is about the whole page.</summary>
-    private Packed BadgeFor(HttpRequest request)
+    private CompressedResponse BadgeFor(HttpRequest request)
     {
-        var (name, days) = (request.Query["service"].ToString(), 0);
+        var name = request.Query["service"].ToString();
+        var days = 0;
         var service = name.Length == 0 ? null : Settings.Services.FirstOrDefault(s => s.Name == name)
             ?? throw new BadHttpRequestException($"the status page has no service \"{name}\"", StatusCodes.Status404NotFound);
         if (request.Query["availability"].ToString() is { Length: > 0 } span && !s_spans.TryGetValue(span, out days))
@@ -98,15 +99,15 @@ internal sealed class PublicPage : IAsyncDisposable
             throw new BadHttpRequestException($"availability must be one of {string.Join(", ", s_spans.Keys)}");
         }
 
-        return _answers.Get($"badge {days} {name}", state => new Packed(
+        return _answers.Get($"badge {days} {name}", state => new CompressedResponse(
             "image/svg+xml", days == 0 ? Badge.OfState(state, service) : Badge.OfAvailability(state, service, days)));
     }
 
-    private Packed EmbeddedFor(HttpRequest request)
+    private CompressedResponse EmbeddedFor(HttpRequest request)
     {
         var theme = request.Query["theme"].ToString();
         return theme is "" or "light" or "dark"
-            ? _answers.Get($"embedded {theme}", state => new Packed("text/html; charset=utf-8", EmbeddedStatus.Write(state, theme)))
+            ? _answers.Get($"embedded {theme}", state => new CompressedResponse("text/html; charset=utf-8", EmbeddedStatus.Write(state, theme)))
             : throw new BadHttpRequestException("theme must be light or dark");
     }
 
@@ -193,21 +194,21 @@ internal sealed class PublicPage : IAsyncDisposable
         }
     }
 
-    private Answers Make(IncidentBook incidents)
+    private Answers Make(StatusIncidents incidents)
     {
         var state = new PublicState(Settings, _past, incidents, _time.GetLocalNow(), _time.LocalTimeZone);
         return new Answers(
             state,
-            new Packed("text/html; charset=utf-8", PublicHtml.Write(state)),
-            Packed.Of(PublicJson.Of(state)),
-            new Packed("application/atom+xml; charset=utf-8", PublicFeed.Write(state)));
+            new CompressedResponse("text/html; charset=utf-8", PublicHtml.Write(state)),
+            CompressedResponse.Of(PublicJson.Of(state)),
+            new CompressedResponse("application/atom+xml; charset=utf-8", PublicFeed.Write(state)));
     }
 
-    private sealed record Answers(PublicState State, Packed Html, Packed Json, Packed Feed)
+    private sealed record Answers(PublicState State, CompressedResponse Html, CompressedResponse Json, CompressedResponse Feed)
     {
-        private readonly ConcurrentDictionary<string, Packed> _others = new(StringComparer.Ordinal);
+        private readonly ConcurrentDictionary<string, CompressedResponse> _others = new(StringComparer.Ordinal);
 
         /// <summary>Rare answers are made for the first who asks.</summary>
-        public Packed Get(string key, Func<PublicState, Packed> make) => _others.GetOrAdd(key, _ => make(State));
+        public CompressedResponse Get(string key, Func<PublicState, CompressedResponse> make) => _others.GetOrAdd(key, _ => make(State));
     }
 }

@@ -9,7 +9,7 @@ namespace ClusterMonitor.Seed.Web.Public;
 internal sealed record PublicState(
     PublicSettings Page,
     IReadOnlyDictionary<string, ServicePast> Past,
-    IncidentBook Incidents,
+    StatusIncidents Incidents,
     DateTimeOffset Now,
     TimeZoneInfo Zone)
 {
@@ -24,7 +24,7 @@ internal sealed record PublicState(
     public double Availability(ServicePast past, int days = ShownDays) => past.Availability(Days[^days].FromMs, Days[^1].ToMs);
 
     public ServicePast Of(PublicService service) =>
-        Past.GetValueOrDefault(service.Name) ?? ServiceTimes.Unwatched(Now.ToUnixTimeMilliseconds());
+        Past.GetValueOrDefault(service.Name) ?? ServiceUptime.Unwatched(Now.ToUnixTimeMilliseconds());
 
     /// <summary>How a service does now: as its nodes do, or worse when an open incident names it.</summary>
     public ServiceState StateOf(PublicService service)
@@ -65,8 +65,10 @@ internal sealed record PublicState(
     /// <summary>The answer in a few words: <c>2 of 7 down</c>.</summary>
     public (ServiceState State, string Text) Summary()
     {
-        var (worst, states) = (Answer().State, Page.Services.Select(StateOf).ToList());
-        var (count, word) = (states.Count(s => s == worst), Shown(worst).Word);
+        var worst = Answer().State;
+        var states = Page.Services.Select(StateOf).ToList();
+        var count = states.Count(s => s == worst);
+        var word = Shown(worst).Word;
         return (worst, count == states.Count ? word : count == 0 ? "incident" : $"{count} of {states.Count} {word}");
     }
 
@@ -85,7 +87,7 @@ internal sealed record PublicState(
         var today = DateOnly.FromDateTime(now.DateTime);
         var begins = Enumerable.Range(1 - ShownDays, ShownDays)
             .Select(today.AddDays)
-            .Select(day => (Day: day, Ms: Moments.BeginOf(day, zone).ToUnixTimeMilliseconds()))
+            .Select(day => (Day: day, Ms: TimeParser.BeginOf(day, zone).ToUnixTimeMilliseconds()))
             .ToList();
         return [.. begins.Zip([.. begins.Skip(1).Select(b => b.Ms), now.ToUnixTimeMilliseconds()], (b, toMs) => (b.Day, b.Ms, toMs))];
     }

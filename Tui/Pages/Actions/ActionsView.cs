@@ -41,7 +41,7 @@ internal sealed class ActionsView : IView
 
     public KeyMap Keys { get; }
 
-    public IEnumerable<string> Choices(AppState state, string[] done) => done.Length == 0 ? CommandWords.NodeNames(state) : [];
+    public IEnumerable<string> Choices(AppState state, string[] done) => done.Length == 0 ? PaletteCommands.NodeNames(state) : [];
 
     public string? Ask(AppState state, string argument)
     {
@@ -50,7 +50,7 @@ internal sealed class ActionsView : IView
     }
 
     /// <summary>Lists the actions of the subject's machine.</summary>
-    public void Open(AppState state, ActSubject subject)
+    public void Open(AppState state, ActionTarget subject)
     {
         state.Node.Open(subject.Node.Id);
         _alert = state.Alerts.Alerts.FirstOrDefault(a => a.Id.Length > 0 && a.Id == subject.Alert);
@@ -60,14 +60,14 @@ internal sealed class ActionsView : IView
 
     public bool IsReady(AppState state) => _answered == state.Node.Id;
 
-    public IEnumerable<Question> Questions(AppState state)
+    public IEnumerable<SeedRequest> Questions(AppState state)
     {
         if (state.Node.Id is { } id)
         {
-            yield return new Question($"actions of {id}", new ActionsQuery { Node = id }, answer => Take(id, answer))
+            yield return new SeedRequest($"actions of {id}", new ActionsQuery { Node = id }, answer => Take(id, answer))
             {
                 Every = Every,
-                Patience = ActionTalk.Patience,
+                Patience = ActionSession.Patience,
             };
         }
     }
@@ -105,7 +105,7 @@ internal sealed class ActionsView : IView
 
     private void Take(string node, object answer)
     {
-        if (answer is NoAnswer && _answered == node && _allowed is not null)
+        if (answer is RequestFailed && _answered == node && _allowed is not null)
         {
             return; // what was seen last stays in sight
         }
@@ -142,7 +142,7 @@ internal sealed class ActionsView : IView
             return;
         }
 
-        var subject = new ActSubject(node, action.Target) { Alert = _alert?.Id ?? "" };
+        var subject = new ActionTarget(node, action.Target) { Alert = _alert?.Id ?? "" };
         if (action.Verb == OutputView.Log)
         {
             OutputView.Begin(state, subject, action.Verb);
@@ -153,7 +153,7 @@ internal sealed class ActionsView : IView
         }
         else
         {
-            state.Form = new ActForm(subject, action);
+            state.Form = new ActionForm(subject, action);
         }
     }
 

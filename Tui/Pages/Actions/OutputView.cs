@@ -7,8 +7,8 @@ internal sealed class OutputView : IView
 {
     public const string Log = "log";
 
-    private ActSubject? _subject;
-    private ActionTalk? _talk;
+    private ActionTarget? _subject;
+    private ActionSession? _talk;
     private IView? _before;
     private long _seen;
     private int _back;
@@ -27,7 +27,7 @@ internal sealed class OutputView : IView
     public KeyMap Keys { get; }
 
     /// <summary>Begins an action, or reads a log, and shows the output.</summary>
-    public static void Begin(AppState state, ActSubject subject, string verb)
+    public static void Begin(AppState state, ActionTarget subject, string verb)
     {
         var view = state.Views.OfType<OutputView>().First();
         view._before = state.View is OutputView ? view._before : state.View;
@@ -48,7 +48,7 @@ internal sealed class OutputView : IView
 
     public bool IsReady(AppState state) => _talk is null or { HasBegun: true } or { Problem.Length: > 0 };
 
-    public IEnumerable<Question> Questions(AppState state)
+    public IEnumerable<SeedRequest> Questions(AppState state)
     {
         if (_talk?.Question() is { } question)
         {
@@ -89,7 +89,7 @@ internal sealed class OutputView : IView
         }
     }
 
-    private static string Progress(ActionTalk talk) => talk switch
+    private static string Progress(ActionSession talk) => talk switch
     {
         { End: not null } or { Problem.Length: > 0 } => "ended",
         { HasBegun: false } => "asking",
@@ -98,7 +98,7 @@ internal sealed class OutputView : IView
     };
 
     /// <summary>How it ended, and what has become of the alert.</summary>
-    private static IEnumerable<(string Text, uint Colour)> Outcome(ActionTalk talk, AppState state, Theme theme)
+    private static IEnumerable<(string Text, uint Colour)> Outcome(ActionSession talk, AppState state, Theme theme)
     {
         if (talk.Problem.Length > 0)
         {
@@ -124,7 +124,8 @@ internal sealed class OutputView : IView
     private static List<string> Rows(string line, int width)
     {
         var rows = new List<string>();
-        var (from, used) = (0, 0);
+        var from = 0;
+        var used = 0;
         for (var i = 0; i < line.Length && width > 1;)
         {
             var length = StringInfo.GetNextTextElementLength(line, i);
@@ -146,7 +147,7 @@ internal sealed class OutputView : IView
 
     private void Talk(AppState state, DoAction order)
     {
-        _talk = new ActionTalk(order, state.Clock.Time);
+        _talk = new ActionSession(order, state.Clock.Time);
         _seen = 0;
         _back = 0;
     }

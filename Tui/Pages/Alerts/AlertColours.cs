@@ -19,5 +19,5 @@ internal static class AlertColours
 
     /// <summary>The colour of an alert in a list: only firing ones are highlighted.</summary>
     public static uint Of(AlertInfo alert, Theme theme) =>
-        alert.State == AlertState.Firing && AlertBoard.ShelfOf(alert) == AlertShelf.Firing ? Of(alert.Severity, theme) : theme.Muted;
+        alert.State == AlertState.Firing && AlertListState.ShelfOf(alert) == AlertCategory.Firing ? Of(alert.Severity, theme) : theme.Muted;
 }

@@ -57,7 +57,7 @@ internal static class AlertDetail
                 $"silence {silence.Id} until {state.Clock.Moment(silence.UntilMs, buffer)} by "
                     + $"{silence.Set?.Who}{(silence.Set?.Why.Length > 0 ? $": {silence.Set.Why}" : "")}");
         }
-        else if (AlertWords.Quiet(alert) is { Length: > 0 } quiet)
+        else if (AlertFormatter.Quiet(alert) is { Length: > 0 } quiet)
         {
             parts.Add(quiet);
         }

@@ -9,11 +9,11 @@ internal enum AlertOrder
 }
 
 /// <summary>The alerts of one shelf that match the filter, in order, with one of them selected.</summary>
-internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertBoard.KeyOf(a) == AlertBoard.KeyOf(b))
+internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertListState.KeyOf(a) == AlertListState.KeyOf(b))
 {
-    private (int Version, AlertShelf Shelf, AlertOrder Order, string Filter) _made = (-1, 0, 0, "");
+    private (int Version, AlertCategory Shelf, AlertOrder Order, string Filter) _made = (-1, 0, 0, "");
 
-    public AlertShelf Shelf { get; private set; }
+    public AlertCategory Shelf { get; private set; }
 
     public AlertOrder Order { get; private set; }
 
@@ -26,7 +26,7 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertBoa
 
     public string Filter { get; set; } = "";
 
-    public void Show(AlertShelf shelf)
+    public void Show(AlertCategory shelf)
     {
         Shelf = shelf;
         Show([]);
@@ -35,14 +35,14 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertBoa
 
     public void Step(int by)
     {
-        var count = Enum.GetValues<AlertShelf>().Length;
-        Show((AlertShelf)(((int)Shelf + by + count) % count));
+        var count = Enum.GetValues<AlertCategory>().Length;
+        Show((AlertCategory)(((int)Shelf + by + count) % count));
     }
 
     public void SortByNext() => Order = (AlertOrder)(((int)Order + 1) % Enum.GetValues<AlertOrder>().Length);
 
     /// <summary>Rebuilds the list if something has changed; the selected alert stays selected.</summary>
-    public void Refresh(AlertBoard board)
+    public void Refresh(AlertListState board)
     {
         if (_made == (board.Version, Shelf, Order, Filter))
         {
@@ -50,11 +50,11 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertBoa
         }
 
         _made = (board.Version, Shelf, Order, Filter);
-        var all = Shelf == AlertShelf.History && board.PastLoaded ? board.Past : (IEnumerable<AlertInfo>)board.Alerts;
-        var rows = all.Where(a => (Shelf == AlertShelf.History || AlertBoard.ShelfOf(a) == Shelf) && Matches(a)).ToList();
-        if (Shelf == AlertShelf.History && !board.PastLoaded)
+        var all = Shelf == AlertCategory.History && board.PastLoaded ? board.Past : (IEnumerable<AlertInfo>)board.Alerts;
+        var rows = all.Where(a => (Shelf == AlertCategory.History || AlertListState.ShelfOf(a) == Shelf) && Matches(a)).ToList();
+        if (Shelf == AlertCategory.History && !board.PastLoaded)
         {
-            rows.RemoveAll(a => AlertBoard.ShelfOf(a) != AlertShelf.History);
+            rows.RemoveAll(a => AlertListState.ShelfOf(a) != AlertCategory.History);
         }
 
         rows.Sort(Compare);
@@ -74,13 +74,13 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertBoa
         var node = NaturalOrder.Compare(a.Node, b.Node);
         var first = Order switch
         {
-            AlertOrder.Severity => Shelf == AlertShelf.History ? newest : worst,
+            AlertOrder.Severity => Shelf == AlertCategory.History ? newest : worst,
             AlertOrder.Newest => newest,
             AlertOrder.Node => node,
             _ => string.CompareOrdinal(a.Rule, b.Rule),
         };
         var second = Order switch { AlertOrder.Severity => newest, AlertOrder.Node => worst, _ => node };
-        return first != 0 ? first : second != 0 ? second : string.CompareOrdinal(AlertBoard.KeyOf(a), AlertBoard.KeyOf(b));
+        return first != 0 ? first : second != 0 ? second : string.CompareOrdinal(AlertListState.KeyOf(a), AlertListState.KeyOf(b));
     }
 
     /// <summary>When it fired, Unix milliseconds; of a pending one, since when its condition holds.</summary>

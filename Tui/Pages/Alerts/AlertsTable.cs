@@ -47,24 +47,24 @@ internal sealed class AlertsTable
             ? alert.Text[(alert.Node.Length + 2)..]
             : alert.Text;
 
-    private static string NoteTitle(AlertShelf shelf) => shelf switch
+    private static string NoteTitle(AlertCategory shelf) => shelf switch
     {
-        AlertShelf.Firing => "TOLD",
-        AlertShelf.Acknowledged => "BY",
-        AlertShelf.Silenced => "BECAUSE OF",
+        AlertCategory.Firing => "TOLD",
+        AlertCategory.Acknowledged => "BY",
+        AlertCategory.Silenced => "BECAUSE OF",
         _ => "ENDED",
     };
 
-    private static string Note(AlertInfo alert, AlertShelf shelf, AppState state)
+    private static string Note(AlertInfo alert, AlertCategory shelf, AppState state)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         return shelf switch
         {
-            AlertShelf.Acknowledged => alert.Acknowledged?.Who ?? "",
-            AlertShelf.Silenced when alert.SilencedUntilMs > 0 =>
-                $"{AlertWords.Quiet(alert)} until {state.Clock.Moment(alert.SilencedUntilMs, buffer)}",
-            AlertShelf.Silenced => AlertWords.Quiet(alert),
-            AlertShelf.History when alert.ResolvedMs > 0 =>
+            AlertCategory.Acknowledged => alert.Acknowledged?.Who ?? "",
+            AlertCategory.Silenced when alert.SilencedUntilMs > 0 =>
+                $"{AlertFormatter.Quiet(alert)} until {state.Clock.Moment(alert.SilencedUntilMs, buffer)}",
+            AlertCategory.Silenced => AlertFormatter.Quiet(alert),
+            AlertCategory.History when alert.ResolvedMs > 0 =>
                 $"after {Durations.Write(TimeSpan.FromMilliseconds(alert.ResolvedMs - alert.FiredMs), buffer)}, {alert.Ended}",
             _ when alert.State != AlertState.Firing => alert.State.Word(),
             _ when alert.Flapping => "flapping",

@@ -55,7 +55,7 @@ internal sealed class AlertsView : IView
             },
             { "sort, filter", new('s', "sort", 11, _ => _list.SortByNext()), new('/', "filter", 10, BeginFilter) },
             { "", new PageKey('A', "all of the message", 8, state => Acknowledge(state, together: true)) { NeedsOperator = true } },
-            { "act on its machine; the log", ActKeys.Act(Subject, 3), ActKeys.Log(Subject, 8) },
+            { "act on its machine; the log", ActionKeys.Act(Subject, 3), ActionKeys.Log(Subject, 8) },
             { "", PageKeys.Help.At(6), PageKeys.Quit.At(7), PageKey.Rows(_ => _list) },
             { "", new PageKey(Key.Esc, "", 0, _ => _list.Filter = "") },
         };
@@ -63,10 +63,11 @@ internal sealed class AlertsView : IView
 
     public string Name => "alerts";
 
-    public IEnumerable<Question> Questions(AppState state)
+    public IEnumerable<SeedRequest> Questions(AppState state)
     {
-        var (board, now) = (state.Alerts, state.Clock.SeedNowMs);
-        yield return new Question("alerts that were", new AlertsQuery { FromMs = now - HistoryMs, ToMs = now + 60_000 }, answer =>
+        var board = state.Alerts;
+        var now = state.Clock.SeedNowMs;
+        yield return new SeedRequest("alerts that were", new AlertsQuery { FromMs = now - HistoryMs, ToMs = now + 60_000 }, answer =>
         {
             if (answer is AlertsAnswer past)
             {
@@ -76,8 +77,8 @@ internal sealed class AlertsView : IView
         { Every = Every };
         if (_list.Selected is { } alert && AlertCurve.Query(alert, now) is { } query)
         {
-            var key = AlertBoard.KeyOf(alert);
-            yield return new Question($"curve {key}", query, answer =>
+            var key = AlertListState.KeyOf(alert);
+            yield return new SeedRequest($"curve {key}", query, answer =>
             {
                 if (answer is HistoryAnswer history)
                 {
@@ -228,9 +229,9 @@ internal sealed class AlertsView : IView
         return null;
     }
 
-    private ActSubject? Subject(AppState state)
+    private ActionTarget? Subject(AppState state)
     {
-        var subject = _list.Selected is { } alert ? ActSubject.Of(alert, state) : null;
+        var subject = _list.Selected is { } alert ? ActionTarget.Of(alert, state) : null;
         if (subject is null && _list.Selected is not null)
         {
             state.Notice = ("the seed doesn't know the machine of this alert", false);
@@ -272,11 +273,11 @@ internal sealed class AlertsView : IView
     private void DrawShelves(Screen screen, Rect line, AppState state, Theme theme)
     {
         var x = line.X + 1;
-        foreach (var shelf in Enum.GetValues<AlertShelf>())
+        foreach (var shelf in Enum.GetValues<AlertCategory>())
         {
             var on = shelf == _list.Shelf;
             var style = on ? new Style(theme.Text, theme.Selection, TextStyle.Bold | theme.SelectionAttributes) : new Style(theme.Muted);
-            var name = line.Width < 60 && !on ? AlertWords.Of(shelf)[..3] : AlertWords.Of(shelf);
+            var name = line.Width < 60 && !on ? AlertFormatter.Of(shelf)[..3] : AlertFormatter.Of(shelf);
             var count = CountOf(shelf, state.Alerts);
             x = screen.Text(x, line.Y, count > 0 ? $" {name} {count} " : $" {name} ", style) + 1;
         }
@@ -288,11 +289,11 @@ internal sealed class AlertsView : IView
         }
     }
 
-    private static int CountOf(AlertShelf shelf, AlertBoard board) => shelf switch
+    private static int CountOf(AlertCategory shelf, AlertListState board) => shelf switch
     {
-        AlertShelf.Firing => board.Counts.Critical + board.Counts.Warning + board.Counts.Info + board.Counts.Unknown,
-        AlertShelf.Acknowledged => board.Counts.Acknowledged,
-        AlertShelf.Silenced => board.Counts.Silenced,
+        AlertCategory.Firing => board.Counts.Critical + board.Counts.Warning + board.Counts.Info + board.Counts.Unknown,
+        AlertCategory.Acknowledged => board.Counts.Acknowledged,
+        AlertCategory.Silenced => board.Counts.Silenced,
         _ => 0,
     };
 
@@ -306,8 +307,8 @@ internal sealed class AlertsView : IView
             { Troubles.Count: > 0 } => ($"{board.Troubles[0].Receiver} can't be reached: {board.Troubles[0].Error}", theme.Warn),
 
             // A silence may hold for no alert of now: then no row leads to it.
-            { Silences.Count: > 0 } when _list.Shelf == AlertShelf.Silenced => (
-                $":unsilence ends one of {string.Join(", ", board.Silences.Take(5).Select(s => $"{s.Id} {AlertWords.Of(s)}"))}",
+            { Silences.Count: > 0 } when _list.Shelf == AlertCategory.Silenced => (
+                $":unsilence ends one of {string.Join(", ", board.Silences.Take(5).Select(s => $"{s.Id} {AlertFormatter.Of(s)}"))}",
                 theme.Muted),
             _ => ("", 0u),
         };
@@ -320,9 +321,9 @@ internal sealed class AlertsView : IView
             : _list.Filter.Length > 0 ? "no alert matches the filter"
             : _list.Shelf switch
             {
-                AlertShelf.Firing => "nothing is wrong",
-                AlertShelf.Acknowledged => "nothing is acknowledged",
-                AlertShelf.Silenced => "nothing is silenced",
+                AlertCategory.Firing => "nothing is wrong",
+                AlertCategory.Acknowledged => "nothing is acknowledged",
+                AlertCategory.Silenced => "nothing is silenced",
                 _ => "nothing has fired in the last 7 days",
             };
         Panel.Say(screen, body, text, theme);

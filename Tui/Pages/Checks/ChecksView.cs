@@ -8,7 +8,7 @@ internal sealed class ChecksView : IView
 
     private readonly ServiceList _list = new();
     private readonly ServiceChart _chart = new();
-    private readonly PlacesTable _places = new();
+    private readonly LocationsTable _places = new();
     private readonly PageTable<ServiceInfo> _table = new()
     {
         { new("SERVICE", 10, 20, 40, 0), (cell, service, _) => cell.Text(service.Name, cell.Plain.Bold) },
@@ -46,13 +46,13 @@ internal sealed class ChecksView : IView
     public IEnumerable<string> Choices(AppState state, string[] done) => done.Length == 0 ? _list.Rows.Select(s => s.Name) : [];
 
     public string? Ask(AppState state, string argument) =>
-        _list.Select(argument) ? null : $"no service is called {argument}{Nearest.Hint(argument, _list.Rows.Select(s => s.Name))}";
+        _list.Select(argument) ? null : $"no service is called {argument}{DidYouMean.Hint(argument, _list.Rows.Select(s => s.Name))}";
 
     public bool IsReady(AppState state) => _list.IsKnown && (_list.Selected is not { } service || _chart.IsReady(service));
 
-    public IEnumerable<Question> Questions(AppState state)
+    public IEnumerable<SeedRequest> Questions(AppState state)
     {
-        yield return new Question("checks", _list.Pull(MaxWaitMs), answer =>
+        yield return new SeedRequest("checks", _list.Pull(MaxWaitMs), answer =>
         {
             if (answer is ChecksFrame frame)
             {

@@ -38,9 +38,9 @@ internal sealed class MeshView : IView
 
     public bool IsReady(AppState state) => _isKnown;
 
-    public IEnumerable<Question> Questions(AppState state)
+    public IEnumerable<SeedRequest> Questions(AppState state)
     {
-        yield return new Question("mesh", new MeshPull(), answer =>
+        yield return new SeedRequest("mesh", new MeshPull(), answer =>
         {
             if (answer is MeshFrame frame)
             {

@@ -25,9 +25,9 @@ internal sealed class ServiceChart
 
     public bool IsReady(ServiceInfo service) => _past.Name == service.Name && Places(service).All(p => Of(service, p).Loaded);
 
-    public IEnumerable<Question> Questions(ServiceInfo service, AppState state)
+    public IEnumerable<SeedRequest> Questions(ServiceInfo service, AppState state)
     {
-        yield return new Question(
+        yield return new SeedRequest(
             $"outages of {service.Name}",
             new ChecksPull { Check = service.Name },
             answer => _past = answer is ChecksFrame { Services: [var past] } ? past : _past)

@@ -13,10 +13,10 @@ internal sealed class CompareSeries
     /// <summary>An answer has come, if only that the node has no such metric.</summary>
     public bool Loaded => _series.Loaded;
 
-    public Question Question(string nodeId, MetricChoice metric, ChartRange range, long? atMs, long endMs)
+    public SeedRequest Question(string nodeId, MetricChoice metric, ChartRange range, long? atMs, long endMs)
     {
         var query = range.Query(nodeId, metric.Selector(), endMs);
-        return new Question($"compare {nodeId} {metric.Text} {range.Name} {atMs}", query, answer => Take(range, atMs, answer))
+        return new SeedRequest($"compare {nodeId} {metric.Text} {range.Name} {atMs}", query, answer => Take(range, atMs, answer))
         {
             Every = atMs is null ? Every : null,
             Patience = Patience,
@@ -36,7 +36,7 @@ internal sealed class CompareSeries
 
     private void Take(ChartRange range, long? atMs, object answer)
     {
-        if (answer is NoAnswer)
+        if (answer is RequestFailed)
         {
             return;
         }

@@ -57,7 +57,7 @@ internal sealed class CompareView : IView, IMetricPage
 
     public bool IsReady(AppState state) => Nodes(state).All(n => Metrics.All(m => Of(n, m).Loaded));
 
-    public IEnumerable<Question> Questions(AppState state) =>
+    public IEnumerable<SeedRequest> Questions(AppState state) =>
         from metric in Metrics
         from node in Nodes(state)
         select Of(node, metric).Question(node.Id, metric, state.Node.Range, state.Past.AtMs, state.Clock.ViewMs);
@@ -78,8 +78,10 @@ internal sealed class CompareView : IView, IMetricPage
         var rows = Math.Min((Metrics.Count + columns - 1) / columns, Math.Max(1, body.Height / 5));
         for (var i = 0; i < Math.Min(Metrics.Count, rows * columns); i++)
         {
-            var (column, row) = (i % columns, i / columns);
-            var (left, top) = (body.Width * column / columns, body.Height * row / rows);
+            var column = i % columns;
+            var row = i / columns;
+            var left = body.Width * column / columns;
+            var top = body.Height * row / rows;
             DrawChart(
                 screen,
                 new Rect(body.X + left, body.Y + top, (body.Width * (column + 1) / columns) - left, (body.Height * (row + 1) / rows) - top),

@@ -23,11 +23,12 @@ internal sealed class EventsView : IView
 
     public string Name => "events";
 
-    public IEnumerable<Question> Questions(AppState state)
+    public IEnumerable<SeedRequest> Questions(AppState state)
     {
-        var (log, now) = (state.Events, state.Clock.SeedNowMs);
+        var log = state.Events;
+        var now = state.Clock.SeedNowMs;
         var query = new EventsQuery { FromMs = log.NewestMs > 0 ? log.NewestMs : now - HistoryMs, ToMs = now + 60_000, Limit = 1000 };
-        yield return new Question("events", query, answer =>
+        yield return new SeedRequest("events", query, answer =>
         {
             if (answer is EventsAnswer events)
             {
@@ -35,7 +36,7 @@ internal sealed class EventsView : IView
             }
         })
         { Every = Every, Patience = Patience };
-        yield return new Question("actions of all nodes", log.AskForActions(now - HistoryMs, query.ToMs), answer =>
+        yield return new SeedRequest("actions of all nodes", log.AskForActions(now - HistoryMs, query.ToMs), answer =>
         {
             if (answer is AlertsAnswer actions)
             {

@@ -43,7 +43,7 @@ internal sealed class MapView : IView, IMetricPage
 
     public bool ShowsAllNodes => true;
 
-    public IEnumerable<Question> Questions(AppState state) => _preview.Shown ? state.Node.Questions() : [];
+    public IEnumerable<SeedRequest> Questions(AppState state) => _preview.Shown ? state.Node.Questions() : [];
 
     /// <summary>The plain arrows go from tile to tile.</summary>
     public long? ArrowMs(AppState state) => 0;
@@ -70,7 +70,8 @@ internal sealed class MapView : IView, IMetricPage
 
     public void OnMouse(AppState state, Mouse mouse)
     {
-        var (x, y) = (mouse.ScreenPosition.X - _area.X - _map.Indent, mouse.ScreenPosition.Y);
+        var x = mouse.ScreenPosition.X - _area.X - _map.Indent;
+        var y = mouse.ScreenPosition.Y;
         if (!mouse.IsPress || x < 0 || !_area.Contains(mouse.ScreenPosition.X, y)
             || _map.TileAt(x / _map.TileWidth, y - _area.Y + _top) is not { } tile)
         {

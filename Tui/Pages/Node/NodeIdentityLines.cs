@@ -85,7 +85,8 @@ internal static class NodeIdentityLines
     /// <summary>Labels, and what is odd about this node.</summary>
     private static string Remarks(FleetRow row, AppState state, Theme theme)
     {
-        var (identity, skewMs) = (row.Identity, row.Standing.ClockSkewMs);
+        var identity = row.Identity;
+        var skewMs = row.Standing.ClockSkewMs;
         var skew = string.Create(
             CultureInfo.InvariantCulture, $"its clock is {Math.Abs(skewMs) / 1000.0:0.0} s {(skewMs > 0 ? "ahead" : "behind")}");
         string[] parts =

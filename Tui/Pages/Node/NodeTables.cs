@@ -51,7 +51,7 @@ internal sealed class NodeTables
         { new("", 8, 10, 12, 0), (cell, part, _) => cell.Text(part.State, cell.In(Severity(part.Badness, cell.Theme))) },
     };
 
-    private readonly PageTable<OwnMetric> _own = new()
+    private readonly PageTable<CustomMetric> _own = new()
     {
         { new("", 10, 30, 60, 0), (cell, own, _) => cell.Text(own.Name, cell.Plain) },
         { new("", 8, 12, 16, 0, RightAligned: true), (cell, own, _) => cell.Number(own.Value, cell.In(cell.Theme.Accent)) },

@@ -24,7 +24,7 @@ internal sealed class NodeView : IView
 
     public string Name => "node";
 
-    public IEnumerable<Question> Questions(AppState state) => state.Node.Questions();
+    public IEnumerable<SeedRequest> Questions(AppState state) => state.Node.Questions();
 
     public long? ArrowMs(AppState state) => state.Node.Range.TenthMs;
 
@@ -32,7 +32,7 @@ internal sealed class NodeView : IView
 
     public string Argument => "NODE";
 
-    public IEnumerable<string> Choices(AppState state, string[] done) => done.Length == 0 ? CommandWords.NodeNames(state) : [];
+    public IEnumerable<string> Choices(AppState state, string[] done) => done.Length == 0 ? PaletteCommands.NodeNames(state) : [];
 
     public string? Ask(AppState state, string argument) => OpenNamed(state, argument);
 
@@ -40,7 +40,7 @@ internal sealed class NodeView : IView
     {
         if (state.Fleet.FindByName(name) is not { } node)
         {
-            return $"there is no node {name}{Nearest.Hint(name, CommandWords.NodeNames(state))}";
+            return $"there is no node {name}{DidYouMean.Hint(name, PaletteCommands.NodeNames(state))}";
         }
 
         state.Nodes.Select(node.Id);

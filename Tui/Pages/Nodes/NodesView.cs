@@ -7,7 +7,7 @@ namespace ClusterMonitor.Tui;
 internal sealed class NodesView : IView
 {
     private readonly NodePreview _preview = new();
-    private readonly VerdictLine _verdict = new();
+    private readonly StatusSummaryLine _verdict = new();
     private readonly ColumnChooser _chooser = new();
     private IReadOnlyList<NodeColumn>? _chosen;
     private NodeColumn[] _columns = [];
@@ -44,7 +44,7 @@ internal sealed class NodesView : IView
 
     public bool SelectsNodes => true;
 
-    public IEnumerable<Question> Questions(AppState state) => state.Nodes.Columns
+    public IEnumerable<SeedRequest> Questions(AppState state) => state.Nodes.Columns
         .OfType<MetricColumn>()
         .Select(column => column.Question(state.Past.AtMs, state.Clock.SeedNowMs))
         .Concat(_preview.Shown ? state.Node.Questions() : []);
@@ -77,7 +77,8 @@ internal sealed class NodesView : IView
 
     public void OnMouse(AppState state, Mouse mouse)
     {
-        var (x, y) = (mouse.ScreenPosition.X, mouse.ScreenPosition.Y);
+        var x = mouse.ScreenPosition.X;
+        var y = mouse.ScreenPosition.Y;
         if (mouse.IsPress && _table.HeadingAt(x, y) is { } heading)
         {
             state.Nodes.SortBy(heading == 0 ? NodeColumn.State : _columns[heading - 1].SortedBy);
@@ -152,14 +153,14 @@ internal sealed class NodesView : IView
         }
 
         var second = state.Past.Fleet is { } past ? past.TimeMs / 1000 : (state.Clock.SeedNowMs / 1000) - 1;
-        var moment = new FleetMoment(second, state.Stale);
+        var moment = new FleetFreshness(second, state.Stale);
         foreach (var (line, row) in _table.Rows(screen, rows, list, theme))
         {
             DrawRow(line, inner, row, moment, state);
         }
     }
 
-    private void DrawRow(TableCell line, Rect inner, FleetRow row, FleetMoment moment, AppState state)
+    private void DrawRow(TableCell line, Rect inner, FleetRow row, FleetFreshness moment, AppState state)
     {
         var theme = line.Theme;
         if (state.Nodes.Marked.Contains(row.Id))
@@ -197,7 +198,9 @@ internal sealed class NodesView : IView
 
     private static void DrawSilence(TableCell line, int x, int end, FleetRow row, Clock clock)
     {
-        var (screen, y, theme) = (line.Screen, line.Y, line.Theme);
+        var screen = line.Screen;
+        var y = line.Y;
+        var theme = line.Theme;
         if (row.Vitals.TimeMs == 0)
         {
             var text = row.State == AvailabilityJoining ? "waiting for its first sample" : "no data";

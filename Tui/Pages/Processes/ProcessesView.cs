@@ -27,7 +27,7 @@ internal sealed class ProcessesView : IView
         {
             { "", new('s', "sort", 1, _ => _rows.Step(1)), new('S', "", 0, _ => _rows.Step(-1)), new('r', "", 0, _ => _rows.Reverse()) },
             { "", new('v', "tree", 2, _ => _rows.ToggleTree()), new('/', "filter", 3, BeginFilter) },
-            { "", ActKeys.Act(Selected, 4) },
+            { "", ActionKeys.Act(Selected, 4) },
             { "", new(Key.Esc, "back", 4, Leave), new(Key.Backspace, "", 0, static state => state.ShowView<NodeView>()) },
             { "", PageKeys.Help.At(5), PageKeys.Quit.At(6), NodeView.NeighbourKeys.At(7), PageKeys.Time.At(8), PageKeys.Warn },
             { "", PageKey.Rows(_ => _rows) },
@@ -68,13 +68,13 @@ internal sealed class ProcessesView : IView
 
     public KeyMap Keys { get; }
 
-    public IEnumerable<string> Choices(AppState state, string[] done) => done.Length == 0 ? CommandWords.NodeNames(state) : [];
+    public IEnumerable<string> Choices(AppState state, string[] done) => done.Length == 0 ? PaletteCommands.NodeNames(state) : [];
 
     public string? Ask(AppState state, string argument) => NodeView.OpenNamed(state, argument);
 
     public bool IsReady(AppState state) => _of == (state.Node.Id, state.Past.AtMs) && (_list is not null || _refusal.Length > 0);
 
-    public IEnumerable<Question> Questions(AppState state)
+    public IEnumerable<SeedRequest> Questions(AppState state)
     {
         if (state.Node.Id is not { } id)
         {
@@ -82,7 +82,7 @@ internal sealed class ProcessesView : IView
         }
 
         var at = state.Past.AtMs;
-        yield return new Question(
+        yield return new SeedRequest(
             $"processes {id} {at}", new ProcessesQuery { Node = id, TimeMs = at ?? 0 }, answer => Take((id, at), answer))
         {
             Every = at is null ? Every : null,
@@ -130,7 +130,7 @@ internal sealed class ProcessesView : IView
 
     private void Take((string Node, long? AtMs) of, object answer)
     {
-        if (answer is NoAnswer && _of == of && _list is not null)
+        if (answer is RequestFailed && _of == of && _list is not null)
         {
             return; // what was seen last stays in sight
         }
@@ -167,7 +167,7 @@ internal sealed class ProcessesView : IView
         cell.Screen.Field(cell.Place.X + indent, cell.Y, row.Process.Name, cell.Place.Width - indent, cell.Name);
     }
 
-    private ActSubject? Selected(AppState state)
+    private ActionTarget? Selected(AppState state)
     {
         if (state.Past.Active)
         {
@@ -176,7 +176,7 @@ internal sealed class ProcessesView : IView
         }
 
         return _rows.Selected?.Process is { } process && state.Live.Find(state.Node.Id) is { } node
-            ? new ActSubject(node, "") { Process = process }
+            ? new ActionTarget(node, "") { Process = process }
             : null;
     }
 

@@ -8,7 +8,7 @@ internal sealed class TopView : IView
             new("#", 3, 3, 4, 2, RightAligned: true),
             (cell, entry, state) => cell.Number(state.Top.Answer!.Entries.IndexOf(entry) + 1, cell.Muted)
         },
-        { new("NAME", 10, 18, 32, 0), (cell, entry, _) => cell.Text(TopWays.NameOf(entry), cell.Name) },
+        { new("NAME", 10, 18, 32, 0), (cell, entry, _) => cell.Text(TopAggregations.NameOf(entry), cell.Name) },
         { new("", 4, 20, 60, 3), (cell, entry, state) => DrawBar(cell, entry, state.Top) },
         { new("MEAN", 8, 8, 9, 0, RightAligned: true), (cell, entry, state) => DrawValue(cell, entry.Mean, state.Top, cell.Plain) },
         { new("MAX", 8, 8, 9, 1, RightAligned: true), (cell, entry, state) => DrawValue(cell, entry.Max, state.Top, cell.Plain) },
@@ -37,7 +37,7 @@ internal sealed class TopView : IView
 
     public string Name => "top";
 
-    public IEnumerable<Question> Questions(AppState state) => [state.Top.Question(state.Past.AtMs, state.Clock.SeedNowMs)];
+    public IEnumerable<SeedRequest> Questions(AppState state) => [state.Top.Question(state.Past.AtMs, state.Clock.SeedNowMs)];
 
     public long? ArrowMs(AppState state) => state.Top.Range.TenthMs;
 
@@ -71,7 +71,7 @@ internal sealed class TopView : IView
     {
         var top = state.Top;
         var title =
-            $"{(top.Lowest ? "least" : "most")} {top.Metric.Title}, by {TopWays.Name(top.By)}, "
+            $"{(top.Lowest ? "least" : "most")} {top.Metric.Title}, by {TopAggregations.Name(top.By)}, "
                 + $"{(state.Past.Active ? "" : "last ")}{top.Range.Name}";
         var inner = Panel.Draw(screen, area, theme, title, Note(state));
         if (top.Answer is not { } answer || answer.Entries.Count == 0 || top.Refusal.Length > 0)

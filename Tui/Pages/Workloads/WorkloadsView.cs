@@ -27,7 +27,7 @@ internal abstract class WorkloadsView : IView
             { "", PageKey.Rows(_ => _rows), new(Key.Enter, "its machine", 1, Open) },
             { "", new('s', "sort", 2, _ => _rows.Step(1)), new('S', "", 0, _ => _rows.Step(-1)), new('r', "", 0, _ => _rows.Reverse()) },
             { "", new PageKey('/', "filter", 3, BeginFilter) },
-            { "", ActKeys.Act(Selected, 3), ActKeys.Log(Selected, 3) },
+            { "", ActionKeys.Act(Selected, 3), ActionKeys.Log(Selected, 3) },
             { "", new(Key.Esc, "back", 4, Leave), new(Key.Backspace, "", 0, PageKeys.ToNodes) },
             { "", PageKeys.Help.At(5), PageKeys.Quit.At(6), PageKeys.NextView.At(7) },
         };
@@ -43,14 +43,14 @@ internal abstract class WorkloadsView : IView
 
     public KeyMap Keys { get; }
 
-    public IEnumerable<string> Choices(AppState state, string[] done) => done.Length == 0 ? CommandWords.NodeNames(state) : [];
+    public IEnumerable<string> Choices(AppState state, string[] done) => done.Length == 0 ? PaletteCommands.NodeNames(state) : [];
 
     /// <summary>An empty argument: those of all nodes.</summary>
     public string? Ask(AppState state, string argument)
     {
         if (argument.Length > 0 && state.Fleet.FindByName(argument) is null)
         {
-            return $"there is no node {argument}{Nearest.Hint(argument, CommandWords.NodeNames(state))}";
+            return $"there is no node {argument}{DidYouMean.Hint(argument, PaletteCommands.NodeNames(state))}";
         }
 
         _node = argument;
@@ -59,10 +59,10 @@ internal abstract class WorkloadsView : IView
 
     public bool IsReady(AppState state) => _answered == _node;
 
-    public IEnumerable<Question> Questions(AppState state)
+    public IEnumerable<SeedRequest> Questions(AppState state)
     {
         var node = _node;
-        yield return new Question(
+        yield return new SeedRequest(
             $"{Name} {node}", new WorkloadsQuery { Node = node, Kind = _kind }, answer => Take(node, answer))
         {
             Every = Every,
@@ -113,7 +113,7 @@ internal abstract class WorkloadsView : IView
 
     private void Take(string node, object answer)
     {
-        if (answer is NoAnswer && _answered == node && _list is not null)
+        if (answer is RequestFailed && _answered == node && _list is not null)
         {
             return; // what was seen last stays in sight
         }
@@ -128,7 +128,7 @@ internal abstract class WorkloadsView : IView
         _rows.Take(_list);
     }
 
-    private ActSubject? Selected(AppState state) => _rows.Selected is { } workload ? ActSubject.Of(workload, state) : null;
+    private ActionTarget? Selected(AppState state) => _rows.Selected is { } workload ? ActionTarget.Of(workload, state) : null;
 
     private void Open(AppState state)
     {

@@ -86,7 +86,7 @@ internal sealed class AgentSystem : IEnd
     private readonly Fleet _fleet;
     private readonly AgentProgram _program;
     private readonly IActorRef _uplink;
-    private readonly LinkPatience _patience;
+    private readonly ReconnectPolicy _patience;
     private Link? _link;
     private bool _ended;
 
@@ -94,7 +94,7 @@ internal sealed class AgentSystem : IEnd
     {
         (_fleet, _program) = (fleet, program);
         Address = new Address("akka.ssl.tcp", "clustermonitor", program.Host, program.Port);
-        _patience = new LinkPatience(program.Machine, End);
+        _patience = new ReconnectPolicy(program.Machine, End);
         var name = $"{program.Host}.{program.Life}.{number}";
         ((LocalActorRefProvider)((ExtendedActorSystem)fleet.System.Actors).Provider).RegisterExtraName(name, new Door(this, fleet));
         var settings = new UplinkSettings([$"/{name}"], Address.ToString()) { Seed = Fleet.SeedHost };

@@ -16,7 +16,7 @@ internal sealed class Pager(Fleet fleet, Random dice) : IChannel
 
     public string Where => "whoever is on call";
 
-    public Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         var answer = new TaskCompletionSource<Delivery>();
         var luck = _failed ? Luck.Taken : (Luck)dice.Next(8);

@@ -36,7 +36,7 @@ internal sealed class SeedProgram : IEnd
         Cluster = new ClusterTable(fleet, this);
         var dice = new Random(fleet.Plan.Number ^ StableHash.Of(_prefix));
         var incarnation = (ulong)dice.NextInt64(1, long.MaxValue);
-        var facts = new SeedFacts(Host, Address.ToString(), "simulated", Machine.GetUtcNow().ToUnixTimeMilliseconds(), incarnation);
+        var facts = new SeedIdentity(Host, Address.ToString(), "simulated", Machine.GetUtcNow().ToUnixTimeMilliseconds(), incarnation);
         var (toNodes, toMembership, toChecks, clock) = (To(SeedPaths.Nodes), To(SeedPaths.Membership), To(SeedPaths.Checks), Machine);
         var projection = Start(SeedPaths.Fleet, Props.Create(() => new FleetProjection(facts, toMembership, clock, null)));
         var alerts = StartAlerts(incarnation, projection, dice);
@@ -44,7 +44,7 @@ internal sealed class SeedProgram : IEnd
         var cluster = Cluster;
         var world = new MembershipDependencies(
             toNodes,
-            new TwoReceivers(projection, new TwoReceivers(alerts, toChecks)),
+            new Broadcast(projection, new Broadcast(alerts, toChecks)),
             evidence,
             cluster.Down,
             Props.Create(() => new Listener(cluster)),
@@ -60,7 +60,7 @@ internal sealed class SeedProgram : IEnd
         var nodesSettings = new NodesSettings(Host, incarnation) { KeepRaw = TimeSpan.FromDays(3650), SnapshotEvery = 7 };
         Nodes = Start(SeedPaths.Nodes, Props.Create(() => new NodeRegistry(nodesSettings, nodesNeeds)));
         Action<string?> outcome = _ => { };
-        _membership = Start(SeedPaths.Membership, Props.Create(() => new MembershipSupervisor(settings, world, outcome)));
+        _membership = Start(SeedPaths.Membership, Props.Create(() => new MembershipActor(settings, world, outcome)));
         var checks = new ChecksDependencies(
             toMembership,
             toNodes,
@@ -69,7 +69,7 @@ internal sealed class SeedProgram : IEnd
             new ChecksFile(Path.Combine(AppContext.BaseDirectory, "checks.conf"), _ => null),
             clock);
         var checksSettings = new ChecksSettings(Host, incarnation, "") { Pace = new() { SnapshotEvery = 20 } };
-        Start(SeedPaths.Checks, Props.Create(() => new ChecksSupervisor(checksSettings, checks)));
+        Start(SeedPaths.Checks, Props.Create(() => new ChecksActor(checksSettings, checks)));
         Start("onlooker", Props.Create(() => new Onlooker(fleet, life, projection)));
         fleet.Time.Every(TimeSpan.FromSeconds(1), () =>
         {
@@ -103,12 +103,12 @@ internal sealed class SeedProgram : IEnd
             return;
         }
 
-        _membership.Tell(new LinkNews(address, open, why), ActorRefs.NoSender);
+        _membership.Tell(new LinkStateChanged(address, open, why), ActorRefs.NoSender);
     }
 
     private IActorRef StartAlerts(ulong incarnation, IActorRef projection, Random dice)
     {
-        var queue = new NotificationQueue(RetryPlan.Default);
+        var queue = new NotificationQueue(RetryPolicy.Default);
         var needs = new NotificationSenderDependencies(
             To(SeedPaths.Alerts), new ChannelDependencies(Machine, _ => null), new Random(dice.Next()));
         var pages = Start(SeedPaths.Notifications, Props.Create(() => new NotificationSender(queue, needs)));
@@ -122,8 +122,8 @@ internal sealed class SeedProgram : IEnd
             () => double.NaN,
             Machine);
         var settings = new AlertSettings(incarnation);
-        var unwritten = new UnwrittenEvents(settings.Pace.MostUnwritten);
-        return Start(SeedPaths.Alerts, Props.Create(() => new AlertSupervisor(settings, world, unwritten)));
+        var unwritten = new PendingEvents(settings.Pace.MostUnwritten);
+        return Start(SeedPaths.Alerts, Props.Create(() => new AlertsActor(settings, world, unwritten)));
     }
 
     private IActorRef Start(string name, Props props) => _fleet.System.Start(Machine, props, _prefix + name);

@@ -23,7 +23,7 @@ internal sealed class ClusterTable(Fleet fleet, SeedProgram seed)
         _tell = tell;
         foreach (var (address, member) in _members)
         {
-            tell(new MemberNews(address, member.Status, IsSeed: false));
+            tell(new MemberStatusChanged(address, member.Status, IsSeed: false));
         }
     }
 
@@ -62,7 +62,7 @@ internal sealed class ClusterTable(Fleet fleet, SeedProgram seed)
             seed.Machine.After(LeaderActs, () =>
             {
                 _members.Remove(address);
-                _tell?.Invoke(new MemberNews(address, MemberStatus.Removed, IsSeed: false));
+                _tell?.Invoke(new MemberStatusChanged(address, MemberStatus.Removed, IsSeed: false));
             });
         }
     }
@@ -78,7 +78,7 @@ internal sealed class ClusterTable(Fleet fleet, SeedProgram seed)
             if (isUnreachable != member.IsUnreachable)
             {
                 member.IsUnreachable = isUnreachable;
-                _tell?.Invoke(new ReachabilityNews(address, IsReachable: !isUnreachable));
+                _tell?.Invoke(new ReachabilityChanged(address, IsReachable: !isUnreachable));
             }
         }
 
@@ -96,7 +96,7 @@ internal sealed class ClusterTable(Fleet fleet, SeedProgram seed)
         if (member.Status != MemberStatus.Down)
         {
             member.Status = status;
-            _tell?.Invoke(new MemberNews(member.System.Address, status, IsSeed: false));
+            _tell?.Invoke(new MemberStatusChanged(member.System.Address, status, IsSeed: false));
         }
     }
 

@@ -136,7 +136,7 @@ public sealed class ArgumentTests
     public void A_time_is_read_as_people_write_it(string text, string expected)
     {
         var zone = TimeZoneInfo.CreateCustomTimeZone("plus one", TimeSpan.FromHours(1), "plus one", "plus one");
-        Assert.True(Moments.TryParse(text, new FixedTime(DateTimeOffset.Parse("2026-11-21T20:15:03Z"), zone), out var value));
+        Assert.True(TimeParser.TryParse(text, new FixedTime(DateTimeOffset.Parse("2026-11-21T20:15:03Z"), zone), out var value));
         Assert.Equal(DateTimeOffset.Parse(expected), value);
     }
 
@@ -151,7 +151,7 @@ public sealed class ArgumentTests
         string text, string now, string zone, string expected)
     {
         var time = new FixedTime(DateTimeOffset.Parse(now), TimeZoneInfo.FindSystemTimeZoneById(zone));
-        Assert.True(Moments.TryParse(text, time, out var value));
+        Assert.True(TimeParser.TryParse(text, time, out var value));
         Assert.Equal(DateTimeOffset.Parse(expected), value);
     }
 
@@ -161,7 +161,7 @@ public sealed class ArgumentTests
     [InlineData("2018-11-04", "America/Sao_Paulo", "2018-11-04T03:00:00Z")] // clocks went from 00:00 to 01:00
     [InlineData("2026-11-01", "America/Havana", "2026-11-01T04:00:00Z")] // 00:00 comes twice
     public void A_day_begins_at_midnight_by_the_clock_on_the_wall(string day, string zone, string expected) =>
-        Assert.Equal(DateTimeOffset.Parse(expected), Moments.BeginOf(DateOnly.Parse(day), TimeZoneInfo.FindSystemTimeZoneById(zone)));
+        Assert.Equal(DateTimeOffset.Parse(expected), TimeParser.BeginOf(DateOnly.Parse(day), TimeZoneInfo.FindSystemTimeZoneById(zone)));
 
     [Theory]
     [InlineData("")]
@@ -170,7 +170,7 @@ public sealed class ArgumentTests
     [InlineData("25:00")]
     [InlineData("1234567")]
     public void What_is_no_time_is_refused(string text) =>
-        Assert.False(Moments.TryParse(text, new FixedTime(DateTimeOffset.UnixEpoch), out _));
+        Assert.False(TimeParser.TryParse(text, new FixedTime(DateTimeOffset.UnixEpoch), out _));
 
     [Theory]
     [InlineData("plain \\ text", "plain \\ text")]
@@ -179,8 +179,8 @@ public sealed class ArgumentTests
     [InlineData("\u001b[2J", "\\u001b[2J")]
     [InlineData("\u009b1m\u202e\u2028", "\\u009b1m\\u202e\\u2028")]
     public void Text_from_outside_can_not_command_a_terminal(string text, string expected) =>
-        Assert.Equal(expected, Printable.Escape(text));
+        Assert.Equal(expected, ControlCharEscaper.Escape(text));
 
     [Fact]
-    public void Half_a_character_is_escaped() => Assert.Equal("\\ud800x", Printable.Escape("\ud800x"));
+    public void Half_a_character_is_escaped() => Assert.Equal("\\ud800x", ControlCharEscaper.Escape("\ud800x"));
 }

@@ -53,7 +53,7 @@ public sealed class FailedStartTests : IDisposable
 
     private static async Task<string> RefusalAsync(Config config)
     {
-        var starting = OwnThread.Run(() => MonitorSystem.Start(config, null));
+        var starting = DedicatedThread.Run(() => MonitorSystem.Start(config, null));
         return (await Assert.ThrowsAsync<UserError>(() => starting.WaitAsync(TimeSpan.FromMinutes(1)))).Message;
     }
 }

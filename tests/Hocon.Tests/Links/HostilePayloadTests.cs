@@ -46,7 +46,7 @@ public sealed class HostilePayloadTests(AkkaTalk talk) : IClassFixture<AkkaTalk>
                 AssertAllowed(payload, s_seed, toSeed: true);
             }
 
-            if (PayloadDoor.MayRelay(payload, s_agent, s_seed))
+            if (InboundMessageFilter.MayRelay(payload, s_agent, s_seed))
             {
                 relayed++;
                 AssertAllowed(payload, s_seed, toSeed: false);
@@ -180,7 +180,7 @@ public sealed class HostilePayloadTests(AkkaTalk talk) : IClassFixture<AkkaTalk>
         return Encoding.Latin1.GetBytes(Encoding.Latin1.GetString(payload.Span).Replace(from, to, StringComparison.Ordinal));
     }
 
-    private PayloadDoor Door() => new(
-        new PeerCard(AkkaTalk.Agent, PeerRoles.Agent, "id-1", "01", null), s_agent, s_seed, ((ExtendedActorSystem)_system).Serialization,
+    private InboundMessageFilter Door() => new(
+        new PeerIdentity(AkkaTalk.Agent, PeerRoles.Agent, "id-1", "01", null), s_agent, s_seed, ((ExtendedActorSystem)_system).Serialization,
         (_, _, _) => null);
 }

@@ -22,7 +22,7 @@ public abstract class LinkTrustTests(LinkSecurity dialler) : IDisposable
     private readonly TestCertificates _ours = new();
     private readonly TestCertificates _theirs = new();
     private readonly TaskCompletionSource<string> _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<PeerCard> _welcomed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<PeerIdentity> _welcomed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<LinkListener> _listeners = [];
 
     public void Dispose()
@@ -136,7 +136,7 @@ public abstract class LinkTrustTests(LinkSecurity dialler) : IDisposable
     private static LinkSettings Settings(CertificateFiles files, string host = "127.0.0.1", TimeSpan? patience = null) =>
         new(host, 0, "", true, files, 1 << 20, TimeSpan.FromSeconds(1), patience ?? s_patience);
 
-    private async Task<(LinkStream Stream, PeerCard Peer, LinkAddress Address, FrameReader Reader)> DialAsync(
+    private async Task<(LinkStream Stream, PeerIdentity Peer, LinkAddress Address, FrameReader Reader)> DialAsync(
         HostPort seed, CertificateFiles files, TimeSpan? patience = null) =>
         await new LinkDialler(Settings(files, patience: patience), () => DateTimeOffset.UtcNow).DialAsync(
             LinkTls.Load(files, dialler), new LinkAddress("web-1", 2), seed, CancellationToken.None);

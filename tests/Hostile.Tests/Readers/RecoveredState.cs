@@ -32,12 +32,12 @@ internal sealed class RecoveredState : IHostileInput
                 restored.ToSnapshot();
                 break;
             case MembershipSnapshot snapshot:
-                var book = new MembershipBook();
+                var book = new MembershipState();
                 book.Load(snapshot);
                 book.ToSnapshot(0);
                 break;
             case IMessage e and (StateChanged or NodeRegistered or ClaimRefused or SeedWatched or MaintenanceSet or NodeForgotten):
-                new MembershipBook().Apply(e);
+                new MembershipState().Apply(e);
                 break;
             default:
                 break;

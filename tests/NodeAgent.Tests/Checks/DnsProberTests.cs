@@ -35,7 +35,7 @@ public sealed class DnsProberTests
         using var server = new NameServer();
         await Look(server, "web.test", d => d.Type = "HOST")
             .IsNotDoneAsync("\"HOST\" is no type of DNS records; it must be one as A, AAAA, CNAME, MX, TXT");
-        var rights = new CheckRights(Reach.Parse(["other.test"], out _), new Dictionary<string, string>());
+        var rights = new CheckRights(EgressPolicy.Parse(["other.test"], out _), new Dictionary<string, string>());
         await Looks.LookAsync(Looks.Task(CheckKind.Dns, "web.test"), rights)
             .IsNotDoneAsync("monitor.agent.checks of this machine does not allow web.test");
     }

@@ -118,7 +118,7 @@ public sealed class LocalProberTests
 
         await Looks.LookAsync(peer, new CheckRights(null, new Dictionary<string, string>()))
             .IsNotDoneAsync("monitor.agent.checks is off on this machine");
-        var elsewhere = new CheckRights(Reach.Parse(["10.0.0.0/8"], out _), new Dictionary<string, string>());
+        var elsewhere = new CheckRights(EgressPolicy.Parse(["10.0.0.0/8"], out _), new Dictionary<string, string>());
         await Looks.LookAsync(peer, elsewhere).IsNotDoneAsync("monitor.agent.checks of this machine does not allow 127.0.0.1");
     }
 
@@ -137,5 +137,5 @@ public sealed class LocalProberTests
         }
     }
 
-    private static CheckRights Rights(string command) => new(Reach.Any, new Dictionary<string, string> { ["own"] = command });
+    private static CheckRights Rights(string command) => new(EgressPolicy.Any, new Dictionary<string, string> { ["own"] = command });
 }

@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Tests.Checks;
 /// <summary>Looks as an agent would, with names that only the test knows.</summary>
 internal static class Looks
 {
-    private static readonly CheckRights Anything = new(Reach.Any, new Dictionary<string, string>());
+    private static readonly CheckRights Anything = new(EgressPolicy.Any, new Dictionary<string, string>());
 
     public static CheckTask Task(CheckKind kind, string target, Action<CheckTask>? change = null)
     {
@@ -27,7 +27,7 @@ internal static class Looks
     public static Prober Prober(CheckRights? rights = null, Func<string, IPAddress[]>? names = null, params string[] authorities) => new(
         rights ?? Anything,
         new NameLookup(names ?? (_ => [IPAddress.Loopback])),
-        new Authorities(authorities),
+        new TrustedRoots(authorities),
         new LinuxMachine("", TimeProvider.System),
         TimeProvider.System);
 

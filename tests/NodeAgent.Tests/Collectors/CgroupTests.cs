@@ -10,7 +10,7 @@ public sealed class CgroupTests : IDisposable
     private const string B = "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb";
 
     private readonly KernelTree _tree = new();
-    private readonly List<ContainerFacts> _engine = [];
+    private readonly List<ContainerInfo> _engine = [];
     private readonly TestClock _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(1_000_000_000));
     private readonly ContainerNames _names;
     private int _asked;

@@ -116,7 +116,7 @@ public sealed class CustomBudgetTests : IDisposable
         }
 
         Send("last 1");
-        OwnSource? kept = null;
+        CustomMetricSource? kept = null;
         Assert.True(SpinWait.SpinUntil(
             () => (kept = socket.TakeNews()?.Single())?.Values.Any(v => v.Metric.Name == "last") ?? false, TimeSpan.FromSeconds(30)));
         Assert.InRange(SeriesSize.Of(kept!).Bytes, 1_000_000, SeriesBudget.Max.Bytes);
@@ -126,7 +126,7 @@ public sealed class CustomBudgetTests : IDisposable
     [Fact]
     public void Senders_share_what_files_leave_and_keep_a_reserve()
     {
-        OwnSource[] senders = [Parse(Series("flood", 5000)), Parse(Series("few", 10))];
+        CustomMetricSource[] senders = [Parse(Series("flood", 5000)), Parse(Series("few", 10))];
         Assert.Equal([3500, 1490, 10], SeriesBudget.Fit([Parse(Series("file", 3500))], senders).Select(s => s.Values.Length));
         Assert.Equal([4000, 990, 10], SeriesBudget.Fit([Parse(Series("file", 5000))], senders).Select(s => s.Values.Length));
     }

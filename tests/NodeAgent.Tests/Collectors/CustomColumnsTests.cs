@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
 public sealed class CustomColumnsTests
 {
-    private readonly OwnColumns _columns = new();
+    private readonly CustomMetricColumns _columns = new();
 
     [Fact]
     public void Labels_that_change_all_the_time_do_not_make_a_set_of_columns_each_minute()

@@ -18,7 +18,7 @@ internal sealed class CustomMetricsRig : IDisposable
 
     public TimeProvider Time { get; set; } = TimeProvider.System;
 
-    public static OwnSource Parse(string text, string name = "test") => OpenMetricsText.Read(name, Encoding.UTF8.GetBytes(text));
+    public static CustomMetricSource Parse(string text, string name = "test") => OpenMetricsText.Read(name, Encoding.UTF8.GetBytes(text));
 
     /// <summary>Lines with one series each, numbered from <paramref name="first"/>.</summary>
     public static string Series(string name, int count, int first = 0, int labelLength = 1) =>
@@ -52,16 +52,16 @@ internal sealed class CustomMetricsRig : IDisposable
         Assert.True(arrived, $"{name} is {actual}, failed: {string.Join(", ", set.Failed)}");
     }
 
-    public OwnMetricsCollector Collector(
+    public CustomMetricsCollector Collector(
         string? socket = null, string[]? folders = null, string[]? textfiles = null, ILocalPrograms? programs = null)
     {
         programs ??= new LinuxPrograms(Tree.Root);
-        return new OwnMetricsCollector(new MetricFolders(folders ?? ["/metrics"], textfiles ?? [], programs, Time), socket, programs, Time);
+        return new CustomMetricsCollector(new MetricFolders(folders ?? ["/metrics"], textfiles ?? [], programs, Time), socket, programs, Time);
     }
 
     public CollectorSet Set(string? socket = null) => Set(Collector(socket));
 
-    public CollectorSet Set(OwnMetricsCollector collector) => new([collector], Time, Log.Add);
+    public CollectorSet Set(CustomMetricsCollector collector) => new([collector], Time, Log.Add);
 
     /// <summary>A set after its first tick, which has the first result of every file and program.</summary>
     public async Task<CollectorSet> LoadAsync(string[]? folders = null, string[]? textfiles = null)

@@ -7,7 +7,7 @@ public sealed class FilesystemCollectorTests
     {
         using var answers = new ManualResetEventSlim();
         var asked = 0;
-        var slow = new SlowReading<FileSystemSize?>(
+        var slow = new BackgroundRead<FileSystemSize?>(
             "test",
             () =>
             {

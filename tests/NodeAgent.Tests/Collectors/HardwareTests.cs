@@ -260,7 +260,7 @@ public sealed class HardwareTests
     [Fact]
     public void A_reading_that_fails_on_its_thread_turns_the_collector_off_and_not_the_agent()
     {
-        var slow = new SlowReading<string>("test", () => throw new InvalidOperationException("broken"), readEvery: 1, goodFor: 10);
+        var slow = new BackgroundRead<string>("test", () => throw new InvalidOperationException("broken"), readEvery: 1, goodFor: 10);
         var tick = 0;
         var error = Assert.Throws<IOException>(() => SpinWait.SpinUntil(() => slow.Newest(tick++) is not null, TimeSpan.FromSeconds(20)));
         Assert.Equal("broken", error.Message);

@@ -79,14 +79,14 @@ public sealed class JobTests : IDisposable
     public void Runs_are_known_after_a_restart()
     {
         var file = Path.Combine(_folder, "jobs");
-        var book = new JobBook(file, _clock, _log.Add);
+        var book = new JobRegistry(file, _clock, _log.Add);
         Assert.Null(book.Report("backup", started: true, 0, 0, ""));
         _clock.Advance(TimeSpan.FromMinutes(5));
         Assert.Null(book.Report("backup", started: false, 3, 0, "no space\u001b[2J"));
         Assert.Equal(("no space\uFFFD[2J", 300_000L), (book.All.Single().Last!.Output, book.All.Single().Last!.DurationMs));
 
         File.AppendAllText(file, "half a li");
-        var job = new JobBook(file, _clock, _log.Add).All.Single();
+        var job = new JobRegistry(file, _clock, _log.Add).All.Single();
         Assert.Equal(("backup", 3, 300_000L), (job.Name, job.Last!.ExitCode, job.Last.DurationMs));
         Assert.Empty(_log);
     }
@@ -96,12 +96,12 @@ public sealed class JobTests : IDisposable
     [InlineData("a\tb")]
     [InlineData("a\nb")]
     public void A_name_that_makes_no_sense_is_refused(string name) =>
-        Assert.Equal("the name of a job has 1 to 100 letters", new JobBook(null, _clock, _log.Add).Report(name, true, 0, 0, ""));
+        Assert.Equal("the name of a job has 1 to 100 letters", new JobRegistry(null, _clock, _log.Add).Report(name, true, 0, 0, ""));
 
     [Fact]
     public void A_machine_has_a_limited_number_of_jobs()
     {
-        var book = new JobBook(null, _clock, _log.Add);
+        var book = new JobRegistry(null, _clock, _log.Add);
         Assert.All(Enumerable.Range(0, 200), n => Assert.Null(book.Report($"job-{n}", true, 0, 0, "")));
         Assert.Equal("this machine has 200 jobs already", book.Report("one more", true, 0, 0, ""));
         Assert.Null(book.Report("job-7", false, 0, 0, ""));
@@ -113,7 +113,7 @@ public sealed class JobTests : IDisposable
         var path = Path.Combine(_folder, "socket");
         var reports = new JobReports(new LinuxPrograms(""), path);
         Assert.False(reports.Report("backup", 0, null, ""));
-        var book = new JobBook(null, _clock, _log.Add);
+        var book = new JobRegistry(null, _clock, _log.Add);
         using var socket = reports.Listen(book, _log.Add);
         Assert.NotNull(socket);
         Assert.Null(reports.Listen(book, _log.Add));
@@ -136,7 +136,7 @@ public sealed class JobTests : IDisposable
     [Fact]
     public void Each_source_has_its_own_limit_and_fault()
     {
-        var book = new JobBook(null, _clock, _log.Add);
+        var book = new JobRegistry(null, _clock, _log.Add);
         Assert.All(Enumerable.Range(0, 200), n => Assert.Null(book.Report($"job-{n}", true, 0, 0, "")));
         book.Report("nightly", false, 1, 1, "");
         Assert.Null(book.Report("remote", false, 1, 1, "", JobSource.Api));
@@ -153,7 +153,7 @@ public sealed class JobTests : IDisposable
     [Fact]
     public void Jobs_expire_on_a_machine_without_systemd()
     {
-        var book = new JobBook(null, _clock, _log.Add);
+        var book = new JobRegistry(null, _clock, _log.Add);
         book.Report("backup", false, 0, 1, "");
         _clock.Advance(TimeSpan.FromDays(91));
         Assert.Empty(book.All);
@@ -165,9 +165,9 @@ public sealed class JobTests : IDisposable
     public void A_negative_exit_code_is_a_failure_and_survives_a_restart(int code, long value)
     {
         var file = Path.Combine(_folder, "jobs");
-        new JobBook(file, _clock, _log.Add).Report("backup", false, code, 1, "");
+        new JobRegistry(file, _clock, _log.Add).Report("backup", false, code, 1, "");
 
-        var collector = new JobCollector(new JobBook(file, _clock, _log.Add), _clock);
+        var collector = new JobCollector(new JobRegistry(file, _clock, _log.Add), _clock);
         collector.Read(default);
         var values = new long[4];
         collector.Write(values);
@@ -178,9 +178,9 @@ public sealed class JobTests : IDisposable
     public void A_timer_that_was_removed_while_the_agent_was_down_is_forgotten()
     {
         var file = Path.Combine(_folder, "jobs");
-        new JobBook(file, _clock, _log.Add).SetTimers(new Dictionary<string, TimerStatus> { ["old"] = new(0, 0, new(Day(0), Day(0), 1)) });
+        new JobRegistry(file, _clock, _log.Add).SetTimers(new Dictionary<string, TimerStatus> { ["old"] = new(0, 0, new(Day(0), Day(0), 1)) });
 
-        var book = new JobBook(file, _clock, _log.Add);
+        var book = new JobRegistry(file, _clock, _log.Add);
         Assert.True(book.All.Single().IsFailed);
         book.SetTimers(new Dictionary<string, TimerStatus>());
         Assert.Empty(book.All);
@@ -191,7 +191,7 @@ public sealed class JobTests : IDisposable
     [InlineData(30)]
     public void A_step_of_the_clock_hides_no_failure_and_does_not_change_when_a_job_is_late(int days)
     {
-        var book = new JobBook(null, _clock, _log.Add);
+        var book = new JobRegistry(null, _clock, _log.Add);
         for (var day = 0; day < 5; day++)
         {
             _clock.Advance(TimeSpan.FromDays(1));
@@ -234,7 +234,7 @@ public sealed class JobTests : IDisposable
     [Fact]
     public void Credentials_are_removed_from_reports_of_other_programs()
     {
-        var book = new JobBook(null, _clock, _log.Add);
+        var book = new JobRegistry(null, _clock, _log.Add);
         book.Report("dump", false, 1, 1, "postgres://app:Swordfish@db", JobSource.Api);
         Assert.Equal("postgres://***@db", book.All.Single().Last!.Output);
     }

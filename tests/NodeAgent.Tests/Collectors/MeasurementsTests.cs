@@ -46,7 +46,7 @@ public sealed class MeasurementsTests : IDisposable
     public void The_manual_has_the_cost_of_every_source()
     {
         var text = File.ReadAllText(s_document);
-        ICollector[] others = [Own(), new JobCollector(new JobBook(null, TimeProvider.System, _ => { }), TimeProvider.System)];
+        ICollector[] others = [Own(), new JobCollector(new JobRegistry(null, TimeProvider.System, _ => { }), TimeProvider.System)];
         var all = CollectorCatalog.All(new LinuxMachine(_machine.Root, TimeProvider.System), others: others);
         var windows = new WindowsMachine(new RecordedWindows(), Programs, TimeProvider.System).Collectors(new WatchedCommands());
         Assert.All(all.Concat(windows), c => Assert.Contains($"| `{c.Name}` |", text, StringComparison.Ordinal));
@@ -66,7 +66,7 @@ public sealed class MeasurementsTests : IDisposable
         static string Quoted(IEnumerable<string> words) => string.Join(", ", words.Select(w => $"`{w}`"));
     }
 
-    private OwnMetricsCollector Own() =>
+    private CustomMetricsCollector Own() =>
         new(new MetricFolders([], [], Programs, TimeProvider.System), null, Programs, TimeProvider.System);
 
     private IEnumerable<(MetricDescriptor Metric, string Source)> Measured()

@@ -10,7 +10,7 @@ namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 /// </summary>
 internal sealed class RecordedWindows : IWindows
 {
-    private readonly Dictionary<WindowsQuestion, byte[]> _answers = [];
+    private readonly Dictionary<WindowsInfoClass, byte[]> _answers = [];
 
     public TimeSpan Uptime { get; set; } = TimeSpan.FromHours(1);
 
@@ -26,7 +26,7 @@ internal sealed class RecordedWindows : IWindows
     /// <summary>Values by <c>KEY\NAME</c>.</summary>
     public Dictionary<string, string> Values { get; } = [];
 
-    public RecordedWindows With(WindowsQuestion question, byte[] answer)
+    public RecordedWindows With(WindowsInfoClass question, byte[] answer)
     {
         _answers[question] = answer;
         return this;
@@ -48,21 +48,21 @@ internal sealed class RecordedWindows : IWindows
         return bytes;
     }
 
-    public WindowsAnswer Ask(WindowsQuestion question, ref byte[] buffer)
+    public WindowsInfoBuffer Ask(WindowsInfoClass question, ref byte[] buffer)
     {
         if (_answers.TryGetValue(question, out var made))
         {
-            return new WindowsAnswer(made, 0);
+            return new WindowsInfoBuffer(made, 0);
         }
 
         var file = Path.Combine(AppContext.BaseDirectory, "Fixtures", "wine-8", question.ToString().ToLowerInvariant());
         buffer = File.Exists(file) ? File.ReadAllBytes(file) : new byte[sizeof(long)];
-        return new WindowsAnswer(buffer.AsSpan(sizeof(long)), MemoryMarshal.Read<long>(buffer));
+        return new WindowsInfoBuffer(buffer.AsSpan(sizeof(long)), MemoryMarshal.Read<long>(buffer));
     }
 
-    public WindowsAnswer AskDisk(int number, ref byte[] buffer) =>
+    public WindowsInfoBuffer AskDisk(int number, ref byte[] buffer) =>
         !Disks.TryGetValue(number, out var disk) ? default
-            : disk.Length > 0 ? new WindowsAnswer(disk, 0)
+            : disk.Length > 0 ? new WindowsInfoBuffer(disk, 0)
             : throw new IOException("its counters are off");
 
     public IReadOnlyList<Volume> Volumes() => [.. Mounted];

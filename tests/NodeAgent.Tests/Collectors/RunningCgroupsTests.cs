@@ -38,7 +38,7 @@ public sealed class RunningCgroupsTests : IDisposable
     public async Task A_list_over_the_limit_has_the_true_total_and_keeps_failed_containers()
     {
         var list = await ListAsync(
-            [.. Enumerable.Range(0, 1500).Select(n => new ContainerFacts("docker", $"{n:x12}", $"build-{n}", "ci", "exited (0)", "")),
+            [.. Enumerable.Range(0, 1500).Select(n => new ContainerInfo("docker", $"{n:x12}", $"build-{n}", "ci", "exited (0)", "")),
                 new("docker", Id, "shop", "shop", "restarting", "")]);
         Assert.Equal((1501, 1000), (list.Total, list.Workloads.Count));
         Assert.Contains(list.Workloads, w => w.Name == "shop");
@@ -52,7 +52,7 @@ public sealed class RunningCgroupsTests : IDisposable
         Assert.Equal(["db ended", "web running"], list.Workloads.Select(w => $"{w.Name} {w.State}").Order());
     }
 
-    private async Task<WorkloadList> ListAsync(ContainerFacts[] containers)
+    private async Task<WorkloadList> ListAsync(ContainerInfo[] containers)
     {
         var engines = new EnginePoller(_tree.Root, _clock, _ => Task.FromResult(new EngineReport(containers)));
         engines.Refresh(TimeSpan.Zero);
@@ -69,7 +69,7 @@ public sealed class RunningCgroupsTests : IDisposable
 
     private WorkloadList Look(EnginePoller engines, bool units)
     {
-        var jobs = new JobBook(null, _clock, _ => { });
+        var jobs = new JobRegistry(null, _clock, _ => { });
         using var systemd = new SystemdWatch(new SystemdBus(_tree.Root, _clock), jobs, _clock);
         return (WorkloadList)new RunningCgroups(_tree.Root, new ContainerNames(_tree.Root, engines), systemd, units).Look(_clock);
     }

@@ -43,7 +43,7 @@ public sealed class SystemdBusTests : IDisposable
             using var setup = Start("nsenter", "--target", init, "--all", "sh", "-ec", Units);
             Assert.Equal(0, (await setup.Exited.WaitAsync(Timeout)).Code);
 
-            var jobs = new JobBook(null, TimeProvider.System, Assert.Fail);
+            var jobs = new JobRegistry(null, TimeProvider.System, Assert.Fail);
             using var watch = new SystemdWatch(new SystemdBus($"/proc/{init}/root", TimeProvider.System), jobs, TimeProvider.System);
             watch.Watch(["store.service", "crash.service", "template@.service"]);
             string[] expected = ["allowed good", "blocked failed (1)", "pre failed (1)", "skipped good", "stopped stopped"];

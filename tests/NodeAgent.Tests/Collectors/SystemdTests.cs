@@ -12,7 +12,7 @@ public sealed class SystemdTests : IDisposable
     private readonly TestClock _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(Boot));
     private readonly FakeSystemd _systemd = new();
     private readonly WatchedCommands _watched = new();
-    private readonly JobBook _book;
+    private readonly JobRegistry _book;
     private readonly SystemdWatch _watch;
     private readonly UnitCollector _units;
     private readonly JobCollector _jobs;
@@ -20,7 +20,7 @@ public sealed class SystemdTests : IDisposable
 
     public SystemdTests()
     {
-        _book = new JobBook(null, _clock, Assert.Fail);
+        _book = new JobRegistry(null, _clock, Assert.Fail);
         _watch = new SystemdWatch(_systemd, _book, _clock);
         _units = new UnitCollector("systemd", _watch, _watched);
         _jobs = new JobCollector(_book, _clock);

@@ -62,7 +62,7 @@ public sealed class WindowsCallsTests
         {
             Marshal.WriteInt32(NativeLibrary.GetExport(s_library.Value, "cores"), cores);
             byte[] buffer = [];
-            Assert.Equal(48 * cores, new WindowsCalls().Ask(WindowsQuestion.Processors, ref buffer).Bytes.Length);
+            Assert.Equal(48 * cores, new WindowsCalls().Ask(WindowsInfoClass.Processors, ref buffer).Bytes.Length);
             Assert.InRange(buffer.Length, 0, 32 * 1024);
         }
     }
@@ -72,7 +72,7 @@ public sealed class WindowsCallsTests
     {
         _ = s_library.Value;
         byte[] buffer = [];
-        var error = Assert.Throws<IOException>(() => new WindowsCalls().Ask(WindowsQuestion.Processes, ref buffer).Address);
+        var error = Assert.Throws<IOException>(() => new WindowsCalls().Ask(WindowsInfoClass.Processes, ref buffer).Address);
         Assert.Contains("64 MiB", error.Message, StringComparison.Ordinal);
     }
 
@@ -81,7 +81,7 @@ public sealed class WindowsCallsTests
     {
         _ = s_library.Value;
         byte[] buffer = [];
-        var services = ServiceWatch.Parse(new WindowsCalls().Ask(WindowsQuestion.Services, ref buffer));
+        var services = ServiceWatch.Parse(new WindowsCalls().Ask(WindowsInfoClass.Services, ref buffer));
         Assert.Equal(Enumerable.Range(0, 9000).Select(n => $"service{n}"), services.Select(s => s.Name));
     }
 

@@ -15,9 +15,9 @@ public sealed class WindowsTests
         using var cpu = new ProcessorCollector(_windows);
 
         // Idle, kernel, user, deferred calls, interrupts.
-        _windows.With(WindowsQuestion.Processors, [.. Core(0, 0, 0, 0, 0), .. Core(0, 0, 0, 0, 0)]);
+        _windows.With(WindowsInfoClass.Processors, [.. Core(0, 0, 0, 0, 0), .. Core(0, 0, 0, 0, 0)]);
         cpu.Read(default);
-        _windows.With(WindowsQuestion.Processors, [.. Core(60, 80, 20, 5, 5), .. Core(100, 100, 0, 0, 0)]);
+        _windows.With(WindowsInfoClass.Processors, [.. Core(60, 80, 20, 5, 5), .. Core(100, 100, 0, 0, 0)]);
         Assert.Equal(
             [
                 ("system.cpu.utilization{state=user}", 1000), ("system.cpu.utilization{state=system}", 500),
@@ -59,7 +59,7 @@ public sealed class WindowsTests
             cards[8 + (i * row) + 1216] = 9;
         }
 
-        var network = Fixture.Collect(new InterfaceCollector(_windows.With(WindowsQuestion.Interfaces, cards)));
+        var network = Fixture.Collect(new InterfaceCollector(_windows.With(WindowsInfoClass.Interfaces, cards)));
         Assert.Equal(9, network["system.network.packets{device=E,direction=receive}"]);
         Assert.Equal(SystemColumns.OfNetwork, network.Count);
     }
@@ -68,17 +68,17 @@ public sealed class WindowsTests
     public void Counters_of_paging_go_on_when_their_32_bits_are_full()
     {
         using var paging = new PagingCollector(_windows);
-        _windows.With(WindowsQuestion.PageFiles, [.. PageFile(24, 100, 25), .. PageFile(0, 300, 75)]);
-        _windows.With(WindowsQuestion.Performance, Counters(uint.MaxValue, 10, 100));
+        _windows.With(WindowsInfoClass.PageFiles, [.. PageFile(24, 100, 25), .. PageFile(0, 300, 75)]);
+        _windows.With(WindowsInfoClass.Performance, Counters(uint.MaxValue, 10, 100));
         paging.Read(default);
-        _windows.With(WindowsQuestion.Performance, Counters(4, 20, 150));
+        _windows.With(WindowsInfoClass.Performance, Counters(4, 20, 150));
         var values = Read(paging);
         Assert.Equal(
             [100L * Environment.SystemPageSize, 300L * Environment.SystemPageSize, 2500, uint.MaxValue + 5L, 20, 130],
             values.Select(v => v.Value));
 
         // Without a page file there is nothing to be full.
-        _windows.With(WindowsQuestion.PageFiles, []);
+        _windows.With(WindowsInfoClass.PageFiles, []);
         Assert.All(Read(paging).Take(3), v => Assert.Equal(MetricValue.Missing, v.Value));
 
         static byte[] PageFile(int next, int size, int used) => RecordedWindows.Bytes(24, (0, next), (4, size), (8, used));
@@ -149,7 +149,7 @@ public sealed class WindowsTests
 
         void Look(long created, long cpu)
         {
-            _windows.With(WindowsQuestion.Processes, RecordedWindows.Bytes(256, (32, created), (40, cpu), (80, 4)));
+            _windows.With(WindowsInfoClass.Processes, RecordedWindows.Bytes(256, (32, created), (40, cpu), (80, 4)));
             processes.Look();
         }
     }

@@ -137,11 +137,11 @@ public sealed class HelperTests : IDisposable
         return (agent, helper);
     }
 
-    private HelperDoor Door(params string[] allowed) =>
+    private HelperServer Door(params string[] allowed) =>
         new(() => new HelperConfig(allowed, _root, () => NodeAgent.Helper.Actions.ActionRights.None), TimeProvider.System, _ => { });
 
     /// <summary>Asks as the agent does, and answers as systemd lets the helper do.</summary>
-    private async Task<ContainerFacts[]> AskForContainers(params string[] allowed)
+    private async Task<ContainerInfo[]> AskForContainers(params string[] allowed)
     {
         Directory.CreateDirectory($"{_root}/run");
         using var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);

@@ -22,7 +22,7 @@ public sealed class MachineTasksTests : IDisposable
             """);
         Assert.Equal(
             [new("sda", false, 91, 9), new("sdb", null, null, null), new("0 megaraid,8", true, null, 260), new("nvme0", true, 0, 0)],
-            (await Run(DisksTask.RunAsync)).Select(DiskFacts.Parse));
+            (await Run(DisksTask.RunAsync)).Select(DiskHealth.Parse));
     }
 
     [Fact]
@@ -38,7 +38,7 @@ public sealed class MachineTasksTests : IDisposable
             esac
             """);
         Assert.Equal(
-            [new("sda", true, null, null), DiskFacts.Unresponsive("nvme0")], (await Run(DisksTask.RunAsync)).Select(DiskFacts.Parse));
+            [new("sda", true, null, null), DiskHealth.Unresponsive("nvme0")], (await Run(DisksTask.RunAsync)).Select(DiskHealth.Parse));
     }
 
     /// <summary>Ids and names are those of drivedb.h.</summary>
@@ -129,7 +129,7 @@ public sealed class MachineTasksTests : IDisposable
             Conf openssl (3.0.16-1 Debian-Security:12/stable-security [amd64])
             END
             """);
-        Assert.Equal([new UpdateFacts(2, 1)], (await Run(UpdatesTask.RunAsync)).Select(UpdateFacts.Parse));
+        Assert.Equal([new UpdateStatus(2, 1)], (await Run(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
     }
 
     [Fact]
@@ -142,7 +142,7 @@ public sealed class MachineTasksTests : IDisposable
               *) exit 1 ;;
             esac
             """);
-        Assert.Equal([new UpdateFacts(1, 1)], (await Run(UpdatesTask.RunAsync)).Select(UpdateFacts.Parse));
+        Assert.Equal([new UpdateStatus(1, 1)], (await Run(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
     }
 
     [Theory]
@@ -154,7 +154,7 @@ public sealed class MachineTasksTests : IDisposable
         Tool("dnf", $"""
             case "$*" in *{option}*) printf '\nopenssl.x86_64   1:3.2.2-6.el9_5   baseos\n'; exit 100 ;; esac
             """);
-        Assert.Equal([new UpdateFacts(1, 0)], (await Run(UpdatesTask.RunAsync)).Select(UpdateFacts.Parse));
+        Assert.Equal([new UpdateStatus(1, 0)], (await Run(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
     }
 
     [Fact]
@@ -167,14 +167,14 @@ public sealed class MachineTasksTests : IDisposable
             echo 'vim-minimal.x86_64 2:9.1-1.fc41 updates'
             exit 100
             """);
-        Assert.Equal([new UpdateFacts(0, 2)], (await Run(UpdatesTask.RunAsync)).Select(UpdateFacts.Parse));
+        Assert.Equal([new UpdateStatus(0, 2)], (await Run(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
     }
 
     [Fact]
     public async Task Alpines_updates_are_counted()
     {
         Tool("apk", "printf 'Installed:            Available:\\nopenssl-3.3.2-r1      < 3.3.3-r0\\n'");
-        Assert.Equal([new UpdateFacts(null, 1)], (await Run(UpdatesTask.RunAsync)).Select(UpdateFacts.Parse));
+        Assert.Equal([new UpdateStatus(null, 1)], (await Run(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
     }
 
     [Fact]

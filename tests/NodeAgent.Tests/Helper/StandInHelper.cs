@@ -8,12 +8,12 @@ namespace ClusterMonitor.NodeAgent.Tests.Helper;
 internal sealed class StandInHelper : IDisposable
 {
     private readonly Socket _listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-    private readonly HelperDoor _door;
+    private readonly HelperServer _door;
 
     /// <param name="root">The machine's root: the socket is made there, and its programs are asked.</param>
     public StandInHelper(string root, params string[] allowed)
     {
-        _door = new HelperDoor(() => LoadConfig?.Invoke() ?? new HelperConfig(allowed, root, () => Rights), TimeProvider.System, _ => { });
+        _door = new HelperServer(() => LoadConfig?.Invoke() ?? new HelperConfig(allowed, root, () => Rights), TimeProvider.System, _ => { });
         Directory.CreateDirectory(Path.Combine(root, "run"));
         _listener.Bind(new UnixDomainSocketEndPoint(Path.Combine(root, "run/clustermonitor-helper")));
         _listener.Listen();

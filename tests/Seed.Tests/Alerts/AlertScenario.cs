@@ -40,18 +40,18 @@ internal sealed class AlertScenario
     public AlertScenario(RuleSet rules)
     {
         Rules = rules;
-        _engine = Begin(new AlertBook());
+        _engine = Begin(new AlertsState());
     }
 
     public RuleSet Rules { get; private set; }
     public long WallMs { get; private set; } = 1_700_000_000_000;
     public long MonoMs { get; private set; } = 50_000;
 
-    public Moment Now => new(WallMs, MonoMs);
+    public ClockReading Now => new(WallMs, MonoMs);
 
-    public AlertBook Book => _engine.Book;
+    public AlertsState Book => _engine.Book;
 
-    public AlertLife Life => _engine.Life;
+    public AlertLifecycle Life => _engine.Life;
 
     /// <summary>Everything that was journalled, over all restarts.</summary>
     public IReadOnlyList<IMessage> Journal => _journal;
@@ -88,7 +88,7 @@ internal sealed class AlertScenario
     public AlertScenario Service(string name, AvailabilityState state, string machine = "", CheckWarning? warning = null)
     {
         var standing = new NodeStanding { State = state, SinceMs = WallMs, Reason = "refused" };
-        _engine.Take(new ServiceStands(name, new Dictionary<string, string>(), machine, standing) { Warning = warning }, Now);
+        _engine.Take(new ServiceStatusChanged(name, new Dictionary<string, string>(), machine, standing) { Warning = warning }, Now);
         return this;
     }
 
@@ -169,7 +169,7 @@ internal sealed class AlertScenario
     {
         MonoMs = (MonoMs / 7) + 3_000 - (MonoMs / 7 % 1000);
         WallMs += (long)away.TotalMilliseconds;
-        var book = new AlertBook();
+        var book = new AlertsState();
         if (snapshot)
         {
             book.Load(AlertsSnapshot.Parser.ParseFrom(Book.ToSnapshot(Now).ToByteArray()), Now);
@@ -217,7 +217,7 @@ internal sealed class AlertScenario
 
     public AlertScenario Booted(string node)
     {
-        _engine.Take(new StandingChanged(node, new NodeIdentity { Name = node, BootedMs = WallMs }, null), Now);
+        _engine.Take(new NodeStatusChanged(node, new NodeIdentity { Name = node, BootedMs = WallMs }, null), Now);
         return this;
     }
 
@@ -232,7 +232,7 @@ internal sealed class AlertScenario
 
     public AlertInfo Alert(string id) => Book.Find(id) ?? throw new InvalidOperationException($"no alert {id}");
 
-    public Situation Look() => _engine.Look(Now);
+    public AlertSuppressions Look() => _engine.Look(Now);
 
     private void Samples()
     {
@@ -261,7 +261,7 @@ internal sealed class AlertScenario
         _journal.AddRange(_engine.TakeEvents());
     }
 
-    private AlertEngine Begin(AlertBook book)
+    private AlertEngine Begin(AlertsState book)
     {
         var engine = new AlertEngine(book, Now);
         engine.Evaluator.Use(Rules, Now);
@@ -271,13 +271,13 @@ internal sealed class AlertScenario
     private void Introduce(string name)
     {
         var identity = new NodeIdentity { Name = name, Labels = { _labels[name] } };
-        _engine.Take(new StandingChanged(name, identity, null), Now);
+        _engine.Take(new NodeStatusChanged(name, identity, null), Now);
     }
 
     private void Stand(string name)
     {
         var (state, since, maintenance) = _standings[name];
         var standing = new NodeStanding { State = state, SinceMs = since, Reason = "the test says so", MaintenanceUntilMs = maintenance };
-        _engine.Take(new StandingChanged(name, null, standing), Now);
+        _engine.Take(new NodeStatusChanged(name, null, standing), Now);
     }
 }

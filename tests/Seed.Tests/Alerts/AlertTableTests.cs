@@ -9,12 +9,12 @@ namespace ClusterMonitor.Seed.Tests.Alerts;
 
 public sealed class AlertTableTests(ITestOutputHelper output)
 {
-    private static readonly Moment Now = new(1_797_900_000_000, 1_000);
+    private static readonly ClockReading Now = new(1_797_900_000_000, 1_000);
 
     [Fact]
     public void Alerts_of_10000_nodes_fit_into_one_message_and_all_are_counted()
     {
-        var book = new AlertBook();
+        var book = new AlertsState();
         for (var i = 0; i < 10_000; i++)
         {
             var name = $"web-{i:00000}.berlin.example.com";
@@ -27,7 +27,7 @@ public sealed class AlertTableTests(ITestOutputHelper output)
         }
 
         var table = new AlertTable(1);
-        table.Show(new Situation(book, RuleSet.Empty, [], _ => false, new Dictionary<string, long>(), Now),
+        table.Show(new AlertSuppressions(book, RuleSet.Empty, [], _ => false, new Dictionary<string, long>(), Now),
             [], "", Now.WallMs);
         var frame = table.FrameSince(0, Now.WallMs);
         output.WriteLine($"{frame.Alerts.Count} alerts in {frame.CalculateSize()} bytes");

@@ -21,7 +21,7 @@ internal sealed class AlertsKit : TestKit
     private static readonly MetricSchema Schema = new(
         [MetricDescriptor.Of("system.filesystem.utilization", "1", MetricKind.Gauge, -4, ("mountpoint", "/"))]);
 
-    private readonly UnwrittenEvents _unwritten = new(1_000);
+    private readonly PendingEvents _unwritten = new(1_000);
     private readonly Lazy<IActorRef> _alerts;
     private long _second = 1_700_000_000_000;
     private bool _isOver;
@@ -85,7 +85,7 @@ internal sealed class AlertsKit : TestKit
         // A sample before that is lost, and the next one comes in a second.
         AwaitRecovery();
         var standing = new NodeStanding { State = AvailabilityUp };
-        Alerts.Tell(new StandingChanged(id, new NodeIdentity { Name = name }, standing), ActorRefs.NoSender);
+        Alerts.Tell(new NodeStatusChanged(id, new NodeIdentity { Name = name }, standing), ActorRefs.NoSender);
     }
 
     public void Sample(double share, string id = "id-1") =>
@@ -122,7 +122,7 @@ internal sealed class AlertsKit : TestKit
         ICanTell fleet = Fleet.Ref;
         if (Channel is { } channel)
         {
-            var queue = new NotificationQueue(RetryPlan.Default);
+            var queue = new NotificationQueue(RetryPolicy.Default);
             var sending = new NotificationSenderDependencies(
                 Sys.ActorSelection("/user/alerts"), new ChannelDependencies(TimeProvider.System, _ => null), new Random(1))
             {
@@ -144,10 +144,10 @@ internal sealed class AlertsKit : TestKit
             TickEvery = TickEvery,
             ReadEvery = TimeSpan.FromMilliseconds(100),
             WritePatience = WritePatience,
-            Pace = new BookPace { RetryFrom = TimeSpan.FromMilliseconds(50), RetryTo = TimeSpan.FromMilliseconds(100) },
+            Pace = new PersistenceOptions { RetryFrom = TimeSpan.FromMilliseconds(50), RetryTo = TimeSpan.FromMilliseconds(100) },
         };
         var unwritten = _unwritten;
-        return Sys.ActorOf(Props.Create(() => new AlertSupervisor(settings, needs, unwritten)), "alerts");
+        return Sys.ActorOf(Props.Create(() => new AlertsActor(settings, needs, unwritten)), "alerts");
     }
 
     internal sealed class TextFile(string text) : IRulesFile

@@ -8,7 +8,7 @@ public sealed class ContainerAlertTests
     public void An_oom_kill_inhibits_the_restart_of_its_own_container_only()
     {
         var rules = AlertScenario.Read(File.ReadAllText(Path.Combine(Clone.Root, "hocon/rules.conf")));
-        var causes = new Causes(rules, [Alert("container-out-of-memory", "worker")]);
+        var causes = new Inhibitor(rules, [Alert("container-out-of-memory", "worker")]);
         Assert.Equal("container-out-of-memory", causes.Of(Alert("container-restarts", "worker")));
         Assert.Equal("container-out-of-memory", causes.Of(new AlertInfo { Rule = "out-of-memory", NodeId = "a" }));
         Assert.Equal("", causes.Of(Alert("container-restarts", "shop")));

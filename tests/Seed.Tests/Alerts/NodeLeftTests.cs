@@ -56,25 +56,25 @@ public sealed class NodeLeftTests
     [InlineData(false, 1)]
     public void A_machine_that_left_before_the_upgrade_raises_no_alert(bool leftBeforeUpgrade, int alerts)
     {
-        var now = new Moment(100 * DayMs, 0);
-        var engine = new AlertEngine(new AlertBook(), now);
+        var now = new ClockReading(100 * DayMs, 0);
+        var engine = new AlertEngine(new AlertsState(), now);
         engine.Evaluator.Use(RuleSetReader.Read(HoconReader.Read(Defaults, "rules.conf")), now);
         var standing = new NodeStanding { State = AvailabilityLeft, SinceMs = 70 * DayMs };
-        engine.Take(new StandingChanged("a", new NodeIdentity { Name = "a" }, standing) { LeftBeforeUpgrade = leftBeforeUpgrade }, now);
-        engine.Pass(new Moment(101 * DayMs, DayMs));
+        engine.Take(new NodeStatusChanged("a", new NodeIdentity { Name = "a" }, standing) { LeftBeforeUpgrade = leftBeforeUpgrade }, now);
+        engine.Pass(new ClockReading(101 * DayMs, DayMs));
         Assert.Equal(alerts, engine.Book.Open.Count);
     }
 
     [Fact]
     public void The_cutoff_for_departures_is_set_once_and_survives_a_snapshot()
     {
-        var book = new MembershipBook();
+        var book = new MembershipState();
         book.Apply(new SeedWatched { TimeMs = 10 * DayMs });
         var cutoffMs = book.DepartureCutoffMs(20 * DayMs);
         Assert.Equal((20 * DayMs) - 3_600_000, cutoffMs);
 
         book.Apply(new SeedWatched { TimeMs = 20 * DayMs, DepartureCutoffMs = cutoffMs });
-        var restored = new MembershipBook();
+        var restored = new MembershipState();
         restored.Load(book.ToSnapshot(20 * DayMs));
         Assert.Equal(cutoffMs, restored.DepartureCutoffMs(30 * DayMs));
     }
@@ -92,7 +92,7 @@ public sealed class NodeLeftTests
         Assert.Equal(DayMs, node.Ledger.LeftAtMs());
         node.Recall();
         var machine = new NodeStateMachine("seed-1", AvailabilityTiming.Usual(20_000));
-        var facts = machine.Step(node.Facts, new NodeInput.SeedAbsent(4 * DayMs, 5 * DayMs), new Moment(5 * DayMs, 0)).Facts;
-        Assert.Equal(AvailabilityLeft, machine.Step(facts, NodeInput.Tick.Now, new Moment(6 * DayMs, DayMs)).Facts.State);
+        var facts = machine.NodeTransition(node.Facts, new NodeInput.SeedAbsent(4 * DayMs, 5 * DayMs), new ClockReading(5 * DayMs, 0)).Facts;
+        Assert.Equal(AvailabilityLeft, machine.NodeTransition(facts, NodeInput.Tick.Now, new ClockReading(6 * DayMs, DayMs)).Facts.State);
     }
 }

@@ -45,7 +45,7 @@ public sealed class RecoveryTests
         var s = new AlertScenario(rules).Nodes("web-1").State("web-1", AvailabilityDown).Pass(5).State("web-1", AvailabilityUp).Pass(5);
 
         Assert.Equal(["resolved: web-1 is back"], Ends(s));
-        Assert.Equal("RESOLVED: web-1 is back", NotificationText.Subject(NotificationWords.Write(s.Pages[^1], s.Book)));
+        Assert.Equal("RESOLVED: web-1 is back", NotificationText.Subject(NotificationBuilder.Write(s.Pages[^1], s.Book)));
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class RecoveryTests
     {
         var s = new AlertScenario(Rules).Nodes("web-1").State("web-1", AvailabilityDown).Pass(5);
 
-        var notification = NotificationWords.Write(Assert.Single(s.Pages), s.Book, pages);
+        var notification = NotificationBuilder.Write(Assert.Single(s.Pages), s.Book, pages);
 
         Assert.Equal(link, notification.Link);
         var mail = Mail.Read(MailMessage.Of(notification, "m@x.y", ["o@x.y"]));

@@ -111,7 +111,7 @@ public sealed class RuleSetReaderTests
     [InlineData("2m", 120)]
     public void A_limit_may_be_a_share_a_size_or_a_time(string text, double value)
     {
-        Assert.True(LimitText.TryParse(text, out var read));
+        Assert.True(ThresholdParser.TryParse(text, out var read));
         Assert.Equal(value, read, 9);
     }
 
@@ -124,7 +124,7 @@ public sealed class RuleSetReaderTests
                 + "= ops } ]").Routes;
         Assert.All(routes, r => Assert.True(r.Labels.Fit(key => AlertFields.Of(alert, key))));
 
-        var (now, later) = (new Moment(0, 0), 60_000);
+        var (now, later) = (new ClockReading(0, 0), 60_000);
         Assert.True(new Silence(new SilenceInfo { Node = "WEB-1", UntilMs = later }, now).Fits(alert));
         Assert.True(new Silence(new SilenceInfo { Labels = { ["node"] = "web*" }, UntilMs = later }, now).Fits(alert));
         Assert.False(new Silence(new SilenceInfo { Rule = "DISK", UntilMs = later }, now).Fits(alert));

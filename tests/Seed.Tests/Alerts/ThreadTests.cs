@@ -22,7 +22,7 @@ public sealed class ThreadTests : AlertLives
         Take(s, s.Pages.Single(p => p.Receiver == "ops"), "m1");
         s.Pass(5).Restart(TimeSpan.FromSeconds(5), snapshot).State("a", AvailabilityUp).Pass(5);
 
-        var ends = s.Pages.Where(p => p.Kind == (int)NotificationKind.Resolved).Select(p => NotificationWords.Write(p, s.Book));
+        var ends = s.Pages.Where(p => p.Kind == (int)NotificationKind.Resolved).Select(p => NotificationBuilder.Write(p, s.Book));
         Assert.Equal(["boss ", "ops m1"], ends.Select(e => $"{e.Receiver} {e.FirstMessage}").Order());
     }
 
@@ -43,15 +43,15 @@ public sealed class ThreadTests : AlertLives
     {
         var taken = new PageTaken { Key = "i1-5/ops/1", MessageId = "m1" };
 
-        var said = AlertsSaid.Parser.ParseFrom(AlertSteps.Of([taken]).ToByteArray());
+        var said = AlertsSaid.Parser.ParseFrom(AlertReplication.Of([taken]).ToByteArray());
 
-        Assert.Equal([taken], AlertSteps.EventsOf(said));
+        Assert.Equal([taken], AlertReplication.EventsOf(said));
     }
 
     [Fact]
     public void A_message_that_waits_for_the_first_one_answers_it()
     {
-        var queue = new NotificationQueue(RetryPlan.Default);
+        var queue = new NotificationQueue(RetryPolicy.Default);
         var ops = new Receiver("ops", "", new FakeChannel(), TimeSpan.FromSeconds(5));
         queue.Use(new ReceiverSet(ImmutableSortedDictionary<string, Receiver>.Empty.Add("ops", ops)));
         queue.Add(Pages.Of("i1-5/ops/1", "ops"), TimeSpan.Zero);

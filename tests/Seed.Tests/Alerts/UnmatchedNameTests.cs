@@ -18,7 +18,7 @@ public sealed class UnmatchedNameTests
         _monitor = new UnmatchedNameMonitor(NoLogger.Instance, _shown.Add);
         _monitor.Reset(default);
         _evaluator.Identity("1", new NodeIdentity { Name = "web-1", Labels = { ["dc"] = "fra" } }, default);
-        _evaluator.Service(new ServiceStands("shop", new Dictionary<string, string>(), "", new NodeStanding()), default);
+        _evaluator.Service(new ServiceStatusChanged("shop", new Dictionary<string, string>(), "", new NodeStanding()), default);
     }
 
     [Theory]
@@ -61,22 +61,22 @@ public sealed class UnmatchedNameTests
     {
         ServiceParts[] parts =
             [new() { Check = "shop.example" }, new() { Check = "shop" }, new() { Node = "old" }, new() { Nodes = "role=db" }];
-        Life[] nodes = [new("1", "old", [new LedgerSpan(AvailabilityUp, 0, 50, "")]) { Identity = new NodeIdentity { Name = "old" } }];
-        Life[] checks = [new("shop.example", "shop.example", [new LedgerSpan(AvailabilityUp, 0, 100, "")])];
+        StateTimeline[] nodes = [new("1", "old", [new StateInterval(AvailabilityUp, 0, 50, "")]) { Identity = new NodeIdentity { Name = "old" } }];
+        StateTimeline[] checks = [new("shop.example", "shop.example", [new StateInterval(AvailabilityUp, 0, 100, "")])];
         Assert.Equal(
             [
                 (1, "no check is named \"shop\"; did you mean shop.example?"),
                 (2, "no node is named \"old\""),
                 (3, "no node matches \"role=db\""),
             ],
-            ServiceTimes.Read(new ServicesQuery { Services = { parts } }, nodes, checks, 100).Unmatched.Select(u => (u.Key, u.Value)));
+            ServiceUptime.Read(new ServicesQuery { Services = { parts } }, nodes, checks, 100).Unmatched.Select(u => (u.Key, u.Value)));
     }
 
     [Fact]
     public void The_node_of_a_status_page_service_is_case_insensitive()
     {
-        Life[] nodes = [new("1", "web", [new LedgerSpan(AvailabilityUp, 0, 100, "")]) { Identity = new NodeIdentity { Name = "web" } }];
-        var past = ServiceTimes.Read(new ServicesQuery { Services = { new ServiceParts { Node = "WEB", Needs = 1 } } }, nodes, [], 100);
+        StateTimeline[] nodes = [new("1", "web", [new StateInterval(AvailabilityUp, 0, 100, "")]) { Identity = new NodeIdentity { Name = "web" } }];
+        var past = ServiceUptime.Read(new ServicesQuery { Services = { new ServiceParts { Node = "WEB", Needs = 1 } } }, nodes, [], 100);
         Assert.Empty(past.Unmatched);
         Assert.Equal(ServiceState.Works, past.Services[0].State());
     }
@@ -84,7 +84,7 @@ public sealed class UnmatchedNameTests
     private List<string> Check(string? rules = null)
     {
         _nowMs += 5_000;
-        var now = new Moment(_nowMs, _nowMs);
+        var now = new ClockReading(_nowMs, _nowMs);
         if (rules is not null)
         {
             _evaluator.Use(AlertScenario.Read(rules), now);

@@ -10,7 +10,7 @@ public sealed class AgentMeshTests
     private const int Interval = 10_000;
 
     private readonly AgentMesh _mesh = new("seed");
-    private Moment _now = new(ChecksScenario.Start, 1_000);
+    private ClockReading _now = new(ChecksScenario.Start, 1_000);
 
     [Theory]
     [InlineData(1, 0)]
@@ -39,7 +39,7 @@ public sealed class AgentMeshTests
     [InlineData(1_000, 2)]
     public void A_newcomer_gets_its_peers_at_once_and_in_a_large_fleet_some_seconds_later(int agents, int seconds)
     {
-        var engine = new ChecksEngine(new ChecksBook(), "seed", "", _mesh);
+        var engine = new ChecksEngine(new ChecksState(), "seed", "", _mesh);
         Enumerable.Range(0, agents).ToList().ForEach(Join);
         Assert.True(engine.Pass(_now));
 
@@ -52,7 +52,7 @@ public sealed class AgentMeshTests
 
         Assert.Equal(MeshPlan.Peers, engine.Assigned([])[$"id-{agents}"].Peers.Count);
 
-        void Join(int i) => engine.Take(new StandingChanged(
+        void Join(int i) => engine.Take(new NodeStatusChanged(
             $"id-{i}",
             new NodeIdentity { Name = $"n{i}", Incarnation = 1, Address = $"akka.tls://monitor@n{i}.example:4100" },
             new NodeStanding { State = AvailabilityUp }));
@@ -93,7 +93,7 @@ public sealed class AgentMeshTests
     [Fact]
     public void One_measurement_alone_changes_nothing()
     {
-        var distance = new Distance();
+        var distance = new RoundTripStats();
         foreach (var (us, at) in new[] { (10_000L, 1), (80_000L, 2), (0L, 3), (12_000L, 4), (0L, 5), (12_500L, 6) })
         {
             distance.Take(us, at);
@@ -105,7 +105,7 @@ public sealed class AgentMeshTests
     [Fact]
     public void Who_never_answers_is_replaced_and_an_agent_that_may_not_ping_says_why()
     {
-        Place[] agents = [.. Agents(6)];
+        ProbeLocation[] agents = [.. Agents(6)];
         _mesh.Plan(agents, _now);
         var from = agents[0].NodeId;
         var deaf = _mesh.TasksOf(from).First();
@@ -125,16 +125,16 @@ public sealed class AgentMeshTests
             p => p.To == refused.Peer && p.Reason == "monitor.agent.checks is off on this machine" && p.RoundTripUs == 0);
     }
 
-    private static IEnumerable<Place> Agents(int count) =>
+    private static IEnumerable<ProbeLocation> Agents(int count) =>
         Enumerable.Range(1, count).Select(i => Agent($"n{i}", $"10.0.{i / 250}.{1 + (i % 250)}"));
 
-    private static Place Agent(string name, string host = "10.0.0.1") =>
+    private static ProbeLocation Agent(string name, string host = "10.0.0.1") =>
         new("id-" + name, name, ImmutableSortedDictionary<string, string>.Empty, 1, host);
 
     /// <summary>All agents ping once more, and a tells how far the seed is.</summary>
     private void Measure(Func<string, string, long> us)
     {
-        _now = new Moment(_now.WallMs + Interval, _now.MonoMs + Interval);
+        _now = new ClockReading(_now.WallMs + Interval, _now.MonoMs + Interval);
         foreach (var from in new[] { "a", "b", "c" })
         {
             foreach (var task in _mesh.TasksOf("id-" + from))

@@ -68,11 +68,11 @@ public sealed class CheckPlanTests
         Assert.All(plan.Values, places => Assert.Equal(["agent-1", "agent-3", "agent-4"], places.Select(p => p.Name).Order()));
     }
 
-    private static Dictionary<string, ImmutableArray<Place>> Plan(IReadOnlyList<Check> checks, IReadOnlyCollection<Place> agents) =>
+    private static Dictionary<string, ImmutableArray<ProbeLocation>> Plan(IReadOnlyList<Check> checks, IReadOnlyCollection<ProbeLocation> agents) =>
         CheckPlan.Make(checks, agents, (_, _) => true);
 
-    private static List<Place> Agents(int count) => [.. Enumerable.Range(1, count).Select(i =>
-        new Place($"id-{i}", $"agent-{i}", ImmutableSortedDictionary<string, string>.Empty, 1, "")
+    private static List<ProbeLocation> Agents(int count) => [.. Enumerable.Range(1, count).Select(i =>
+        new ProbeLocation($"id-{i}", $"agent-{i}", ImmutableSortedDictionary<string, string>.Empty, 1, "")
         {
             Standing = new NodeStanding { State = AvailabilityUp },
         })];

@@ -212,7 +212,7 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
         var seen = new ChecksScenario(Shop, "a", "b", "c").AllWell();
         seen.Use(Shop.Replace("shop {", "store {", StringComparison.Ordinal));
         Assert.Equal("its check is called store now", seen.Book.Services["shop"].Transitions[^1].Reason);
-        var query = new LivesQuery(0, seen.Now.WallMs + 1);
+        var query = new StateTimelinesQuery(0, seen.Now.WallMs + 1);
         Assert.Equal(["shop", "store"], seen.Book.Lives(query).Lives.Select(l => l.Name));
         Assert.Equal(["store", "store"], seen.Book.Lives(query with { AsThen = true }).Lives.Select(l => l.Name));
     }
@@ -238,7 +238,7 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
                 };
             }
 
-            var again = new Seed.Checks.Judging.ChecksBook();
+            var again = new Seed.Checks.Judging.ChecksState();
             foreach (var e in seen.Events)
             {
                 again.Apply(e, seen.Now);

@@ -22,13 +22,13 @@ internal sealed class ChecksScenario
         Use(checks);
     }
 
-    public ChecksBook Book { get; } = new();
+    public ChecksState Book { get; } = new();
     public ChecksEngine Engine { get; }
 
     /// <summary>All that was to be journalled.</summary>
     public List<IMessage> Events { get; } = [];
 
-    public Moment Now { get; private set; } = new(Start, 1_000);
+    public ClockReading Now { get; private set; } = new(Start, 1_000);
 
     public Service Shop => Engine.Services["shop"];
 
@@ -67,7 +67,7 @@ internal sealed class ChecksScenario
     public ChecksScenario Node(string name, AvailabilityState state, long maintenanceUntilMs = 0, string? host = null)
     {
         var identity = new NodeIdentity { Name = name, Incarnation = 1, Address = $"akka.tls://monitor@{host ?? name + ".example"}:4100" };
-        Engine.Take(new StandingChanged(
+        Engine.Take(new NodeStatusChanged(
             "id-" + name, identity, new NodeStanding { State = state, MaintenanceUntilMs = maintenanceUntilMs }));
         return Pass();
     }
@@ -75,7 +75,7 @@ internal sealed class ChecksScenario
     /// <summary>Time passes; nobody says anything.</summary>
     public ChecksScenario Pass(long ms = 0)
     {
-        Now = new Moment(Now.WallMs + ms, Now.MonoMs + ms);
+        Now = new ClockReading(Now.WallMs + ms, Now.MonoMs + ms);
         Engine.Pass(Now);
         Events.AddRange(Engine.TakeEvents());
         return this;

@@ -48,14 +48,14 @@ public sealed class FleetPartsTests
     {
         Read();
         var next = new FleetTable();
-        next.Apply(new StandingChanged("other", new NodeIdentity { Name = "other" }, new NodeStanding()));
+        next.Apply(new NodeStatusChanged("other", new NodeIdentity { Name = "other" }, new NodeStanding()));
         var frame = next.FrameSince(0);
         frame.SeedIncarnation = 2;
         Assert.True(_shown.Apply(frame));
         Assert.Equal(1, _shown.Count);
     }
 
-    private void Change(int i, AvailabilityState state) => _table.Apply(new StandingChanged(
+    private void Change(int i, AvailabilityState state) => _table.Apply(new NodeStatusChanged(
         $"n{i:000}",
         new NodeIdentity { Name = $"n{i:000}", Labels = { ["purpose"] = new string('x', 300) } },
         new NodeStanding { State = state }));

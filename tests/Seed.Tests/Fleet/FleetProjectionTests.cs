@@ -7,7 +7,7 @@ public sealed class FleetProjectionTests : TestKit
 {
     private const ulong Incarnation = 99;
 
-    private static readonly SeedFacts Facts = new("seed-1", "127.0.0.1:4053", "1.2.3", 5, Incarnation);
+    private static readonly SeedIdentity Facts = new("seed-1", "127.0.0.1:4053", "1.2.3", 5, Incarnation);
 
     private readonly TestProbe _membership;
     private readonly IActorRef _fleet;
@@ -20,7 +20,7 @@ public sealed class FleetProjectionTests : TestKit
         _fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(Facts, membership, TimeProvider.System, null)));
     }
 
-    private static StandingChanged Standing(string id) =>
+    private static NodeStatusChanged Standing(string id) =>
         new(id, new NodeIdentity { Name = "name-" + id }, new NodeStanding { State = AvailabilityUp });
 
     private FleetFrame Pull(int maxWaitMs = 0)
@@ -39,7 +39,7 @@ public sealed class FleetProjectionTests : TestKit
     /// <summary>It has taken all it was told, and has said nothing since.</summary>
     private void Settle()
     {
-        _fleet.Tell(new WhoIsConnected(), TestActor);
+        _fleet.Tell(new GetConnectedPeers(), TestActor);
         ExpectMsg<ConnectedPeers>();
     }
 
@@ -140,6 +140,6 @@ public sealed class FleetProjectionTests : TestKit
     public void A_projection_that_failed_asks_for_all_of_it_again()
     {
         _fleet.Tell(Standing(null!), TestActor);
-        _membership.ExpectMsg<ShowAll>();
+        _membership.ExpectMsg<RepublishState>();
     }
 }

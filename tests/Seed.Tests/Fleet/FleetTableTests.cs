@@ -9,7 +9,7 @@ public sealed class FleetTableTests
     public FleetTableTests() => Register("b");
 
     private void Register(string id, AvailabilityState state = AvailabilityUp) =>
-        _table.Apply(new StandingChanged(id, new NodeIdentity { Name = "name-" + id }, new NodeStanding { State = state }));
+        _table.Apply(new NodeStatusChanged(id, new NodeIdentity { Name = "name-" + id }, new NodeStanding { State = state }));
 
     private void Sample(string id, long second = 1, float cpu = 0.5f) =>
         _table.Apply(SampledNode.With(id, new NodeVitals { TimeMs = second * 1000, Cpu = cpu }));

@@ -59,7 +59,7 @@ public sealed class FleetWindowTests(ITestOutputHelper output)
         {
             // Equal numbers, nodes without one, and nodes that go.
             Array.Fill(fleet.Cpu, second % 2 == 0 ? float.NaN : dice.NextSingle(), dice.Next(1_900), 100);
-            fleet.Table.Apply(new StandingChanged($"n{dice.Next(2_000)}", null, new NodeStanding { State = AvailabilityDown }));
+            fleet.Table.Apply(new NodeStatusChanged($"n{dice.Next(2_000)}", null, new NodeStanding { State = AvailabilityDown }));
             if (second % 10 == 5)
             {
                 fleet.Table.Apply(new NodeRemoved($"n{second}"));
@@ -79,7 +79,7 @@ public sealed class FleetWindowTests(ITestOutputHelper output)
     {
         var fleet = new Watched(10_000);
         fleet.Pass(2);
-        fleet.Table.Apply(new StandingChanged("n5", null, new NodeStanding { State = AvailabilityDown }));
+        fleet.Table.Apply(new NodeStatusChanged("n5", null, new NodeStanding { State = AvailabilityDown }));
         fleet.Table.Apply(new NodeRemoved("n6"));
         fleet.Pass(1);
         Assert.Equal((1, 9_999), (fleet.Shown.CountOf(AvailabilityDown), fleet.Shown.Count));
@@ -95,7 +95,7 @@ public sealed class FleetWindowTests(ITestOutputHelper output)
             Cpu = [.. Enumerable.Range(0, nodes).Select(_ => _dice.NextSingle() * 0.9f)];
             for (var i = 0; i < nodes; i++)
             {
-                Table.Apply(new StandingChanged($"n{i}", new NodeIdentity { Name = $"n{i}" }, new NodeStanding { State = AvailabilityUp }));
+                Table.Apply(new NodeStatusChanged($"n{i}", new NodeIdentity { Name = $"n{i}" }, new NodeStanding { State = AvailabilityUp }));
             }
 
             List.SortBy(NodeColumn.Of(SummaryColumn.Cpu));

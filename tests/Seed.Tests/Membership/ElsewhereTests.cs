@@ -7,10 +7,10 @@ public sealed class ElsewhereTests
 {
     private static readonly Address At = new("akka.ssl.tcp", "clustermonitor", "10.0.0.2", 4100);
 
-    private readonly AvailabilityJudge _a = New("a");
-    private readonly AvailabilityJudge _b = New("b");
+    private readonly AvailabilityTracker _a = New("a");
+    private readonly AvailabilityTracker _b = New("b");
     private readonly List<Address> _downs = [];
-    private Moment _now = new(1_700_000_000_000, 5_000);
+    private ClockReading _now = new(1_700_000_000_000, 5_000);
 
     public ElsewhereTests()
     {
@@ -18,15 +18,15 @@ public sealed class ElsewhereTests
         _b.Start(_now);
     }
 
-    private static AvailabilityJudge New(string name) =>
-        new(new MembershipBook(), new NodeStateMachine(name, AvailabilityTiming.Of(2_700, 20_000)));
+    private static AvailabilityTracker New(string name) =>
+        new(new MembershipState(), new NodeStateMachine(name, AvailabilityTiming.Of(2_700, 20_000)));
 
     private static NodeHello Hello(string id = "id-n", string name = "n") =>
         new() { NodeId = id, Name = name, Incarnation = 1, StartedMs = 1_000, Address = At.ToString() };
 
-    private static AvailabilityState? StateOf(AvailabilityJudge seed, string id = "id-n") => seed.Book.Find(id)?.Facts.State;
+    private static AvailabilityState? StateOf(AvailabilityTracker seed, string id = "id-n") => seed.Book.Find(id)?.Facts.State;
 
-    private void Connect(AvailabilityJudge seed)
+    private void Connect(AvailabilityTracker seed)
     {
         seed.Hello(Hello(), At, _now, out var refusal);
         Assert.Null(refusal);
@@ -40,14 +40,14 @@ public sealed class ElsewhereTests
         Pass(1_000, _a, _b);
     }
 
-    private void Sample(AvailabilityJudge seed) => seed.Sample(SampledNode.Of("id-n", 1, _now.WallMs, 0), _now);
+    private void Sample(AvailabilityTracker seed) => seed.Sample(SampledNode.Of("id-n", 1, _now.WallMs, 0), _now);
 
     /// <summary>Time passes, the agent samples to those given, and the seeds tell each other what changed.</summary>
-    private void Pass(long ms, params AvailabilityJudge[] reached)
+    private void Pass(long ms, params AvailabilityTracker[] reached)
     {
         for (var left = ms; left > 0; left -= 200)
         {
-            _now = new Moment(_now.WallMs + 200, _now.MonoMs + 200);
+            _now = new ClockReading(_now.WallMs + 200, _now.MonoMs + 200);
             Array.ForEach(reached, Sample);
             foreach (var seed in new[] { _a, _b })
             {
@@ -101,7 +101,7 @@ public sealed class ElsewhereTests
         _b.Lost("a", _now);
         for (var i = 0; i < 200; i++)
         {
-            _now = new Moment(_now.WallMs + 200, _now.MonoMs + 200);
+            _now = new ClockReading(_now.WallMs + 200, _now.MonoMs + 200);
             _b.Tick(new NoLinks(), _now);
         }
 

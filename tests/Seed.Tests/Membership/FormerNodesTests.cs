@@ -8,7 +8,7 @@ public sealed class FormerNodesTests
     private const long Minute = 60_000;
     private const long Start = 1_700_000_000_000;
 
-    private readonly MembershipBook _book = new();
+    private readonly MembershipState _book = new();
 
     public FormerNodesTests()
     {
@@ -22,11 +22,11 @@ public sealed class FormerNodesTests
     {
         _book.Apply(new NodeForgotten { NodeId = "id-a", TimeMs = At(5) });
         Assert.Equal(["web-1 web: 0 up, 3 down, 5"], Lives(_book));
-        var after = new MembershipBook();
+        var after = new MembershipState();
         after.Load(_book.ToSnapshot(At(6)));
         Assert.Equal(Lives(_book), Lives(after));
-        Assert.Empty(after.Lives(new LivesQuery(0, At(9))).Lives);
-        Assert.Empty(after.ToSnapshot(At(5) + Ledger.KeptMs + 1).Former);
+        Assert.Empty(after.Lives(new StateTimelinesQuery(0, At(9))).Lives);
+        Assert.Empty(after.ToSnapshot(At(5) + AvailabilityHistory.KeptMs + 1).Former);
     }
 
     [Fact]
@@ -49,8 +49,8 @@ public sealed class FormerNodesTests
 
     private static long At(int minute) => Start + (minute * Minute);
 
-    private static IEnumerable<string> Lives(MembershipBook book) =>
-        from life in book.Lives(new LivesQuery(0, At(9), AsThen: true)).Lives
+    private static IEnumerable<string> Lives(MembershipState book) =>
+        from life in book.Lives(new StateTimelinesQuery(0, At(9), AsThen: true)).Lives
         let spans = life.Spans.Select(s => $"{(s.FromMs - Start) / Minute} {s.State.Word()}")
         select $"{life.Name} {life.Identity!.Labels["role"]}: {string.Join(", ", spans)}, {(life.Spans[^1].ToMs - Start) / Minute}";
 

@@ -26,9 +26,9 @@ public sealed class MembershipJournalTests : IDisposable
         Said(life, "the disk is full");
         Assert.False(IsReady(life));
 
-        life.Membership.Tell(new LinkNews(MembershipLife.AtB, Open: false, "link closed"), life.TestActor);
+        life.Membership.Tell(new LinkStateChanged(MembershipLife.AtB, Open: false, "link closed"), life.TestActor);
         life.Until(AvailabilitySuspect);
-        life.Membership.Tell(new LinkNews(MembershipLife.AtB, Open: true, ""), life.TestActor);
+        life.Membership.Tell(new LinkStateChanged(MembershipLife.AtB, Open: true, ""), life.TestActor);
         life.Claim(MembershipLife.Hello());
         life.AwaitAssert(() =>
         {

@@ -22,7 +22,7 @@ internal sealed class MembershipLife : TestKit
         {
             TickEvery = TimeSpan.FromMilliseconds(50),
             WatchedEvery = TimeSpan.FromMilliseconds(100),
-            Pace = new BookPace
+            Pace = new PersistenceOptions
             {
                 SnapshotEvery = snapshotEvery,
                 MostUnwritten = mostUnwritten,
@@ -31,7 +31,7 @@ internal sealed class MembershipLife : TestKit
             },
         };
         Action<string?> outcome = why => Outcome.TrySetResult(why);
-        Membership = Sys.ActorOf(Props.Create(() => new MembershipSupervisor(settings, world, outcome)), "membership");
+        Membership = Sys.ActorOf(Props.Create(() => new MembershipActor(settings, world, outcome)), "membership");
     }
 
     public TestProbe Nodes { get; }
@@ -55,15 +55,15 @@ internal sealed class MembershipLife : TestKit
 
     public object Claim(NodeHello hello)
     {
-        Membership.Tell(new AgentClaims(hello, TestActor), TestActor);
+        Membership.Tell(new AdmitAgent(hello, TestActor), TestActor);
         return FishForMessage(m => m is AgentAdmitted or AgentRefused);
     }
 
     public void Sample(string id = "id-b", ulong incarnation = 1, long skew = 0) =>
         Membership.Tell(SampledNode.Of(id, incarnation, 0, skew), TestActor);
 
-    public StandingChanged Until(AvailabilityState state, string id = "id-b") =>
-        Fleet.FishForMessage<StandingChanged>(s => s.NodeId == id && s.Standing?.State == state, TimeSpan.FromSeconds(10));
+    public NodeStatusChanged Until(AvailabilityState state, string id = "id-b") =>
+        Fleet.FishForMessage<NodeStatusChanged>(s => s.NodeId == id && s.Standing?.State == state, TimeSpan.FromSeconds(10));
 
     /// <summary>Node b says hello, samples, and is up.</summary>
     public void BringUp()
@@ -73,10 +73,10 @@ internal sealed class MembershipLife : TestKit
         Until(AvailabilityUp);
     }
 
-    public LedgerAnswer Ledger(string id = "id-b")
+    public AvailabilityResponse Ledger(string id = "id-b")
     {
-        Membership.Tell(new LedgerQuery(id), TestActor);
-        return ExpectMsg<LedgerAnswer>();
+        Membership.Tell(new AvailabilityQuery(id), TestActor);
+        return ExpectMsg<AvailabilityResponse>();
     }
 
     public void End()

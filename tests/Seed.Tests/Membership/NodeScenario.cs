@@ -10,8 +10,8 @@ internal sealed class NodeScenario
 
     private readonly NodeStateMachine _machine = new("seed-1", AvailabilityTiming.Of(2_700, 20_000));
 
-    public NodeFacts Facts { get; set; } = new() { NodeId = "id-b", Name = "b" };
-    public Moment Now { get; private set; } = new(Start, 5_000);
+    public NodeObservations Facts { get; set; } = new() { NodeId = "id-b", Name = "b" };
+    public ClockReading Now { get; private set; } = new(Start, 5_000);
     public List<StateChanged> Changes { get; } = [];
 
     public AvailabilityState State => Facts.State;
@@ -24,7 +24,7 @@ internal sealed class NodeScenario
     {
         foreach (var input in inputs)
         {
-            var step = _machine.Step(Facts, input, Now);
+            var step = _machine.NodeTransition(Facts, input, Now);
             Facts = step.Facts;
             if (step.Change is not null)
             {
@@ -51,7 +51,7 @@ internal sealed class NodeScenario
     /// <summary>Both clocks go on, and nobody looks.</summary>
     public NodeScenario Jump(long ms)
     {
-        Now = new Moment(Now.WallMs + ms, Now.MonoMs + ms);
+        Now = new ClockReading(Now.WallMs + ms, Now.MonoMs + ms);
         return this;
     }
 

@@ -97,10 +97,10 @@ public sealed class NodeStateMachineProperties
     public void The_accounts_add_up_whatever_happened() => Holds(events =>
     {
         var node = Play(events);
-        var ledger = new Ledger();
+        var ledger = new AvailabilityHistory();
         node.Changes.ForEach(ledger.Add);
         var now = node.Now.WallMs + 5_000;
-        return Ledger.WindowsMs.Append(17_000).All(window =>
+        return AvailabilityHistory.WindowsMs.Append(17_000).All(window =>
         {
             var account = ledger.AccountOf(window, now);
             var outages = ledger.Outages(window, now).Sum(o => o.ToMs - o.FromMs);

@@ -9,13 +9,13 @@ public sealed class RepeatedMaintenanceTests
         maintenance.updates { nodes { name = "web-*" }, days = "first sunday", from = "02:00", to = "04:00", why = updates }
         """;
 
-    private readonly MembershipBook _book = new();
-    private readonly AvailabilityJudge _judge;
-    private Moment _now = At("2026-12-06T01:59:50Z");
+    private readonly MembershipState _book = new();
+    private readonly AvailabilityTracker _judge;
+    private ClockReading _now = At("2026-12-06T01:59:50Z");
 
     public RepeatedMaintenanceTests()
     {
-        _judge = new AvailabilityJudge(_book, new NodeStateMachine("seed-1", AvailabilityTiming.Usual(20_000)));
+        _judge = new AvailabilityTracker(_book, new NodeStateMachine("seed-1", AvailabilityTiming.Usual(20_000)));
         _judge.Start(_now);
         Join("web-1");
         Join("db-1");
@@ -94,14 +94,14 @@ public sealed class RepeatedMaintenanceTests
         _judge.Goodbye(node.Address!, _now);
         for (var second = 0; second < 240; second++)
         {
-            _now = new Moment(_now.WallMs + 1_000, _now.MonoMs + 1_000);
+            _now = new ClockReading(_now.WallMs + 1_000, _now.MonoMs + 1_000);
             _judge.Tick(new NoLinks(), _now);
             Assert.Equal(AvailabilityExpectedOff, node.Facts.State);
             Poll();
         }
 
         Assert.InRange(node.Ledger.Maintenance.Count, 1, 2);
-        Assert.Contains(Words.Time(node.Facts.MaintenanceToMs), node.Facts.Reason, StringComparison.Ordinal);
+        Assert.Contains(TimestampFormat.Time(node.Facts.MaintenanceToMs), node.Facts.Reason, StringComparison.Ordinal);
 
         void Poll() => rules.DueMaintenance(_now.WallMs).ToList().ForEach(due => _judge.Maintenance(due, _now));
     }
@@ -146,10 +146,10 @@ public sealed class RepeatedMaintenanceTests
     public void A_mistake_is_named(string text, string problem) =>
         Assert.Contains(problem, Assert.Throws<HoconException>(() => AlertScenario.Read(text)).Message, StringComparison.Ordinal);
 
-    private static Moment At(string time)
+    private static ClockReading At(string time)
     {
         var ms = DateTimeOffset.Parse(time, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds();
-        return new Moment(ms, ms - 1_000_000_000_000);
+        return new ClockReading(ms, ms - 1_000_000_000_000);
     }
 
     private MaintenanceDue? Due() => AlertScenario.Read(Rules).Maintenance.Single().Due(_now.WallMs);

@@ -37,7 +37,7 @@ public abstract class ArchiveTestBase : IDisposable
     {
         var to = 0L;
         await NodesBench.Eventually(
-            async () => (to = (await Bench.Ask<MayCompact>(new CompactionWanted("n1", boundaryMs))).ToSequenceNr) > 0);
+            async () => (to = (await Bench.Ask<CompactionLimit>(new GetCompactionLimit("n1", boundaryMs))).ToSequenceNr) > 0);
         return to;
     }
 

@@ -133,13 +133,13 @@ public sealed class ArchiveTests : ArchiveTestBase
         var lessThanOverdue = TimeSpan.FromSeconds(25);
         var (settings, nodes) = (new ArchiveSettings(Retention), Bench.Kit.CreateTestProbe());
         var (fleet, history, clock) = (Bench.Fleet.Ref, History, Bench.Clock);
-        var archivist = Bench.Kit.Sys.ActorOf(Props.Create(() => new Archivist(settings, nodes.Ref, fleet, history, clock)));
+        var archivist = Bench.Kit.Sys.ActorOf(Props.Create(() => new Compactor(settings, nodes.Ref, fleet, history, clock)));
         var instants = new NodeHistory(nodes.Ref, history, Assert.Fail);
         var local = Bench.Kit.Sys.ActorOf(Props.Create(() => new LocalNodes(archivist, instants)));
         archivist.Tell(new NodeIds(["moved", "next"]));
-        local.Tell(nodes.FishForMessage<CompactionWanted>(w => w.NodeId == "moved", lessThanOverdue), archivist);
-        nodes.FishForMessage<CompactionWanted>(w => w.NodeId == "next", lessThanOverdue);
-        local.Tell(new HistoryWanted("moved", 0, 1), nodes);
+        local.Tell(nodes.FishForMessage<GetCompactionLimit>(w => w.NodeId == "moved", lessThanOverdue), archivist);
+        nodes.FishForMessage<GetCompactionLimit>(w => w.NodeId == "next", lessThanOverdue);
+        local.Tell(new GetHistoryContext("moved", 0, 1), nodes);
         nodes.FishForMessage<QueryRefused>(_ => true, lessThanOverdue);
     }
 
@@ -151,7 +151,7 @@ public sealed class ArchiveTests : ArchiveTestBase
         Bench.Clock.Move(TimeSpan.FromDays(1));
         var settings = new ArchiveSettings(Retention) { Round = TimeSpan.FromMilliseconds(50) };
         var (nodes, fleet, history, clock) = (Bench.Registry, Bench.Fleet.Ref, History, Bench.Clock);
-        Bench.Kit.Sys.ActorOf(Props.Create(() => new Archivist(settings, nodes, fleet, history, clock)));
+        Bench.Kit.Sys.ActorOf(Props.Create(() => new Compactor(settings, nodes, fleet, history, clock)));
 
         await NodesBench.Eventually(() => Bench.Number("SELECT COUNT(*) FROM journal WHERE deleted = FALSE AND manifest = 'j8'") == 0);
 

@@ -99,7 +99,7 @@ public sealed class DatabaseFileTests : IDisposable
         var error = Assert.Throws<SqliteException>(() => HistoryDatabase.Execute(connection, "DELETE FROM journal"));
         Assert.Equal(
             "the database is locked by another program: end that program",
-            DatabaseTrouble.Explain(new AggregateException("a write failed", error)));
+            DatabaseErrors.Explain(new AggregateException("a write failed", error)));
     }
 
     /// <summary>A journal of some 8 MiB, of which one row is left.</summary>

@@ -79,6 +79,6 @@ public sealed class JournalLockTests : IDisposable
         public override string PersistenceId { get; }
 
         protected override void OnRecoveryFailure(Exception reason, object? message = null) =>
-            _told.TrySetResult(DatabaseTrouble.Explain(reason));
+            _told.TrySetResult(DatabaseErrors.Explain(reason));
     }
 }

@@ -30,21 +30,21 @@ public sealed class NodeAggregateTests : IDisposable
         }
 
         _bench.Registry.Tell(NodesBench.Hello(incarnation: 8), _bench.Agent.Ref);
-        Assert.Equal(7UL, _bench.Membership.ExpectMsg<AgentClaims>(Patience).Hello.Incarnation);
-        Assert.Equal(8UL, _bench.Membership.ExpectMsg<AgentClaims>(Patience).Hello.Incarnation);
+        Assert.Equal(7UL, _bench.Membership.ExpectMsg<AdmitAgent>(Patience).Hello.Incarnation);
+        Assert.Equal(8UL, _bench.Membership.ExpectMsg<AdmitAgent>(Patience).Hello.Incarnation);
 
         // Answered: the next one is news.
         _bench.Registry.Tell(new AgentAdmitted(NodesBench.Hello(incarnation: 8), _bench.Agent.Ref), _bench.Membership.Ref);
         _bench.Agent.FishForMessage<HelloAccepted>(_ => true, Patience);
         _bench.Registry.Tell(NodesBench.Hello(incarnation: 8), _bench.Agent.Ref);
-        Assert.Equal(8UL, _bench.Membership.ExpectMsg<AgentClaims>(Patience).Hello.Incarnation);
+        Assert.Equal(8UL, _bench.Membership.ExpectMsg<AdmitAgent>(Patience).Hello.Incarnation);
     }
 
     [Fact]
     public void A_refused_agent_is_told_why()
     {
         _bench.Registry.Tell(NodesBench.Hello(), _bench.Agent.Ref);
-        var claim = _bench.Membership.FishForMessage<AgentClaims>(_ => true, Patience);
+        var claim = _bench.Membership.FishForMessage<AdmitAgent>(_ => true, Patience);
         _bench.Registry.Tell(
             new AgentRefused(new HelloRefused { Reason = HelloRefusal.NameTaken, Text = "taken" }, claim.Agent), _bench.Membership.Ref);
 
@@ -197,7 +197,7 @@ public sealed class NodeAggregateTests : IDisposable
         }
 
         var detail = await _bench.Ask<NodeDetail>(new AggregateQuery("n1"));
-        Assert.InRange(shown, LiveLane.Burst + 1, 100);
+        Assert.InRange(shown, LiveSampleBuffer.Burst + 1, 100);
         Assert.Equal(200 - shown, detail.SeedShedSamples);
     }
 

@@ -87,7 +87,7 @@ internal sealed class NodesBench : IDisposable
     public IActorRef SayHello()
     {
         Registry.Tell(Hello(), Agent.Ref);
-        var claim = Membership.FishForMessage<AgentClaims>(_ => true, Patience);
+        var claim = Membership.FishForMessage<AdmitAgent>(_ => true, Patience);
         Registry.Tell(new AgentAdmitted(claim.Hello, claim.Agent), Membership.Ref);
         Accepted = Agent.FishForMessage<HelloAccepted>(_ => true, Patience);
         return Agent.LastSender;

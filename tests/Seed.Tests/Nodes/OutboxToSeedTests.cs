@@ -60,11 +60,11 @@ public sealed class OutboxToSeedTests
             SchemaHash = schema.Hash,
             Block = ByteString.CopyFrom(means.Bytes),
         };
-        Assert.Null(BlockRules.Problem(offered, schema));
+        Assert.Null(BlockValidator.Problem(offered, schema));
         offered.FirstMs -= 9000;
-        Assert.Null(BlockRules.Problem(offered, schema));
+        Assert.Null(BlockValidator.Problem(offered, schema));
         offered.FirstMs -= 1000;
-        Assert.NotNull(BlockRules.Problem(offered, schema));
+        Assert.NotNull(BlockValidator.Problem(offered, schema));
     }
 
     private static IEnumerable<long> Numbers(BlockOffered block) =>
@@ -92,7 +92,7 @@ public sealed class OutboxToSeedTests
 
         public List<BlockOffered> Stored { get; } = [];
 
-        private OutboxLane Lane => Outbox.To("seed");
+        private OutboxCursor Lane => Outbox.To("seed");
 
         public void Play(IEnumerable<int> history)
         {
@@ -172,8 +172,8 @@ public sealed class OutboxToSeedTests
         {
             switch (message)
             {
-                case BlockOffered block when _seed.Marks.Offer(Incarnation, block.Sequence) is var verdict and not BlockVerdict.InFlight:
-                    if (verdict == BlockVerdict.Store)
+                case BlockOffered block when _seed.Marks.Offer(Incarnation, block.Sequence) is var verdict and not BlockDecision.InFlight:
+                    if (verdict == BlockDecision.Store)
                     {
                         _writing.Enqueue(block);
                     }

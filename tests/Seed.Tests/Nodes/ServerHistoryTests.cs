@@ -24,7 +24,7 @@ public sealed class ServerHistoryTests
             Round = TimeSpan.FromMilliseconds(50),
         };
         var (nodes, fleet, history, clock) = (bench.Registry, bench.Fleet.Ref, bench.OpenHistory(warnings.Add), bench.Clock);
-        var archivist = bench.Kit.Sys.ActorOf(Props.Create(() => new Archivist(settings, nodes, fleet, history, clock)));
+        var archivist = bench.Kit.Sys.ActorOf(Props.Create(() => new Compactor(settings, nodes, fleet, history, clock)));
         await NodesBench.Eventually(() => bench.Number("SELECT COUNT(*) FROM history_row") > 0
             && bench.Number("SELECT COUNT(*) FROM journal WHERE NOT deleted AND manifest = 'j8'") == 0);
         Assert.Equal(before, await bench.Answers());
@@ -32,7 +32,7 @@ public sealed class ServerHistoryTests
 
         // As membership has it done: the registry first, so that nobody is asked for the node's history any more.
         bench.Registry.Tell(new NodeRemoved("n1"));
-        await NodesBench.Eventually(async () => (await bench.Ask<NodeIds>(new NodeIdsWanted())).Ids.Count == 0);
+        await NodesBench.Eventually(async () => (await bench.Ask<NodeIds>(new GetNodeIds())).Ids.Count == 0);
         archivist.Tell(new NodeRemoved("n1"));
         await NodesBench.Eventually(
             () => ((string[])["row", "schema", "node"]).All(table => bench.Number($"SELECT COUNT(*) FROM history_{table}") == 0));
@@ -51,7 +51,7 @@ public sealed class ServerHistoryTests
         var expected = new List<string>();
         foreach (var at in seconds.Select(s => NodeData.T0 + (s * 1000)))
         {
-            var context = await bench.Ask<HistoryContext>(new HistoryWanted("n1", at - InstantReader.BeforeMs, at + 1));
+            var context = await bench.Ask<HistoryContext>(new GetHistoryContext("n1", at - InstantReader.BeforeMs, at + 1));
             using var session = history.Open();
             expected.Add(Text(new InstantReader(warnings.Add).Read(session, context, at, CancellationToken.None)));
         }
@@ -64,7 +64,7 @@ public sealed class ServerHistoryTests
         {
             Round = TimeSpan.FromMilliseconds(50),
         };
-        bench.Kit.Sys.ActorOf(Props.Create(() => new Archivist(settings, nodes, ActorRefs.Nobody, history, clock)));
+        bench.Kit.Sys.ActorOf(Props.Create(() => new Compactor(settings, nodes, ActorRefs.Nobody, history, clock)));
         await NodesBench.Eventually(() => bench.Number("SELECT COUNT(*) FROM journal WHERE NOT deleted AND manifest = 'j8'") == 0);
         Assert.Equal(2, bench.Number("SELECT COUNT(*) FROM history_row WHERE tier = 0 AND get_byte(data, 0) = 34")); // field 4
         Assert.Equal(expected, await Instants());

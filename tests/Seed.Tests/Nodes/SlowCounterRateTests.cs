@@ -67,10 +67,10 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
     [Fact]
     public void Live_values_have_the_rate_and_the_total_but_no_rate_columns()
     {
-        var (lane, detail) = (new LiveLane(), new NodeDetail { Node = new FleetNode { Identity = new(), Standing = new() } });
+        var (lane, detail) = (new LiveSampleBuffer(), new NodeDetail { Node = new FleetNode { Identity = new(), Standing = new() } });
         lane.Take(new LiveSample { TimeMs = At(7).TimeMs, Values = { At(7).Values } }, s_schema, VitalsReader.Of(s_schema));
         lane.Describe(detail);
-        Assert.Equal([(Io, 10, 50), (Io, 30, 150)], new NodeDetailReport(detail).Metrics.Select(m => (m.Name, m.Value, m.Total)));
+        Assert.Equal([(Io, 10, 50), (Io, 30, 150)], new NodeDetailDto(detail).Metrics.Select(m => (m.Name, m.Value, m.Total)));
     }
 
     [Fact]
@@ -91,15 +91,15 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
 
     private static NodeSampled Sampled(MetricSchema schema, Sample sample) => SampledNode.Of("n1", schema, sample, [], sample.TimeMs);
 
-    private static AlertBook Evaluate(string rules, IEnumerable<(MetricSchema Schema, Sample Sample)> samples)
+    private static AlertsState Evaluate(string rules, IEnumerable<(MetricSchema Schema, Sample Sample)> samples)
     {
-        var now = new Moment(NodeData.T0, NodeData.T0);
-        var engine = new AlertEngine(new AlertBook(), now);
+        var now = new ClockReading(NodeData.T0, NodeData.T0);
+        var engine = new AlertEngine(new AlertsState(), now);
         engine.Evaluator.Use(AlertScenario.Read(rules), now);
-        engine.Take(new StandingChanged("n1", new NodeIdentity { Name = "web-1" }, new NodeStanding { State = AvailabilityUp }), now);
+        engine.Take(new NodeStatusChanged("n1", new NodeIdentity { Name = "web-1" }, new NodeStanding { State = AvailabilityUp }), now);
         foreach (var (schema, sample) in samples)
         {
-            now = new Moment(sample.TimeMs, sample.TimeMs);
+            now = new ClockReading(sample.TimeMs, sample.TimeMs);
             engine.Take(Sampled(schema, sample), now);
             engine.Pass(now);
         }

@@ -24,7 +24,7 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
     public OtlpOutputTests()
     {
         _folder.Create(_folder.Seed);
-        _source.Tell(new StandingChanged(
+        _source.Tell(new NodeStatusChanged(
             "n-1",
             new NodeIdentity { Name = "web-1", AgentVersion = "1.4.0", Labels = { ["rack"] = "a5" }, BootedMs = 1_000, StartedMs = 5_000 },
             null), null);
@@ -101,7 +101,7 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
     {
         await using var server = new OtlpDouble((_, _) => (401, "unknown key plain-api-key"u8.ToArray()));
         var log = await RunAsync(
-            server, "headers { X-Api-Key = plain-api-key }", () => OutputBook.In(_folder).Read().Outputs["a"].Dropped > 1);
+            server, "headers { X-Api-Key = plain-api-key }", () => OutputCheckpoints.In(_folder).Read().Outputs["a"].Dropped > 1);
         Assert.EndsWith("unknown key ***", Assert.Single(log), StringComparison.Ordinal);
     }
 
@@ -170,8 +170,8 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
         var url = await server.StartAsync();
         var block = HoconReader.Read($"url = \"{url}\", samples = 1s, {more}", "seed.conf");
         var kind = OtlpOutput.Read(new ReceiverFields("a", block), channels);
-        var ledgers = new OutputLedgers(ActorRefs.Nobody, ActorRefs.Nobody, ActorRefs.Nobody);
-        var needs = new OutputNeeds(_source, ledgers, ActorRefs.Nobody, ActorRefs.Nobody, OutputBook.In(_folder), channels)
+        var ledgers = new OutputEventSources(ActorRefs.Nobody, ActorRefs.Nobody, ActorRefs.Nobody);
+        var needs = new OutputDependencies(_source, ledgers, ActorRefs.Nobody, ActorRefs.Nobody, OutputCheckpoints.In(_folder), channels)
         {
             Log = (_, text) => log.Enqueue(text),
         };

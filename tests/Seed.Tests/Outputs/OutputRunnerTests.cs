@@ -64,7 +64,7 @@ public sealed class OutputRunnerTests : TestKit, IDisposable
         var warning = fleet.ExpectMsg<WarningRaised>();
         Assert.Equal("output bus: a bus: *** is wrong\\nhere".Replace("\\n", " ", StringComparison.Ordinal), warning.Text);
         Assert.Equal("bus: a bus: *** is wrong here", Assert.Single(_log));
-        Assert.Equal("a bus: *** is wrong here", OutputBook.In(_folder).Read().Outputs["bus"].Trouble);
+        Assert.Equal("a bus: *** is wrong here", OutputCheckpoints.In(_folder).Read().Outputs["bus"].Trouble);
         await stop.CancelAsync();
         await running;
     }
@@ -72,16 +72,16 @@ public sealed class OutputRunnerTests : TestKit, IDisposable
     private OutputRunner Runner(IOutput kind, IActorRef? fleet = null)
     {
         var actor = Sys.ActorOf(Props.Create(() => new LedgerActor(_ledgers)));
-        var needs = new OutputNeeds(
+        var needs = new OutputDependencies(
             _source,
-            new OutputLedgers(actor, actor, actor),
+            new OutputEventSources(actor, actor, actor),
             actor,
             fleet ?? CreateTestProbe(),
-            OutputBook.In(_folder),
+            OutputCheckpoints.In(_folder),
             new ChannelDependencies(TimeProvider.System, _ => "s3cret"))
         {
             Log = (_, text) => _log.Enqueue(text),
-            Pause = new DoublingPause(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5)),
+            Pause = new ExponentialBackoff(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5)),
         };
         return new OutputRunner(new Output("bus", kind), needs);
     }
@@ -97,7 +97,7 @@ public sealed class OutputRunnerTests : TestKit, IDisposable
         var id = s_nodes[dice.Next(s_nodes.Length)];
         var state = dice.Next(2) == 0 ? AvailabilityUp : AvailabilityDown;
         _ledgers.Change(id, state, timeMs);
-        _source.Tell(new StandingChanged(id, null, new NodeStanding { State = state, SinceMs = timeMs }), null);
+        _source.Tell(new NodeStatusChanged(id, null, new NodeStanding { State = state, SinceMs = timeMs }), null);
     }
 
     /// <summary>What the seed's books have.</summary>
@@ -237,7 +237,7 @@ public sealed class OutputRunnerTests : TestKit, IDisposable
             }
         }
 
-        public Task TryAsync(Vault vault, CancellationToken token) => Task.CompletedTask;
+        public Task TryAsync(SecretRedactor vault, CancellationToken token) => Task.CompletedTask;
     }
 
     private sealed class Broken : IOutput
@@ -248,6 +248,6 @@ public sealed class OutputRunnerTests : TestKit, IDisposable
         public Task RunAsync(OutputRun run, CancellationToken token) =>
             throw new OutputException($"{run.Vault.Reveal(Secret.TryParse("env:X")!)} is wrong\nhere");
 
-        public Task TryAsync(Vault vault, CancellationToken token) => Task.CompletedTask;
+        public Task TryAsync(SecretRedactor vault, CancellationToken token) => Task.CompletedTask;
     }
 }

@@ -44,7 +44,7 @@ public sealed class RabbitMqOutputTests : TestKit, IDisposable
     {
         await using var broker = new AmqpDouble { DeniesQueues = true };
 
-        var error = await Assert.ThrowsAsync<OutputException>(() => Read(broker).TryAsync(new Vault(_ => null), CancellationToken.None));
+        var error = await Assert.ThrowsAsync<OutputException>(() => Read(broker).TryAsync(new SecretRedactor(_ => null), CancellationToken.None));
 
         Assert.Contains("ACCESS_REFUSED", error.Message, StringComparison.Ordinal);
     }
@@ -59,11 +59,11 @@ public sealed class RabbitMqOutputTests : TestKit, IDisposable
     {
         var source = new OutputSource();
         var schema = new MetricSchema([MetricDescriptor.Of("system.uptime", "s", MetricKind.Gauge, 0)]);
-        source.Tell(new StandingChanged("n-1", new NodeIdentity { Name = "web-1" }, null), null);
+        source.Tell(new NodeStatusChanged("n-1", new NodeIdentity { Name = "web-1" }, null), null);
         source.Tell(new NodeSampled("n-1", 1, schema, new Sample(60_000, [1], []), new NodeVitals()), null);
         var ledger = Sys.ActorOf(Props.Create(() => new EmptyLedger()));
-        var needs = new OutputNeeds(
-            source, new OutputLedgers(ledger, ledger, ledger), ActorRefs.Nobody, ActorRefs.Nobody, OutputBook.In(_folder), s_channels)
+        var needs = new OutputDependencies(
+            source, new OutputEventSources(ledger, ledger, ledger), ActorRefs.Nobody, ActorRefs.Nobody, OutputCheckpoints.In(_folder), s_channels)
         {
             Log = (_, text) => _log.Enqueue(text),
         };

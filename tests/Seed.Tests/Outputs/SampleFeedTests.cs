@@ -53,7 +53,7 @@ public sealed class SampleFeedTests
 
     private void Take(int second, MetricSchema schema, long[] values, ulong incarnation = 1)
     {
-        _source.Tell(new StandingChanged("n-1", new NodeIdentity { Name = "web-1" }, null), null);
+        _source.Tell(new NodeStatusChanged("n-1", new NodeIdentity { Name = "web-1" }, null), null);
         _source.Tell(new NodeSampled("n-1", incarnation, schema, new Sample(second * 1_000, values, []), new NodeVitals()), null);
     }
 }

@@ -17,6 +17,6 @@ internal sealed class NoHistory : INodeHistory
         Task.FromResult<IReadOnlyDictionary<string, NodeAtInstant>>(new Dictionary<string, NodeAtInstant>());
 
     public Task<IReadOnlyDictionary<string, T>> EachAsync<T>(
-        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodePast, T?> read, CancellationToken cancel = default)
+        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancel = default)
         where T : class => Task.FromResult<IReadOnlyDictionary<string, T>>(new Dictionary<string, T>());
 }

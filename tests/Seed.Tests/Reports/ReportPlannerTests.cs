@@ -9,7 +9,7 @@ public sealed class ReportPlannerTests
     private const string Monthly = "report { every = month }, zone = Europe/Berlin";
 
     private readonly List<string> _keys = [];
-    private AlertBook _book = new();
+    private AlertsState _book = new();
 
     [Fact]
     public void A_receiver_gets_each_month_once_when_it_is_over_in_its_time_zone()
@@ -71,8 +71,8 @@ public sealed class ReportPlannerTests
     private List<string> Plan(string keys, string at)
     {
         var rules = AlertScenario.Read($"receivers.boss {{ {keys} }}");
-        var life = new AlertLife(_book);
-        var now = new Moment(DateTimeOffset.Parse(at, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds(), 1);
+        var life = new AlertLifecycle(_book);
+        var now = new ClockReading(DateTimeOffset.Parse(at, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds(), 1);
         ReportPlanner.Plan(_book, life, rules, now);
         var planned = life.Take().OfType<PagePlanned>().ToList();
         Assert.Equal(planned.Count, planned.DistinctBy(p => p.Key).Count());
@@ -84,7 +84,7 @@ public sealed class ReportPlannerTests
     private void Restart()
     {
         var saved = _book.ToSnapshot(default);
-        _book = new AlertBook();
+        _book = new AlertsState();
         _book.Load(saved, default);
     }
 }

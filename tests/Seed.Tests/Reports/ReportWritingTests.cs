@@ -93,5 +93,5 @@ public sealed class ReportWritingTests
     [InlineData(0.9995, "99.95%")]
     [InlineData(0.5, "50.00%")]
     [InlineData(double.NaN, "–")]
-    public void Only_all_of_the_time_is_100_percent(double share, string text) => Assert.Equal(text, ReportWords.Percent(share));
+    public void Only_all_of_the_time_is_100_percent(double share, string text) => Assert.Equal(text, ReportFormatter.Percent(share));
 }

@@ -17,9 +17,9 @@ public sealed class ReportedMonthTests : TestKit
 
     private readonly Dictionary<string, NodeSampled> _running = [];
     private readonly List<(long AtMs, Action Act)> _plan = [];
-    private MembershipBook _book = new();
-    private AvailabilityJudge _judge = null!;
-    private Moment _now = new(At("02-28 22:00"), 5_000);
+    private MembershipState _book = new();
+    private AvailabilityTracker _judge = null!;
+    private ClockReading _now = new(At("02-28 22:00"), 5_000);
     private ulong _incarnation;
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class ReportedMonthTests : TestKit
         }
     }
 
-    private static long At(string local) => Moments.FirstAt(
+    private static long At(string local) => TimeParser.FirstAt(
         DateTime.ParseExact("2026-" + local, "yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture), Berlin).ToUnixTimeMilliseconds();
 
     private void Do(string local, Action act) => _plan.Add((At(local), act));
@@ -123,9 +123,9 @@ public sealed class ReportedMonthTests : TestKit
     private void StartSeed()
     {
         var saved = _book.ToSnapshot(_now.WallMs);
-        _book = new MembershipBook();
+        _book = new MembershipState();
         _book.Load(saved);
-        _judge = new AvailabilityJudge(_book, new NodeStateMachine("seed-1", AvailabilityTiming.Usual(20_000)));
+        _judge = new AvailabilityTracker(_book, new NodeStateMachine("seed-1", AvailabilityTiming.Usual(20_000)));
         _judge.Start(_now);
         foreach (var id in _running.Keys.ToList())
         {
@@ -139,7 +139,7 @@ public sealed class ReportedMonthTests : TestKit
         var links = new NoLinks();
         for (var i = 0; _now.WallMs < toMs; i++)
         {
-            _now = new Moment(_now.WallMs + StepMs, _now.MonoMs + StepMs);
+            _now = new ClockReading(_now.WallMs + StepMs, _now.MonoMs + StepMs);
             while (due.TryPeek(out var next) && next.AtMs <= _now.WallMs)
             {
                 due.Dequeue().Act();
@@ -166,8 +166,8 @@ public sealed class ReportedMonthTests : TestKit
     private Task<ReportAnswer> ReadAsync(string month)
     {
         var book = _book;
-        var membership = Sys.ActorOf(Props.Create(() => new Answers(q => book.Lives((LivesQuery)q))));
-        var checks = Sys.ActorOf(Props.Create(() => new Answers(_ => new FleetLives(Array.Empty<Life>()))));
+        var membership = Sys.ActorOf(Props.Create(() => new Answers(q => book.Lives((StateTimelinesQuery)q))));
+        var checks = Sys.ActorOf(Props.Create(() => new Answers(_ => new StateTimelines(Array.Empty<StateTimeline>()))));
         var alerts = Sys.ActorOf(Props.Create(() => new Answers(_ => new AlertsAnswer())));
         var clock = new HandClock(DateTimeOffset.FromUnixTimeMilliseconds(_now.WallMs));
         Assert.True(ReportPeriod.TryParse(month, Berlin, out var period));

@@ -18,7 +18,7 @@ public sealed class AgentProxyTests : TestKit
     {
         (_agent, _region, _moves) = (CreateTestProbe(), CreateTestProbe(), new AgentMoves(_clock));
         var (singleton, region, moves) = (CreateTestProbe().Ref, _region.Ref, _moves);
-        _proxy = Sys.ActorOf(Props.Create(() => new AgentProxy("web", new SeedFacts("a", "", "", 0, 1), singleton, region, moves)));
+        _proxy = Sys.ActorOf(Props.Create(() => new AgentProxy("web", new SeedIdentity("a", "", "", 0, 1), singleton, region, moves)));
         _proxy.Tell(new NodeHello(), _agent);
         _proxy.Tell(new SeedsKnown { Together = true });
     }

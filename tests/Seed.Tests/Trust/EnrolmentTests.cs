@@ -57,7 +57,7 @@ public sealed class EnrolmentTests : FolderTest
     public void Who_is_shut_out_on_one_seed_is_shut_out_on_all_whatever_the_order_in_which_they_hear_it()
     {
         CertificateEntry Of(string serial, string name, string role) => new(serial, name, role, "t", Now, Now.AddDays(365), null);
-        var issued = EnrolmentBook.Empty.Record(Of("01", "web", PeerRoles.Agent)).Record(Of("02", "b", PeerRoles.Seed));
+        var issued = EnrollmentRegistry.Empty.Record(Of("01", "web", PeerRoles.Agent)).Record(Of("02", "b", PeerRoles.Seed));
         var (a, _) = issued.RevokeCertificates("web", Now);
         var (b, _) = issued.RevokeCertificates("b", Now);
 
@@ -74,7 +74,7 @@ public sealed class EnrolmentTests : FolderTest
     {
         Assert.True(NamePattern.MatchesHost("web-*", "WEB-1"));
         Assert.False(NamePattern.Matches("web-*", "WEB-1"));
-        var book = EnrolmentBook.Empty.Add(_token, PeerRoles.Agent, "Web-*", 9, TimeSpan.FromHours(1), Now);
+        var book = EnrollmentRegistry.Empty.Add(_token, PeerRoles.Agent, "Web-*", 9, TimeSpan.FromHours(1), Now);
         Assert.Null(book.Redeem(_token.SecretHash, "WEB-1", Now, "1").Result.Refusal);
 
         book = book.Record(new("01", "web-1", PeerRoles.Agent, "t", Now, Now.AddDays(1), null, "1"));
@@ -112,7 +112,7 @@ public sealed class EnrolmentTests : FolderTest
         var near = _token.SecretHash;
         near[^1] ^= 1;
         Assert.Equal(Refusal.UnknownToken, Book().Redeem(near, "a", Now).Result.Refusal);
-        Assert.Equal(Refusal.UnknownToken, EnrolmentBook.Empty.Redeem(_token.SecretHash, "a", Now).Result.Refusal);
+        Assert.Equal(Refusal.UnknownToken, EnrollmentRegistry.Empty.Redeem(_token.SecretHash, "a", Now).Result.Refusal);
     }
 
     [Fact]
@@ -148,7 +148,7 @@ public sealed class EnrolmentTests : FolderTest
     [Fact]
     public void Certificates_are_shut_out_by_serial_number_or_by_name()
     {
-        var book = EnrolmentBook.Empty
+        var book = EnrollmentRegistry.Empty
             .Record(Certificate("01", "web-1"))
             .Record(Certificate("02", "web-1"))
             .Record(Certificate("03", "web-2"));
@@ -207,7 +207,7 @@ public sealed class EnrolmentTests : FolderTest
         var error = Assert.Throws<UserError>(() => Store().Read());
         Assert.StartsWith(_file, error.Message, StringComparison.Ordinal);
         Assert.EndsWith("nobody would be shut out who was revoked", error.Message, StringComparison.Ordinal);
-        await Assert.ThrowsAsync<UserError>(() => Store().UpdateAsync(_ => (EnrolmentBook.Empty, true)));
+        await Assert.ThrowsAsync<UserError>(() => Store().UpdateAsync(_ => (EnrollmentRegistry.Empty, true)));
         Assert.Equal(text, await File.ReadAllTextAsync(_file));
     }
 
@@ -216,6 +216,6 @@ public sealed class EnrolmentTests : FolderTest
     private static CertificateEntry Certificate(string serial, string name) =>
         new(serial, name, PeerRoles.Agent, "", Now, Now.AddDays(365), null);
 
-    private EnrolmentBook Book(int uses = 1, string pattern = "*") =>
-        EnrolmentBook.Empty.Add(_token, PeerRoles.Agent, pattern, uses, TimeSpan.FromHours(1), Now);
+    private EnrollmentRegistry Book(int uses = 1, string pattern = "*") =>
+        EnrollmentRegistry.Empty.Add(_token, PeerRoles.Agent, pattern, uses, TimeSpan.FromHours(1), Now);
 }

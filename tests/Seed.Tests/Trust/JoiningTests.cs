@@ -16,7 +16,7 @@ public sealed class JoiningTests : TrustTests
         Assert.Equal("agent", enrolled.Role);
         Assert.Equal("web-1", CertificateNames.Name(enrolled.Certificate));
         Assert.Equal("agent", CertificateNames.Role(enrolled.Certificate));
-        Assert.Equal("id-1", PeerCard.OfCertificate(enrolled.Certificate, IPAddress.Loopback).NodeId);
+        Assert.Equal("id-1", PeerIdentity.OfCertificate(enrolled.Certificate, IPAddress.Loopback).NodeId);
         Assert.True(CertificateNames.IsIssuedBy(enrolled.Certificate, enrolled.Authority));
         var entry = Assert.Single(Seed.Store.Read().Certificates.Values, c => c.Name == "web-1");
         Assert.Equal((enrolled.Certificate.SerialNumber, "id-1", token.Id), (entry.Serial, entry.NodeId, entry.Token));

@@ -142,19 +142,19 @@ public sealed class RoleTests : TrustTests
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var authority = AuthorityFiles.Open(Seed.Folder, TimeProvider.System, _ => { });
         using var old = authority.Issue(new PublicKey(key), "web-1", PeerRoles.Agent, TimeSpan.FromHours(2), "id-1");
-        OwnCertificate.Write(files, old, new SystemKey(key), authority.Certificate, FileModes.OwnerFile);
+        LocalCertificateFile.Write(files, old, new SystemKey(key), authority.Certificate, FileModes.OwnerFile);
         var agent = Seed.StartPeer(files, PeerRoles.Agent);
         var renewed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var plan = new RenewalPlan(files, FileModes.OwnerFile, [Seed.Address], TimeProvider.System);
+        var plan = new RenewalOptions(files, FileModes.OwnerFile, [Seed.Address], TimeProvider.System);
         Action done = () => renewed.TrySetResult();
         agent.ActorOf(Props.Create(() => new CertificateRenewal(plan, done)));
         await renewed.Task.WaitAsync(Patience);
-        using var now = OwnCertificate.TryRead(files);
+        using var now = LocalCertificateFile.TryRead(files);
         Assert.NotNull(now);
         Assert.NotEqual(old.SerialNumber, now.SerialNumber);
         Assert.True(now.HasPrivateKey);
-        Assert.False(OwnCertificate.IsDue(now, DateTimeOffset.UtcNow));
-        Assert.Equal("id-1", PeerCard.OfCertificate(now, null).NodeId);
+        Assert.False(LocalCertificateFile.IsDue(now, DateTimeOffset.UtcNow));
+        Assert.Equal("id-1", PeerIdentity.OfCertificate(now, null).NodeId);
         Assert.Contains(Seed.Store.Read().Certificates.Values, c => c.Serial == now.SerialNumber && c.NodeId == "id-1");
     }
 

@@ -74,7 +74,7 @@ internal sealed class TrustedSeed : IAsyncDisposable
         HostPort? at = null,
         LinkSecurity? security = null) =>
         SeedEnrolment.RunAsync(
-            new EnrolmentWish(at ?? Address, token, name, nodeId, role) { Security = security ?? LinkSecurity.OfThisSystem },
+            new EnrollmentOptions(at ?? Address, token, name, nodeId, role) { Security = security ?? LinkSecurity.OfThisSystem },
             clock ?? TimeProvider.System,
             CancellationToken.None);
 
@@ -83,7 +83,7 @@ internal sealed class TrustedSeed : IAsyncDisposable
     {
         var files = NewFiles(name);
         using var enrolled = await JoinAsync(await TokenAsync(role), name, nodeId, role == PeerRoles.Agent ? role : PeerRoles.Dashboard);
-        OwnCertificate.Write(files, enrolled.Certificate, enrolled.Key, enrolled.Authority, FileModes.OwnerFile);
+        LocalCertificateFile.Write(files, enrolled.Certificate, enrolled.Key, enrolled.Authority, FileModes.OwnerFile);
         return StartPeer(files, role);
     }
 

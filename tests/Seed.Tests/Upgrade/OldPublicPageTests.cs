@@ -47,15 +47,15 @@ public sealed class OldPublicPageTests() : WebTestKit(new Clock())
     {
         public Door()
         {
-            Life[] nodes =
+            StateTimeline[] nodes =
             [
                 Of("web-1", "web", (30, AvailabilityDown)),
                 Of("web-2", "web", (25, AvailabilityDown), (20, AvailabilityUp)),
                 Of("db-1", "db"),
                 Of("db-2", "db", (3_000_000, AvailabilityDown)),
             ];
-            Life[] checks = [Of("search", "", (30, AvailabilityDown))];
-            Receive<ServicesQuery>(query => Sender.Tell(ServiceTimes.Read(query, nodes, checks, Ago(0))));
+            StateTimeline[] checks = [Of("search", "", (30, AvailabilityDown))];
+            Receive<ServicesQuery>(query => Sender.Tell(ServiceUptime.Read(query, nodes, checks, Ago(0))));
             Receive<EventsQuery>(_ => Sender.Tell(new EventsAnswer()));
             Receive<MaintenanceQuery>(_ => Sender.Tell(new PlannedMaintenances()));
         }
@@ -63,11 +63,11 @@ public sealed class OldPublicPageTests() : WebTestKit(new Clock())
         private static long Ago(int seconds) => Recorded.AddSeconds(-seconds).ToUnixTimeMilliseconds();
 
         /// <param name="changes">The seconds before the record, and the state since then.</param>
-        private static Life Of(string name, string role, params (int Seconds, AvailabilityState State)[] changes)
+        private static StateTimeline Of(string name, string role, params (int Seconds, AvailabilityState State)[] changes)
         {
             (int Seconds, AvailabilityState State)[] states = [(30 * 86_400, AvailabilityUp), .. changes];
             var ends = states.Skip(1).Select(s => s.Seconds).Append(0);
-            return new Life(name, name, [.. states.Zip(ends, (s, end) => new LedgerSpan(s.State, Ago(s.Seconds), Ago(end), ""))])
+            return new StateTimeline(name, name, [.. states.Zip(ends, (s, end) => new StateInterval(s.State, Ago(s.Seconds), Ago(end), ""))])
             {
                 Identity = new NodeIdentity { Name = name, Labels = { ["role"] = role } },
             };

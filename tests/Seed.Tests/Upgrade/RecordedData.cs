@@ -53,7 +53,7 @@ internal sealed class RecordedData : TimeProvider, IDisposable
     {
         LocalCertificates.Prepare(Seed, "seed-1", System, _ => { });
         var files = Web.JoinedAgentCertificate("web-1");
-        using var held = OwnCertificate.TryRead(files)!;
+        using var held = LocalCertificateFile.TryRead(files)!;
         if (held.NotAfter.ToUniversalTime() < System.GetUtcNow() + LocalCertificates.RenewBefore)
         {
             using var authority = AuthorityFiles.Open(Seed, System, _ => { });
@@ -61,7 +61,7 @@ internal sealed class RecordedData : TimeProvider, IDisposable
             var nodeId = File.ReadAllText(Path.Combine(Web.Agent("web-1"), "node-id")).Trim();
             using var issued = authority.Issue(
                 new PublicKey(key), "web-1", AkkaConfig.AgentRole, CertificateAuthority.LeafLifetime, nodeId);
-            OwnCertificate.Write(files, issued, new SystemKey(key), authority.Certificate, FileModes.OwnerFile);
+            LocalCertificateFile.Write(files, issued, new SystemKey(key), authority.Certificate, FileModes.OwnerFile);
         }
     }
 }

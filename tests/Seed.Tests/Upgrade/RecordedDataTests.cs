@@ -133,7 +133,7 @@ public sealed partial class RecordedDataTests : IDisposable
         var outbox = new OutboxFile(folder.Agent(name), identity.NodeId, _log.WriteLine).TakeUp();
         Assert.NotNull(outbox);
         using var state = AgentCommand.NewState(options, identity, _data, _ => { }, outbox);
-        await new AgentHost(options, state, new AgentSurroundings(_data, new Random(3), null)).RunAsync(stop);
+        await new AgentHost(options, state, new AgentEnvironment(_data, new Random(3), null)).RunAsync(stop);
     }
 
     private Task<string> AskAsync(HostPort seed, params string[] question) => RunAsync(

@@ -88,7 +88,7 @@ public sealed class FleetColumnsTests
 
     private (int Bytes, JsonElement Json) Frame(long known)
     {
-        var bytes = Packed.Live(json => _columns.Write(json, known));
+        var bytes = CompressedResponse.Live(json => _columns.Write(json, known));
         using var plain = new GZipStream(new MemoryStream(bytes), CompressionMode.Decompress);
         return (bytes.Length, JsonSerializer.Deserialize<JsonElement>(plain));
     }

@@ -45,7 +45,7 @@ public sealed class PublicPageTests : WebTestKit
     public async Task An_incident_is_opened_updated_and_ended()
     {
         // As the verb does it, in another program.
-        var verb = IncidentBook.In(Folder);
+        var verb = StatusIncidents.In(Folder);
         var now = DateTimeOffset.UtcNow;
         var opened = verb.Update(book => book.Open(
             new(0, "Orders take long", ["Orders & bills"], "", now, null, null, [new(now, "We look <i>into</i> it.", "ann")]), now));

@@ -26,8 +26,8 @@ public sealed class PublicStateTests
     [Fact]
     public void A_service_that_was_never_measured_has_no_green_day()
     {
-        var past = NoPast.Add("Website", Seed.Reports.ServiceTimes.Unwatched(At("2026-11-10T11:59+01:00").ToUnixTimeMilliseconds()));
-        Assert.DoesNotContain("no outage", Html(IncidentBook.Empty, past), StringComparison.Ordinal);
+        var past = NoPast.Add("Website", Seed.Reports.ServiceUptime.Unwatched(At("2026-11-10T11:59+01:00").ToUnixTimeMilliseconds()));
+        Assert.DoesNotContain("no outage", Html(StatusIncidents.Empty, past), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -35,8 +35,8 @@ public sealed class PublicStateTests
     {
         var outage = At("2026-10-20T00:10+02:00").ToUnixTimeMilliseconds();
         var past = Down(outage, outage + 1_000);
-        Assert.Contains("<output>99.99%</output>", Html(IncidentBook.Empty, past), StringComparison.Ordinal);
-        var service = Json(State(IncidentBook.Empty, past)).GetProperty("groups")[0].GetProperty("services")[0];
+        Assert.Contains("<output>99.99%</output>", Html(StatusIncidents.Empty, past), StringComparison.Ordinal);
+        var service = Json(State(StatusIncidents.Empty, past)).GetProperty("groups")[0].GetProperty("services")[0];
         Assert.Equal(0.999999, service.GetProperty("availability_90d").GetDouble());
     }
 
@@ -48,7 +48,7 @@ public sealed class PublicStateTests
     {
         // A book of an earlier release may have any.
         var odd = Maintenance("2026-11-09T06:00+01:00", "Disks " + letter, "Text " + letter);
-        var state = State(IncidentBook.Empty with { Incidents = [odd] }, NoPast);
+        var state = State(StatusIncidents.Empty with { Incidents = [odd] }, NoPast);
         Assert.Contains("Disks", Encoding.UTF8.GetString(PublicHtml.Write(state)), StringComparison.Ordinal);
         Assert.StartsWith("Disks", Json(state).GetProperty("incidents")[0].GetProperty("title").GetString(), StringComparison.Ordinal);
         Assert.Equal("Disks \ufffd", Feed(state).Element(AtomFeed.Atom + "entry")!.Element(AtomFeed.Atom + "title")!.Value[..7]);
@@ -79,7 +79,7 @@ public sealed class PublicStateTests
     {
         var old = Opened(Maintenance("2026-11-09T06:00+01:00", "Disks", "New ones."));
         var before = Ids(old);
-        var (a, b) = (old.NameFeed("a"), IncidentBook.Empty.NameFeed("b"));
+        var (a, b) = (old.NameFeed("a"), StatusIncidents.Empty.NameFeed("b"));
         Assert.Equal(before[1], Ids(a)[1]);
         Assert.Equal(a, a.NameFeed("c"));
         var later = Maintenance("2026-12-09T06:00+01:00", "Cables", "New ones.");
@@ -94,18 +94,18 @@ public sealed class PublicStateTests
 
     private static JsonElement Json(PublicState state) => JsonDocument.Parse(Client.Json.Text(PublicJson.Of(state))).RootElement;
 
-    private static List<string> Ids(IncidentBook book) =>
+    private static List<string> Ids(StatusIncidents book) =>
         [.. Feed(State(book, NoPast)).Descendants(AtomFeed.Atom + "id").Select(id => id.Value)];
 
     private static XElement Feed(PublicState state) => XDocument.Parse(Encoding.UTF8.GetString(PublicFeed.Write(state))).Root!;
 
-    private static string Html(IncidentBook incidents, Past past) =>
+    private static string Html(StatusIncidents incidents, Past past) =>
         Encoding.UTF8.GetString(PublicHtml.Write(State(incidents, past)));
 
-    private static PublicState State(IncidentBook incidents, Past past) =>
+    private static PublicState State(StatusIncidents incidents, Past past) =>
         new(s_page, past, incidents, At("2026-11-10T12:00+01:00"), s_berlin);
 
-    private static IncidentBook Opened(Incident incident) => IncidentBook.Empty.Open(incident, incident.From).Book;
+    private static StatusIncidents Opened(Incident incident) => StatusIncidents.Empty.Open(incident, incident.From).Book;
 
     private static Incident Maintenance(string from, string title, string text) =>
         new(0, title, [], "", At(from), At(from).AddHours(1), null, [new IncidentUpdate(At(from), text, "ann")]);
@@ -117,7 +117,7 @@ public sealed class PublicStateTests
     {
         var now = DateTimeOffset.UnixEpoch.AddDays(1);
         long At(int hours) => now.AddHours(hours).ToUnixTimeMilliseconds();
-        var book = IncidentBook.Empty.With(
+        var book = StatusIncidents.Empty.With(
         [
             new PlannedMaintenance { Name = "secret", Why = "secret", FromMs = At(1), ToMs = At(2) },
             new PlannedMaintenance { Name = "disks", Announcement = "New disks", FromMs = At(1), ToMs = At(2) },

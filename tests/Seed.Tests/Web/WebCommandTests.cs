@@ -13,8 +13,8 @@ public sealed class WebCommandTests : FolderTest
     {
         var (code, output, error) = await RunAsync("token", "prometheus", "--for", "2d");
         Assert.Equal(ExitCodes.Done, code);
-        var guest = Assert.Single(new GuestStore(Folder, TimeProvider.System).Read().Guests);
-        Assert.Equal(guest.Session, GuestBook.Hash(output.TrimEnd('\n')));
+        var guest = Assert.Single(new WebUserStore(Folder, TimeProvider.System).Read().Guests);
+        Assert.Equal(guest.Session, WebUsers.Hash(output.TrimEnd('\n')));
         Assert.Contains($"{guest.Until.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z", error, StringComparison.Ordinal);
     }
 
@@ -26,7 +26,7 @@ public sealed class WebCommandTests : FolderTest
         Assert.NotEqual(ExitCodes.Done, refused);
         Assert.Contains("--config", error, StringComparison.Ordinal);
 
-        IncidentBook.In(Folder).Update(book => (book.On(new ShownPage(["Orders"], "Etc/UTC")), true));
+        StatusIncidents.In(Folder).Update(book => (book.On(new StatusPageInfo(["Orders"], "Etc/UTC")), true));
         Assert.Equal((ExitCodes.Done, "1\n", ""), await RunAsync(open));
         Assert.Contains("has no service \"Mail\"", (await RunAsync([.. open[..^1], "Mail"])).Error, StringComparison.Ordinal);
     }
@@ -36,10 +36,10 @@ public sealed class WebCommandTests : FolderTest
     [InlineData("America/Los_Angeles", 14)]
     public async Task A_maintenance_starts_by_the_clock_of_the_page_and_not_by_that_of_the_shell(string zone, int hour)
     {
-        IncidentBook.In(Folder).Update(book => (book.On(new ShownPage([], zone)), true));
+        StatusIncidents.In(Folder).Update(book => (book.On(new StatusPageInfo([], zone)), true));
         var (code, _, _) = await RunAsync("incident", "open", "Disks", "--text", "New ones.", "--from", "2030-12-20T06:00", "--for", "1h");
         Assert.Equal(ExitCodes.Done, code);
-        Assert.Equal(hour, Assert.Single(IncidentBook.In(Folder).Read().Incidents).From.UtcDateTime.Hour);
+        Assert.Equal(hour, Assert.Single(StatusIncidents.In(Folder).Read().Incidents).From.UtcDateTime.Hour);
     }
 
     private Task<(int Code, string Output, string Error)> RunAsync(params string[] line) =>

@@ -17,12 +17,12 @@ public sealed class WebServerTests : WebTestKit
     {
         var probe = CreateTestProbe();
         ICanTell membership = probe.Ref;
-        var facts = new SeedFacts("seed-1", "127.0.0.1:4053", "1.2.3", 5, 99);
+        var facts = new SeedIdentity("seed-1", "127.0.0.1:4053", "1.2.3", 5, 99);
         var fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(facts, membership, TimeProvider.System, null)));
         var labels = new NodeIdentity { Name = Node, Labels = { ["role"] = "</script><b>\"" } };
-        fleet.Tell(new StandingChanged("id-1", labels, new NodeStanding { State = AvailabilityUp }), ActorRefs.NoSender);
-        var world = new DoorDependencies(probe.Ref, probe.Ref, fleet, facts, "seed-1", TimeProvider.System);
-        _door = Sys.ActorOf(Props.Create(() => new DashboardDoor(world)));
+        fleet.Tell(new NodeStatusChanged("id-1", labels, new NodeStanding { State = AvailabilityUp }), ActorRefs.NoSender);
+        var world = new RequestRouterDependencies(probe.Ref, probe.Ref, fleet, facts, "seed-1", TimeProvider.System);
+        _door = Sys.ActorOf(Props.Create(() => new RequestRouter(world)));
     }
 
     public override Task InitializeAsync() => StartAsync(_door);

@@ -184,7 +184,7 @@ public sealed class WebSettingsTests : WebTestKit
     {
         var other = new DataFolder(Path.Combine(Folder.Path, "other"));
         other.Create(other.Seed);
-        var others = new GuestStore(other, TimeProvider.System);
+        var others = new WebUserStore(other, TimeProvider.System);
         var settings = new WebSettings(IPAddress.Loopback, 0, null, []);
         await using var first = await StartAsync(settings);
         await using var second = await WebServer.StartAsync(settings, ActorRefs.Nobody, others, TimeProvider.System);
@@ -207,7 +207,7 @@ public sealed class WebSettingsTests : WebTestKit
         other.Start();
         var settings = new WebSettings(IPAddress.Loopback, ((IPEndPoint)other.LocalEndpoint).Port, null, []);
         var (warned, opened) = (new TaskCompletionSource<string>(), new TaskCompletionSource<WebServer>());
-        await using var pages = new PageOpener(
+        await using var pages = new WebServerStarter(
             () => StartAsync(settings), TimeProvider.System, TimeSpan.FromMilliseconds(20), opened.SetResult, warned.SetResult);
         Assert.Contains("monitor.seed.web.port", await warned.Task, StringComparison.Ordinal);
         Assert.False(opened.Task.IsCompleted);

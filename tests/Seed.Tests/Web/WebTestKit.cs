@@ -15,7 +15,7 @@ public abstract class WebTestKit : TestKit, IAsyncLifetime
     {
         _time = time ?? TimeProvider.System;
         Folder.Create(Folder.Seed);
-        Guests = new GuestStore(Folder, _time);
+        Guests = new WebUserStore(Folder, _time);
     }
 
     protected HttpClient Http { get; } = new(new HttpClientHandler
@@ -25,7 +25,7 @@ public abstract class WebTestKit : TestKit, IAsyncLifetime
     });
 
     private protected DataFolder Folder { get; } = new(Directory.CreateTempSubdirectory("web-").FullName);
-    private protected GuestStore Guests { get; }
+    private protected WebUserStore Guests { get; }
     private protected WebServer? Server { get; private set; }
     private protected ConcurrentQueue<string> Warnings { get; } = [];
     private protected ConcurrentQueue<string> WarningsOfPublicPage { get; } = [];
@@ -51,13 +51,13 @@ public abstract class WebTestKit : TestKit, IAsyncLifetime
     protected Uri At(string path) => new(Server!.Address, path);
 
     /// <summary>Makes somebody known who may sign in once, by the secret <c>link</c>.</summary>
-    private protected static void Invite(GuestStore guests) =>
-        guests.Add(new Guest("ann", false, GuestBook.Hash("link"), "", DateTimeOffset.UtcNow.AddDays(1)));
+    private protected static void Invite(WebUserStore guests) =>
+        guests.Add(new WebUser("ann", false, WebUsers.Hash("link"), "", DateTimeOffset.UtcNow.AddDays(1)));
 
     protected string Token(bool isOperator)
     {
-        var secret = GuestBook.NewSecret();
-        Guests.Add(new Guest("ann", isOperator, "", GuestBook.Hash(secret), _time.GetUtcNow().AddDays(1)));
+        var secret = WebUsers.NewSecret();
+        Guests.Add(new WebUser("ann", isOperator, "", WebUsers.Hash(secret), _time.GetUtcNow().AddDays(1)));
         return secret;
     }
 
@@ -72,14 +72,14 @@ public abstract class WebTestKit : TestKit, IAsyncLifetime
         ServicesQuery query, DateTimeOffset now, IEnumerable<FleetNode> nodes, params ServiceInfo[] checks)
     {
         var nowMs = now.ToUnixTimeMilliseconds();
-        return ServiceTimes.Read(
+        return ServiceUptime.Read(
             query,
             [.. nodes.Select(n => LifeOf(n.NodeId, n.Standing) with { Identity = n.Identity })],
             [.. checks.Select(c => LifeOf(c.Name, c.Standing))],
             nowMs);
 
-        Life LifeOf(string name, NodeStanding standing) =>
-            new(name, name, [new LedgerSpan(standing.State, nowMs - 60_000, nowMs, "")]);
+        StateTimeline LifeOf(string name, NodeStanding standing) =>
+            new(name, name, [new StateInterval(standing.State, nowMs - 60_000, nowMs, "")]);
     }
 
     /// <summary>A node of which the public page may tell neither name nor address nor reason.</summary>

@@ -18,7 +18,8 @@ internal sealed class CgroupFiles : IDisposable
     public CgroupFiles(CgroupTree tree, string path)
     {
         _isSecondVersion = tree.IsSecondVersion;
-        var (cpu, memory) = (tree.FolderOf(path, "cpu"), tree.FolderOf(path, "memory"));
+        var cpu = tree.FolderOf(path, "cpu");
+        var memory = tree.FolderOf(path, "memory");
         _throttling = new CgroupFile($"{cpu}/cpu.stat");
         _memoryStat = new CgroupFile($"{memory}/memory.stat");
         (_cpu, _memory, _limit, _kills, _io) = _isSecondVersion

@@ -37,7 +37,8 @@ internal readonly record struct CgroupUsage(long Throttled, long Memory, long Me
     /// <param name="disks">Bytes through a disk upon others would count twice.</param>
     public static (long Read, long Written) ParseIo(ReadOnlySpan<byte> text, DiskLayers disks)
     {
-        var (read, written) = (0L, 0L);
+        var read = 0L;
+        var written = 0L;
         var lines = new KernelText(text);
         while (lines.NextLine(out var line))
         {
@@ -55,7 +56,8 @@ internal readonly record struct CgroupUsage(long Throttled, long Memory, long Me
     /// <summary>Version 1: "8:0 Read 1", "8:0 Write 2" and others for each disk, and "Total 3".</summary>
     public static (long Read, long Written) ParseFormerIo(ReadOnlySpan<byte> text, DiskLayers disks)
     {
-        var (read, written) = (0L, 0L);
+        var read = 0L;
+        var written = 0L;
         var lines = new KernelText(text);
         while (lines.NextLine(out var line))
         {

@@ -6,7 +6,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 /// <summary>The outcome of one poll.</summary>
 /// <param name="Timestamp">When it completed, by the monotonic clock.</param>
 /// <param name="Error">Null: the engines answered.</param>
-internal sealed record EngineSnapshot(long Timestamp, IReadOnlyDictionary<string, ContainerFacts> Containers, string? Error = null)
+internal sealed record EngineSnapshot(long Timestamp, IReadOnlyDictionary<string, ContainerInfo> Containers, string? Error = null)
 {
     public IReadOnlyDictionary<string, string> Guests { get; init; } = ImmutableDictionary<string, string>.Empty;
 
@@ -120,7 +120,7 @@ internal sealed class EnginePoller(string root, TimeProvider time, Func<EventWin
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or System.Text.Json.JsonException)
         {
             _failures++;
-            _latest = new EngineSnapshot(time.GetTimestamp(), ImmutableDictionary<string, ContainerFacts>.Empty, e.Message);
+            _latest = new EngineSnapshot(time.GetTimestamp(), ImmutableDictionary<string, ContainerInfo>.Empty, e.Message);
         }
     }
 }

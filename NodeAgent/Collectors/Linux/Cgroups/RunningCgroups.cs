@@ -83,7 +83,8 @@ internal sealed class RunningCgroups(string root, ContainerNames names, SystemdW
         var cpu = files.ReadCpu(_buffer);
         var usage = files.Read(_buffer, _disks);
         var folder = _tree.FolderOf(cgroup.Path);
-        var (id, hasId) = (cgroup.Name.Id, cgroup.Name.HasNumber);
+        var id = cgroup.Name.Id;
+        var hasId = cgroup.Name.HasNumber;
         var name = names.Of(cgroup.Name, folder, TimeSpan.Zero) ?? cgroup.Name.FallbackName;
         var started = _processes.StartOf(folder);
         if (name.Length == 0 || (cpu == MetricValue.Missing && started == 0))

@@ -24,7 +24,7 @@ internal sealed class SystemdWatch : IUnits
     private Dictionary<string, bool> _running = [];
     private ImmutableArray<string> _watched = [];
 
-    public SystemdWatch(ISystemd systemd, JobBook jobs, TimeProvider time)
+    public SystemdWatch(ISystemd systemd, JobRegistry jobs, TimeProvider time)
     {
         _systemd = systemd;
         _time = time;

@@ -50,7 +50,8 @@ internal static class TimerEvaluator
             return null;
         }
 
-        var (trigger, started) = (timer.LastTrigger, service.Started);
+        var trigger = timer.LastTrigger;
+        var started = service.Started;
         if (!service.IsRunning && trigger.MonotonicMs > Math.Max(started.MonotonicMs, service.Ended.MonotonicMs))
         {
             // The unit never left the inactive state, so its Result is that of an earlier run.

@@ -4,8 +4,8 @@ using Tmds.DBus.Protocol;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
 
-/// <summary>Reads systemd's timers into the <see cref="JobBook"/>, once a minute and when one of their units changes state.</summary>
-internal sealed class TimerReader(ISystemd systemd, JobBook jobs, TimeProvider time)
+/// <summary>Reads systemd's timers into the <see cref="JobRegistry"/>, once a minute and when one of their units changes state.</summary>
+internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvider time)
 {
     public const int MaxTimers = 500;
 

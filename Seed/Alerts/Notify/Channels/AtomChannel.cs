@@ -26,7 +26,7 @@ internal sealed record AtomChannel(string File, string Name, string Title, int M
         fields.OptionalText("title") ?? "ClusterMonitor",
         fields.Integer("entries", 100, 1, 10_000));
 
-    public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         await Writing.WaitAsync(token).ConfigureAwait(false);
         try

@@ -34,7 +34,7 @@ internal sealed record CommandChannel(
         return new CommandChannel(command, [.. fields.Pairs("environment")], needs);
     }
 
-    public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         using var process = new SystemProcess { StartInfo = Start(notification, vault) };
         AmbientCapabilities.DropNetRaw();
@@ -63,7 +63,7 @@ internal sealed record CommandChannel(
         }
     }
 
-    private ProcessStartInfo Start(Notification notification, Vault vault)
+    private ProcessStartInfo Start(Notification notification, SecretRedactor vault)
     {
         var start = new ProcessStartInfo(Command[0])
         {
@@ -92,7 +92,7 @@ internal sealed record CommandChannel(
             start.Environment[name] = Secret.TryParse(value) is { } secret ? vault.Reveal(secret) : value;
         }
 
-        start.Environment["PAGE_KEY"] = Clean.Line(notification.Key);
+        start.Environment["PAGE_KEY"] = TextSanitizer.Line(notification.Key);
         start.Environment["PAGE_KIND"] = NotificationJson.Word(notification.Kind);
         start.Environment["PAGE_SEVERITY"] = notification.Severity.Word();
         start.Environment["PAGE_RECEIVER"] = notification.Receiver;
@@ -125,7 +125,8 @@ internal sealed record CommandChannel(
 
     private static async Task<string> ReadSomeAsync(StreamReader from, CancellationToken token)
     {
-        var (tail, buffer) = (new StringBuilder(), new char[1_024]);
+        var tail = new StringBuilder();
+        var buffer = new char[1_024];
         int length;
         while ((length = await from.ReadAsync(buffer, token).ConfigureAwait(false)) > 0)
         {

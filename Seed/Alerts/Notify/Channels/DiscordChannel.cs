@@ -27,7 +27,7 @@ internal sealed record DiscordChannel(WebAddress Address, TlsTrust Tls, ChannelD
     public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) =>
         new DiscordChannel(fields.Address("url"), TlsTrust.Read(fields), needs);
 
-    public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         // The address may have ?thread_id=…
         var webhook = Address.Reveal(vault);
@@ -37,7 +37,7 @@ internal sealed record DiscordChannel(WebAddress Address, TlsTrust Tls, ChannelD
             var first = $"{webhook.GetLeftPart(UriPartial.Path)}/messages/{Uri.EscapeDataString(notification.FirstMessage)}{webhook.Query}";
             var end = new JsonObject
             {
-                ["title"] = Markdown.Escape(Clean.Short(NotificationText.Subject(notification), LongestTitle / 2)),
+                ["title"] = Markdown.Escape(TextSanitizer.Short(NotificationText.Subject(notification), LongestTitle / 2)),
                 ["color"] = Green,
             };
 

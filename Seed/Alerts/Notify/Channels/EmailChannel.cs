@@ -40,7 +40,7 @@ internal sealed partial record EmailChannel(
     public bool KeepsTime => true;
 
     /// <summary>Limits the addresses of its server; null: no limit.</summary>
-    public Reach? Limit { get; init; }
+    public EgressPolicy? Limit { get; init; }
 
     public string Where => $"mail to {string.Join(", ", To.All)} by {Server}";
 
@@ -77,12 +77,12 @@ internal sealed partial record EmailChannel(
             };
     }
 
-    public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         var password = Password is null ? null : vault.Reveal(Password);
-        using var steps = new MailSteps(Step, Clock);
+        using var steps = new SmtpTimeouts(Step, Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(token, steps.Token);
-        using var visit = new MailVisit(Trust, steps);
+        using var visit = new SmtpSession(Trust, steps);
         try
         {
             var mail = MailMessage.Of(notification, From, To.All, Subject);

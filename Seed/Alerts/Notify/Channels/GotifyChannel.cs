@@ -19,7 +19,7 @@ internal sealed record GotifyChannel(WebAddress Server, Secret Token, TlsTrust T
     public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) =>
         new GotifyChannel(fields.Address("url"), fields.Secret("token"), TlsTrust.Read(fields), needs);
 
-    public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         using var content = HttpPost.Json(Body(notification));
         using var request = HttpPost.Request(Server.Reveal(vault, "message"), notification, content);

@@ -32,7 +32,7 @@ internal static class HttpPost
     public static HttpContent Json(JsonObject json) => Json(NotificationJson.Short(json));
 
     /// <summary>The value of <c>Authorization</c> for a user with a password; the vault learns this form of it too.</summary>
-    public static string Basic(string user, string password, Vault vault)
+    public static string Basic(string user, string password, SecretRedactor vault)
     {
         var encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"));
         vault.Hide(encoded);
@@ -42,7 +42,7 @@ internal static class HttpPost
     /// <summary>Sends it. Each request gets a new connection: notifications are rare, and an old connection is a dead one.</summary>
     /// <param name="vault">Removes secrets from errors, which may contain the address.</param>
     public static async Task<Delivery> SendAsync(
-        HttpRequestMessage request, HttpService service, TlsTrust tls, ChannelDependencies needs, Vault vault, CancellationToken token)
+        HttpRequestMessage request, HttpService service, TlsTrust tls, ChannelDependencies needs, SecretRedactor vault, CancellationToken token)
     {
         var proxies = new WebProxies(needs.Environment);
         using var handler = new SocketsHttpHandler
@@ -82,7 +82,7 @@ internal static class HttpPost
     /// <summary>
     /// Each address is judged as it is dialled. A proxy dials by itself, so the host is judged before, if its name is known here.
     /// </summary>
-    private static async Task LimitAsync(SocketsHttpHandler handler, Uri to, WebProxies proxies, Reach limit, CancellationToken token)
+    private static async Task LimitAsync(SocketsHttpHandler handler, Uri to, WebProxies proxies, EgressPolicy limit, CancellationToken token)
     {
         if (proxies.GetProxy(to) is null)
         {

@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Alerts.Notify.Words;
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 /// <summary>
-/// Sends lines to a channel of IRC, or to a person. It stays there for a while after each notification (<see cref="IrcSeat"/>).
+/// Sends lines to a channel of IRC, or to a person. It stays there for a while after each notification (<see cref="IrcConnectionCache"/>).
 /// IRC can't recognise a repeated message; a notification is repeated only when its delivery is uncertain.
 /// </summary>
 internal sealed partial record IrcChannel(
@@ -18,7 +18,7 @@ internal sealed partial record IrcChannel(
     Secret? NickServPassword,
     Secret? ChannelKey,
     int MostLines,
-    IrcSeat Seat,
+    IrcConnectionCache Seat,
     TimeProvider Clock) : IChannel
 {
     /// <summary>A line is 512 bytes with all that the server puts before it (RFC 2812, 2.3).</summary>
@@ -51,11 +51,11 @@ internal sealed partial record IrcChannel(
             fields.OptionalSecret("nickserv-password"),
             fields.OptionalSecret("channel-key"),
             fields.Integer("lines", 8, 1, 30),
-            new IrcSeat(fields.Duration("stay", TimeSpan.FromMinutes(10), TimeSpan.Zero, TimeSpan.FromDays(1)), needs.Clock),
+            new IrcConnectionCache(fields.Duration("stay", TimeSpan.FromMinutes(10), TimeSpan.Zero, TimeSpan.FromDays(1)), needs.Clock),
             needs.Clock);
     }
 
-    public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         try
         {
@@ -92,10 +92,10 @@ internal sealed partial record IrcChannel(
             lines = lines.Append(more);
         }
 
-        return [.. lines.Select(l => Clean.ShortUtf8(l, LongestLine))];
+        return [.. lines.Select(l => TextSanitizer.ShortUtf8(l, LongestLine))];
     }
 
-    private async Task<IrcSession> ArriveAsync(Vault vault, CancellationToken token)
+    private async Task<IrcSession> ArriveAsync(SecretRedactor vault, CancellationToken token)
     {
         var session = await IrcSession.OpenAsync(Server, Tls, Clock, token).ConfigureAwait(false);
         try
@@ -122,7 +122,7 @@ internal sealed partial record IrcChannel(
         }
     }
 
-    private static string? Reveal(Secret? secret, Vault vault) => secret is null ? null : vault.Reveal(secret);
+    private static string? Reveal(Secret? secret, SecretRedactor vault) => secret is null ? null : vault.Reveal(secret);
 
     [GeneratedRegex("^[A-Za-z][A-Za-z0-9_-]{0,15}$")]
     private static partial Regex Nickname();

@@ -9,7 +9,7 @@ internal static class LimitedConnection
     /// <summary>Connects to the first address that may be reached and answers.</summary>
     /// <exception cref="IOException">None may be reached.</exception>
     /// <exception cref="SocketException">None answers, or the host is unknown.</exception>
-    public static async Task<Socket> ConnectAsync(string host, int port, Reach reach, CancellationToken token)
+    public static async Task<Socket> ConnectAsync(string host, int port, EgressPolicy reach, CancellationToken token)
     {
         var addresses = await FindAsync(host, port, reach, token).ConfigureAwait(false);
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -28,7 +28,7 @@ internal static class LimitedConnection
     /// <summary>The addresses of a host that may be reached; at least one.</summary>
     /// <exception cref="IOException">None may be reached.</exception>
     /// <exception cref="SocketException">The host is unknown.</exception>
-    public static async Task<IPAddress[]> FindAsync(string host, int port, Reach reach, CancellationToken token)
+    public static async Task<IPAddress[]> FindAsync(string host, int port, EgressPolicy reach, CancellationToken token)
     {
         var all = await Dns.GetHostAddressesAsync(host, token).ConfigureAwait(false);
         var allowed = all.Where(a => reach.Refusal(host, a, port) is null).ToArray();

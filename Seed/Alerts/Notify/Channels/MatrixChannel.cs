@@ -29,7 +29,7 @@ internal sealed record MatrixChannel(WebAddress Server, Secret Token, string Roo
         TlsTrust.Read(fields),
         needs);
 
-    public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         var transaction = Uri.EscapeDataString(notification.Key.Replace('/', '-'));
         var to = Server.Reveal(vault, $"_matrix/client/v3/rooms/{Uri.EscapeDataString(Room)}/send/m.room.message/{transaction}");

@@ -39,7 +39,7 @@ internal sealed partial record NtfyChannel(
         TlsTrust.Read(fields),
         needs);
 
-    public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         using var content = HttpPost.Json(Body(notification));
         using var request = HttpPost.Request(Server.Reveal(vault), notification, content);
@@ -67,8 +67,8 @@ internal sealed partial record NtfyChannel(
     private byte[] Body(Notification notification, int most) => NotificationJson.WriteShort(json =>
     {
         json.WriteString("topic", Topic);
-        json.WriteString("title", Clean.ShortUtf8(NotificationText.Subject(notification), LongestTitle));
-        json.WriteString("message", Clean.ShortUtf8(NotificationText.Body(notification, Named), most));
+        json.WriteString("title", TextSanitizer.ShortUtf8(NotificationText.Subject(notification), LongestTitle));
+        json.WriteString("message", TextSanitizer.ShortUtf8(NotificationText.Body(notification, Named), most));
         json.WriteNumber("priority", Priority(notification));
         if (notification.Link.Length > 0)
         {

@@ -25,7 +25,7 @@ internal sealed record OpsgenieChannel(WebAddress Server, Secret Key, TlsTrust T
     public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) => new OpsgenieChannel(
         fields.Address("url", "https://api.opsgenie.com"), fields.Secret("key"), TlsTrust.Read(fields), needs);
 
-    public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         if (notification.Kind == NotificationKind.Resolved)
         {
@@ -65,7 +65,7 @@ internal sealed record OpsgenieChannel(WebAddress Server, Secret Key, TlsTrust T
 
     private static JsonObject Alert(Notification notification) => new()
     {
-        ["message"] = Clean.Short(NotificationText.Title(notification), LongestMessage),
+        ["message"] = TextSanitizer.Short(NotificationText.Title(notification), LongestMessage),
         ["alias"] = notification.Thread,
         ["description"] = ChatText.WithoutSubject(notification, LongestDescription),
         ["source"] = "ClusterMonitor",

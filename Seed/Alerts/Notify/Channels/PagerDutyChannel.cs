@@ -24,7 +24,7 @@ internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) => new PagerDutyChannel(
         fields.Address("url", "https://events.pagerduty.com"), fields.Secret("key"), TlsTrust.Read(fields), needs);
 
-    public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         var delivery = Delivery.Delivered();
         foreach (var dedupKey in DedupKeys(notification))
@@ -63,7 +63,7 @@ internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust 
             ["dedup_key"] = dedupKey,
             ["payload"] = new JsonObject
             {
-                ["summary"] = Clean.Short(NotificationText.Title(notification), LongestSummary),
+                ["summary"] = TextSanitizer.Short(NotificationText.Title(notification), LongestSummary),
                 ["source"] = node.Length == 0 ? "ClusterMonitor" : node,
                 ["severity"] = notification.Severity.Word(),
                 ["timestamp"] = notification.At.ToString("O", CultureInfo.InvariantCulture),

@@ -29,7 +29,7 @@ internal sealed record PushoverChannel(
         TlsTrust.Read(fields),
         needs);
 
-    public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         var key = vault.Reveal(Token);
         if (HasEmergencies && notification.Kind == NotificationKind.Resolved)
@@ -56,7 +56,7 @@ internal sealed record PushoverChannel(
         var form = new Dictionary<string, string>
         {
             ["user"] = user,
-            ["title"] = Clean.Short(NotificationText.Subject(notification), LongestTitle),
+            ["title"] = TextSanitizer.Short(NotificationText.Subject(notification), LongestTitle),
             ["message"] = ChatText.WithoutSubject(notification with { Link = "" }, Longest),
             ["timestamp"] = notification.At.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture),
             ["priority"] = "0",

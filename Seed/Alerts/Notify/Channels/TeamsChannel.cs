@@ -23,7 +23,7 @@ internal sealed record TeamsChannel(WebAddress Address, TlsTrust Tls, ChannelDep
     public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) =>
         new TeamsChannel(fields.Address("url"), TlsTrust.Read(fields), needs);
 
-    public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         using var content = HttpPost.Json(Body(notification));
         using var request = HttpPost.Request(Address.Reveal(vault), notification, content);

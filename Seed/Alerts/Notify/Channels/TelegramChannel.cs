@@ -38,7 +38,7 @@ internal sealed partial record TelegramChannel(
         TlsTrust.Read(fields),
         needs);
 
-    public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         using var content = HttpPost.Json(Body(notification));
         using var request = HttpPost.Request(Server.Reveal(vault, $"bot{vault.Reveal(Token)}/sendMessage"), notification, content);

@@ -46,16 +46,17 @@ internal sealed partial record TwilioChannel(
                     : "must be a number such as +4930123456, a sender's name of up to 11 letters, or a messaging service SID"),
             new Recipients(fields.Texts(
                 "to", n => Number().IsMatch(n) ? null : "must be a number in international form, such as +4930123456")),
-            fields.Integer("max-length", 2 * ShortMessage.Part, 70, 1_600),
+            fields.Integer("max-length", 2 * SmsFormatter.Part, 70, 1_600),
             TlsTrust.Read(fields),
             needs);
     }
 
-    public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         var authorization = HttpPost.Basic(User, vault.Reveal(Token), vault);
         var uri = new Uri(Address.Reveal(vault), $"/2010-04-01/Accounts/{Account}/Messages.json");
-        var (delivery, again) = (Delivery.Delivered(), (Delivery?)null);
+        var delivery = Delivery.Delivered();
+        var again = (Delivery?)null;
         foreach (var number in To.Missing(notification))
         {
             using var content = new FormUrlEncodedContent(Form(notification, number));
@@ -85,7 +86,7 @@ internal sealed partial record TwilioChannel(
     [
         new("To", number),
         new(MessagingService().IsMatch(From) ? "MessagingServiceSid" : "From", From),
-        new("Body", ShortMessage.Of(notification, Longest)),
+        new("Body", SmsFormatter.Of(notification, Longest)),
     ];
 
     [GeneratedRegex("^AC[0-9a-fA-F]{32}$")]

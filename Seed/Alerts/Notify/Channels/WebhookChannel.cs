@@ -50,7 +50,7 @@ internal sealed record WebhookChannel(
         TlsTrust.Read(fields),
         needs);
 
-    public async Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         using var content = HttpPost.Json(Body(notification));
         using var request = HttpPost.Request(Address.Reveal(vault), notification, content);

@@ -7,23 +7,23 @@ internal sealed record Attempt(Receiver Receiver, Notification Notification);
 /// that uses it, so an actor that fails and restarts sends nothing twice. Pure: time and random numbers are passed in; times are of the
 /// steady clock.
 /// </summary>
-internal sealed class NotificationQueue(RetryPlan plan)
+internal sealed class NotificationQueue(RetryPolicy plan)
 {
     /// <summary>Number of ended notifications that are remembered, so that they are not sent when they are repeated.</summary>
     public const int MostEnded = 20_000;
 
-    private readonly Dictionary<string, ReceiverLane> _lanes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ReceiverQueue> _lanes = new(StringComparer.Ordinal);
     private readonly HashSet<string> _waiting = new(StringComparer.Ordinal);
     private readonly Dictionary<string, NotificationEnded> _ended = new(StringComparer.Ordinal);
     private readonly Queue<string> _endedOrder = new();
     private readonly Dictionary<string, string> _firstMessages = new(StringComparer.Ordinal); // by thread
-    private List<SendingNews> _news = [];
+    private List<DeliveryEvent> _news = [];
     private ReceiverSet _receivers = ReceiverSet.Empty;
     private bool _sends;
 
     public bool IsEmpty => _waiting.Count == 0;
 
-    public IReadOnlyList<SendingNews> TakeNews()
+    public IReadOnlyList<DeliveryEvent> TakeNews()
     {
         var news = _news;
         _news = [];
@@ -40,7 +40,7 @@ internal sealed class NotificationQueue(RetryPlan plan)
         else if (_waiting.Add(notification.Key) && Lane(notification.Receiver).Add(notification, now) is { } oldest)
         {
             End(new NotificationEnded(
-                oldest.Key, oldest.Receiver, false, $"more than {ReceiverLane.MostPages} messages wait for {oldest.Receiver}"));
+                oldest.Key, oldest.Receiver, false, $"more than {ReceiverQueue.MostPages} messages wait for {oldest.Receiver}"));
         }
     }
 
@@ -149,7 +149,7 @@ internal sealed class NotificationQueue(RetryPlan plan)
             ? notification with { FirstMessage = first }
             : notification;
 
-    private void Note(SendingNews? news)
+    private void Note(DeliveryEvent? news)
     {
         if (news is not null)
         {
@@ -157,11 +157,11 @@ internal sealed class NotificationQueue(RetryPlan plan)
         }
     }
 
-    private ReceiverLane Lane(string receiver)
+    private ReceiverQueue Lane(string receiver)
     {
         if (!_lanes.TryGetValue(receiver, out var lane))
         {
-            _lanes.Add(receiver, lane = new ReceiverLane(plan));
+            _lanes.Add(receiver, lane = new ReceiverQueue(plan));
         }
 
         return lane;

@@ -98,7 +98,7 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
         }
     }
 
-    private void Log(SendingNews news)
+    private void Log(DeliveryEvent news)
     {
         if (news is NotificationEnded { Delivered: false } lost)
         {

@@ -12,11 +12,11 @@ internal sealed record UseReceivers(ReceiverSet Receivers);
 internal sealed record StopSending;
 
 /// <summary>sender -> alerts: what became of a notification or of a receiver.</summary>
-internal abstract record SendingNews;
+internal abstract record DeliveryEvent;
 
 /// <summary>The notification will not be tried again.</summary>
 /// <param name="Remark">Why it was not delivered, or what the receiver's server remarked; may be empty.</param>
-internal sealed record NotificationEnded(string Key, string Receiver, bool Delivered, string Remark) : SendingNews
+internal sealed record NotificationEnded(string Key, string Receiver, bool Delivered, string Remark) : DeliveryEvent
 {
     /// <summary>As in <see cref="Delivery.MessageId"/>.</summary>
     public string MessageId { get; init; } = "";
@@ -25,7 +25,7 @@ internal sealed record NotificationEnded(string Key, string Receiver, bool Deliv
 /// <summary>Nothing reaches this receiver. Said once, and again when the error changes.</summary>
 /// <param name="Error">One line without secrets.</param>
 /// <param name="Since">Time of the first of its failures in a row.</param>
-internal sealed record ReceiverBroken(string Receiver, string Error, DateTimeOffset Since) : SendingNews;
+internal sealed record ReceiverFailed(string Receiver, string Error, DateTimeOffset Since) : DeliveryEvent;
 
 /// <summary>A broken receiver works again, or was removed from the rules' file.</summary>
-internal sealed record ReceiverMended(string Receiver) : SendingNews;
+internal sealed record ReceiverRecovered(string Receiver) : DeliveryEvent;

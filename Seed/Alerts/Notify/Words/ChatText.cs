@@ -34,7 +34,7 @@ internal static class ChatText
         var text = new StringBuilder();
         foreach (var alert in notification.Alerts.Skip(named).Take(MostNamed))
         {
-            var line = encode(Clean.Short(NotificationText.AlertLine(alert), most / 4));
+            var line = encode(TextSanitizer.Short(NotificationText.AlertLine(alert), most / 4));
             if (text.Length + line.Length + end.Length + RoomForMore > most)
             {
                 break;

@@ -29,7 +29,7 @@ internal static class MailMessage
         {
             Subject = Plain(subject == MailSubject.Title
                 ? NotificationText.Subject(notification)
-                : $"Alert {Clean.Line(IncidentOf(notification), 40)}"),
+                : $"Alert {TextSanitizer.Line(IncidentOf(notification), 40)}"),
             Date = notification.At,
             MessageId = $"{Hash(notification.Key)}@{domain}",
             Body = Body(

@@ -89,7 +89,7 @@ internal static class NotificationJson
         json.WriteString("text", alert.Text);
         WriteMap(json, "labels", alert.Labels);
         WriteMap(json, "attributes", alert.Attributes);
-        json.WriteString("since", Time(Common.Words.Instant(alert.SinceMs)));
+        json.WriteString("since", Time(Common.TimestampFormat.Instant(alert.SinceMs)));
         json.WriteEndObject();
     }
 

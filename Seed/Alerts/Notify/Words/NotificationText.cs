@@ -19,12 +19,12 @@ internal static class NotificationText
 
     /// <summary>Whether the subject has all words of the only alert, so that a chat need not repeat them.</summary>
     public static bool SubjectSaysAll(Notification notification) =>
-        notification is { LeftOut: 0, Alerts: [var only] } && Title(notification).Contains(Clean.Line(only.Text), StringComparison.Ordinal);
+        notification is { LeftOut: 0, Alerts: [var only] } && Title(notification).Contains(TextSanitizer.Line(only.Text), StringComparison.Ordinal);
 
     /// <summary>The title without the first word of the subject.</summary>
     public static string Title(Notification notification)
     {
-        var title = Clean.Line(notification.Title, LongestSubject);
+        var title = TextSanitizer.Line(notification.Title, LongestSubject);
         var mark = $"{Headword(notification)}: ";
         return title.StartsWith(mark, StringComparison.OrdinalIgnoreCase) ? title[mark.Length..] : title;
     }
@@ -80,7 +80,7 @@ internal static class NotificationText
     /// </summary>
     public static string AlertLine(AlertInfo alert)
     {
-        var text = Clean.Line(alert.Text, LongestText);
+        var text = TextSanitizer.Line(alert.Text, LongestText);
         var node = Node(alert);
         var attributes = Pairs(alert.Attributes);
         return (node.Length == 0 || text.Contains(node, StringComparison.Ordinal) ? text : $"{node}: {text}")
@@ -90,9 +90,9 @@ internal static class NotificationText
     public static string Footnote(AlertInfo alert)
     {
         var labels = Pairs(alert.Labels);
-        var since = Time(Common.Words.Instant(alert.SinceMs));
+        var since = Time(Common.TimestampFormat.Instant(alert.SinceMs));
         return $"{State(alert)}{(alert.State == AlertState.Resolved ? ", began" : " since")} {since}, "
-            + $"rule {Clean.Line(alert.Rule, LongestName)}, alert {Clean.Line(alert.Id, LongestName)}"
+            + $"rule {TextSanitizer.Line(alert.Rule, LongestName)}, alert {TextSanitizer.Line(alert.Id, LongestName)}"
             + (labels.Length == 0 ? "" : $", {labels}");
     }
 
@@ -111,7 +111,7 @@ internal static class NotificationText
             return null;
         }
 
-        return $"Tui ack {Clean.Line(notification.Id, LongestName)}";
+        return $"Tui ack {TextSanitizer.Line(notification.Id, LongestName)}";
     }
 
     public static string? Acknowledge(Notification notification) =>
@@ -123,7 +123,7 @@ internal static class NotificationText
     public static string LinkLabel(Notification notification) =>
         Command(notification) is null ? "See it in the browser" : "See or acknowledge it";
 
-    public static string Node(AlertInfo alert) => alert.NodeId == AlertKey.SeedNode ? "" : Clean.Line(alert.Node, LongestName);
+    public static string Node(AlertInfo alert) => alert.NodeId == AlertKey.SeedNode ? "" : TextSanitizer.Line(alert.Node, LongestName);
 
     /// <summary><c>firing</c>, <c>resolved</c>, …; that of a test message has no state.</summary>
     public static string State(AlertInfo alert) => alert.State == AlertState.Unspecified ? "test" : alert.State.Word();
@@ -132,10 +132,10 @@ internal static class NotificationText
 
     /// <summary><c>a=b, c=d</c>.</summary>
     public static string Pairs(IEnumerable<KeyValuePair<string, string>> pairs) =>
-        Clean.Line(
+        TextSanitizer.Line(
             string.Join(", ", pairs
                 .OrderBy(p => p.Key, StringComparer.Ordinal)
-                .Select(p => $"{Clean.Line(p.Key, LongestName)}={Clean.Line(p.Value, LongestName)}")),
+                .Select(p => $"{TextSanitizer.Line(p.Key, LongestName)}={TextSanitizer.Line(p.Value, LongestName)}")),
             LongestText);
 
     private static string Loud(Severity severity) => severity.Word().ToUpperInvariant();

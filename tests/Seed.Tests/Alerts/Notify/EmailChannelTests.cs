@@ -174,7 +174,7 @@ public sealed class EmailChannelTests
     public void Each_step_has_its_own_time_and_a_server_that_has_the_mail_ten_minutes()
     {
         var clock = new NotedTimes();
-        using var steps = new MailSteps(EmailChannel.UsualStep, clock);
+        using var steps = new SmtpTimeouts(EmailChannel.UsualStep, clock);
         Assert.Equal(0.5, clock.Minutes);
         steps.LogConnect(new Uri("smtp://mx"));
         Assert.Equal(5, clock.Minutes);

@@ -25,7 +25,7 @@ internal sealed class FakeChannel : IChannel
 
     public Task LeaveAsync() => FailsToLeave ? throw new InvalidOperationException("as wanted") : Task.CompletedTask;
 
-    public Task<Delivery> SendAsync(Notification notification, Vault vault, CancellationToken token)
+    public Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
     {
         _tried.Enqueue(notification.Key);
         if (End is not null)

@@ -244,7 +244,7 @@ public sealed class HttpChannelTests
         Assert.DoesNotContain("s3cret", mail.Message, StringComparison.Ordinal);
         Assert.Equal(
             "the proxy 'http://***@10.0.0.1:3128/' said 407",
-            new Vault(_ => null).Scrub("the proxy 'http://ann:s3cret@10.0.0.1:3128/' said 407"));
+            new SecretRedactor(_ => null).Scrub("the proxy 'http://ann:s3cret@10.0.0.1:3128/' said 407"));
     }
 
     [Theory]

@@ -8,7 +8,7 @@ public sealed class NotificationSenderTests : TestKit
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly HandClock _clock = new(Pages.At);
-    private readonly NotificationQueue _queue = new(RetryPlan.Default);
+    private readonly NotificationQueue _queue = new(RetryPolicy.Default);
     private readonly ConcurrentQueue<string> _log = new();
     private readonly TestProbe _alerts;
     private readonly IActorRef _sender;
@@ -77,7 +77,7 @@ public sealed class NotificationSenderTests : TestKit
             _clock.Move(TimeSpan.FromMinutes(1));
         }
 
-        var broken = _alerts.FishForMessage<ReceiverBroken>(_ => true);
+        var broken = _alerts.FishForMessage<ReceiverFailed>(_ => true);
         Assert.Equal(("mail", "Connection refused"), (broken.Receiver, broken.Error));
         mail.Trouble = null;
 
@@ -85,7 +85,7 @@ public sealed class NotificationSenderTests : TestKit
         // last.)
         Await(() => Failures + mail.Delivered.Count == mail.Tried.Count);
         _clock.Move(TimeSpan.FromMinutes(12));
-        _alerts.FishForMessage<ReceiverMended>(m => m.Receiver == "mail");
+        _alerts.FishForMessage<ReceiverRecovered>(m => m.Receiver == "mail");
         Assert.True(Ended("k1").Delivered);
         Assert.True(Ended("k2").Delivered);
         Assert.Equal(["k1", "k2"], mail.Delivered);
@@ -124,11 +124,11 @@ public sealed class NotificationSenderTests : TestKit
     {
         Use(("mail", new FakeChannel { Answer = p => p.Key == "bad" ? Delivery.Rejected("550 no such user") : Delivery.Delivered() }));
         Send("bad");
-        Assert.Equal("550 no such user", _alerts.FishForMessage<ReceiverBroken>(_ => true).Error);
+        Assert.Equal("550 no such user", _alerts.FishForMessage<ReceiverFailed>(_ => true).Error);
         Assert.Equal(new NotificationEnded("bad", "mail", false, "550 no such user"), Ended("bad"));
 
         Send("good");
-        _alerts.FishForMessage<ReceiverMended>(_ => true);
+        _alerts.FishForMessage<ReceiverRecovered>(_ => true);
         Assert.True(Ended("good").Delivered);
     }
 
@@ -178,8 +178,8 @@ public sealed class NotificationSenderTests : TestKit
     [Fact]
     public void Of_too_many_pages_for_one_receiver_the_oldest_are_given_up_and_that_is_said()
     {
-        var queue = new NotificationQueue(RetryPlan.Default);
-        for (var i = 0; i <= ReceiverLane.MostPages; i++)
+        var queue = new NotificationQueue(RetryPolicy.Default);
+        for (var i = 0; i <= ReceiverQueue.MostPages; i++)
         {
             queue.Add(Pages.Of($"k{i}"), TimeSpan.Zero);
         }

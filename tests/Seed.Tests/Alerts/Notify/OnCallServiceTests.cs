@@ -84,7 +84,7 @@ public sealed class OnCallServiceTests
     {
         foreach (var planned in scenario.Pages)
         {
-            var delivery = await scenario.Rules.Channels.ByName["ops"].TryAsync(NotificationWords.Write(planned, scenario.Book), World);
+            var delivery = await scenario.Rules.Channels.ByName["ops"].TryAsync(NotificationBuilder.Write(planned, scenario.Book), World);
             Assert.Equal(DeliveryOutcome.Delivered, delivery.Outcome);
         }
 

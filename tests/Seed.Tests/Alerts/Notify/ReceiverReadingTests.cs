@@ -78,7 +78,7 @@ public sealed class ReceiverReadingTests
     {
         var file = Path.GetTempFileName();
         File.WriteAllText(file, "from a file\n");
-        var vault = new Vault(name => name == "TOKEN" ? "from a variable" : null);
+        var vault = new SecretRedactor(name => name == "TOKEN" ? "from a variable" : null);
 
         Assert.Equal("from a variable", vault.Reveal(Secret.TryParse("env:TOKEN")!));
         Assert.Equal("from a file", vault.Reveal(Secret.TryParse($"file:{file}")!));

@@ -88,12 +88,12 @@ public sealed class ServiceChannelTests
     public async Task A_deleted_Discord_webhook_is_reported_at_once_and_not_called_for_an_hour()
     {
         await using var discord = HttpDouble.Always("404 Not Found", """{"message":"Unknown Webhook","code":10015}""");
-        var lane = new ReceiverLane(RetryPlan.Default);
+        var lane = new ReceiverQueue(RetryPolicy.Default);
         lane.Add(Pages.Of(), TimeSpan.Zero);
 
         var delivery = await Pages.TryAsync($"type = discord, url = \"{discord.Url}\"", notification: lane.Next(TimeSpan.Zero));
 
-        Assert.IsType<ReceiverBroken>(lane.Ended(delivery, TimeSpan.Zero, Pages.At, 0.5).News);
+        Assert.IsType<ReceiverFailed>(lane.Ended(delivery, TimeSpan.Zero, Pages.At, 0.5).News);
         Assert.Null(lane.Next(TimeSpan.FromMinutes(59)));
         Assert.NotNull(lane.Next(TimeSpan.FromMinutes(60)));
         Assert.Matches(@"^DiscordBot \(.+, .+\)$", discord.Seen.Single().Headers["User-Agent"]);

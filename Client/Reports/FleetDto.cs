@@ -1,0 +1,93 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace ClusterMonitor.Client;
+
+internal readonly struct FleetDto(FleetState fleet)
+{
+    public DateTimeOffset? Time => Json.Time(fleet.TimeMs);
+    public SeedDto Seed => new(fleet.Seed);
+    public IEnumerable<NodeDto> Nodes => fleet.Rows.OrderBy(r => r.Name, NaturalOrder.Comparer).Select(r => new NodeDto(r));
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IEnumerable<MemberDto>? Members => fleet.Members.Count > 0 ? fleet.Members.Select(m => new MemberDto(m)) : null;
+}
+
+internal readonly struct SeedDto(SeedInfo seed)
+{
+    public string Name => seed.Name;
+    public string Address => Json.HostPort(seed.Address);
+    public string Version => seed.Version;
+}
+
+internal readonly struct NodeDto(FleetRow row)
+{
+    public string Name => row.Name;
+    public string Id => row.Id;
+    public string Address => Json.HostPort(row.Identity.Address);
+    public string State => row.State.Word();
+    public DateTimeOffset? Since => Json.Time(row.Standing.SinceMs);
+    public string Reason => row.Standing.Reason;
+    public DateTimeOffset? LastSample => Json.Time(row.Vitals.TimeMs);
+
+    /// <summary>64 bits do not survive as a number in every reader of JSON.</summary>
+    public string Incarnation => row.Identity.Incarnation.ToString("x16", CultureInfo.InvariantCulture);
+    public SortedList<string, string> Labels => Json.Map(row.Identity.Labels);
+    public string AgentVersion => row.Identity.AgentVersion;
+    public string Os => row.Identity.Os;
+    public SummaryDto Metrics => new(row);
+    public AvailabilityDto Availability => new(row.Standing);
+}
+
+/// <summary>The newest number of each column of the summary.</summary>
+[JsonConverter(typeof(SummaryConverter))]
+internal readonly record struct SummaryDto(FleetRow Row);
+
+internal sealed class SummaryConverter : JsonConverter<SummaryDto>
+{
+    public override SummaryDto Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) =>
+        throw new NotSupportedException();
+
+    public override void Write(Utf8JsonWriter writer, SummaryDto value, JsonSerializerOptions options)
+    {
+        writer.WriteStartObject();
+        foreach (var column in SummaryColumn.All)
+        {
+            writer.WritePropertyName(column.JsonName);
+            var number = value.Row.ValueOf(column);
+            if (!double.IsFinite(number))
+            {
+                writer.WriteNullValue();
+            }
+            else if (column.Unit == "By/s")
+            {
+                writer.WriteNumberValue(Math.Round(number, 3));
+            }
+            else
+            {
+                // As a float, which it was: 0.1 would be written as the double next to it.
+                writer.WriteNumberValue((float)number);
+            }
+        }
+
+        writer.WriteEndObject();
+    }
+}
+
+/// <summary>The share of a time in which a node or service was up, from 0 to 1.</summary>
+internal readonly struct AvailabilityDto(NodeStanding standing)
+{
+    [JsonPropertyName("1h")] public double? Hour => Json.Number(standing.Availability1H);
+    [JsonPropertyName("24h")] public double? Day => Json.Number(standing.Availability24H);
+    [JsonPropertyName("7d")] public double? Week => Json.Number(standing.Availability7D);
+    [JsonPropertyName("30d")] public double? Month => Json.Number(standing.Availability30D);
+}
+
+/// <summary>A member of the seed's Akka cluster.</summary>
+internal readonly struct MemberDto(ClusterMember member)
+{
+    public string Address => Json.HostPort(member.Address);
+    public string Status => member.Status;
+    public IEnumerable<string> Roles => member.Roles;
+    public bool Reachable => !member.Unreachable;
+}

@@ -1,7 +1,0 @@
-namespace ClusterMonitor.Seed.Trust.Enrolment;
-
-internal interface IDesk : IEnrolmentDesk
-{
-    /// <summary>A new certificate for a peer that has one; for another seed, also one for a program of its machine.</summary>
-    Task<CertificateIssued> RenewAsync(PeerCard peer, CertificateWanted wanted);
-}

@@ -1,0 +1,73 @@
+using System.Net;
+
+namespace ClusterMonitor.NodeAgent.Tests.Checks;
+
+public sealed class EgressPolicyTests
+{
+    [Theory]
+    [InlineData("169.254.0.1", true)]
+    [InlineData("169.254.169.254", true)]
+    [InlineData("::ffff:169.254.169.254", true)]
+    [InlineData("64:ff9b::a9fe:a9fe", true)]
+    [InlineData("fe80::1", true)]
+    [InlineData("febf::1", true)]
+    [InlineData("fd00:ec2::254", true)]
+    [InlineData("100.100.100.200", true)]
+    [InlineData("169.253.255.255", false)]
+    [InlineData("127.0.0.1", false)]
+    [InlineData("::1", false)]
+    [InlineData("10.0.0.1", false)]
+    [InlineData("2001:db8::a9fe:a9fe", false)]
+    public void Link_local_and_metadata_addresses_are_never_looked_at(string address, bool isForbidden)
+    {
+        Assert.Equal(isForbidden, EgressPolicy.IsForbidden(IPAddress.Parse(address)));
+        Assert.Equal(isForbidden, EgressPolicy.Any.Refusal("web.test", IPAddress.Parse(address), 80) is not null);
+    }
+
+    [Theory]
+    [InlineData("web.test", "web.test", "192.0.2.1", 80, true)]
+    [InlineData("web.test", "other.test", "192.0.2.1", 80, false)]
+    [InlineData("*.test:443", "WEB.test", "192.0.2.1", 443, true)]
+    [InlineData("*.test:443", "web.test", "192.0.2.1", 80, false)]
+    [InlineData("192.0.2.0/24", "web.test", "192.0.2.1", 80, true)]
+    [InlineData("192.0.2.0/24:80", "web.test", "192.0.2.1", 81, false)]
+    [InlineData("192.0.2.1", "192.0.2.1", "192.0.2.1", 0, true)]
+    [InlineData("[2001:db8::1]:80", "web.test", "2001:db8::1", 80, true)]
+    [InlineData("2001:db8::/32", "web.test", "2001:db9::1", 80, false)]
+    public void An_owner_may_name_what_is_allowed(string item, string host, string address, int port, bool isAllowed) =>
+        Assert.Equal(isAllowed, EgressPolicy.Parse([item], out _)!.Refusal(host, IPAddress.Parse(address), port) is null);
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("web.test:0")]
+    [InlineData("web.test:http")]
+    [InlineData("a b")]
+    [InlineData("10.0.0.0/33")]
+    [InlineData(":")]
+    [InlineData("]")]
+    public void What_names_no_place_is_told_apart(string item)
+    {
+        Assert.Null(EgressPolicy.Parse(["web.test", item], out var wrong));
+        Assert.Equal(item, wrong);
+    }
+
+    /// <summary>No connection is tried: the address is refused before.</summary>
+    [Fact]
+    public async Task A_name_that_leads_to_a_link_local_address_is_refused_after_its_lookup()
+    {
+        await Looks.LookAsync(Looks.Task(CheckKind.Tcp, "web.test:80"), names: _ => [IPAddress.Parse("169.254.0.1")]).IsNotDoneAsync(
+            "web.test is at 169.254.0.1, where clouds keep secrets of their machines: agents look at no link-local address");
+    }
+
+    [Fact]
+    public async Task A_redirect_to_a_link_local_address_is_refused()
+    {
+        await using var server = LoopbackServer.Pages(
+            _ => "HTTP/1.1 302 Found\r\nLocation: http://secrets.test/\r\nContent-Length: 0\r\n\r\n");
+        var result = await Looks.LookAsync(
+            Looks.Http(server.Url.Replace("127.0.0.1", "web.test", StringComparison.Ordinal)),
+            names: name => [name == "web.test" ? IPAddress.Loopback : IPAddress.Parse("169.254.0.1")]);
+        Assert.Equal(CheckOutcome.NotDone, result.Outcome);
+        Assert.StartsWith("secrets.test is at 169.254.0.1", result.Reason, StringComparison.Ordinal);
+    }
+}
