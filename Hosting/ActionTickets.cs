@@ -3,29 +3,30 @@ using System.Security.Cryptography;
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// Numbers that each entitle to one action within <see cref="Life"/>. So nothing is done late or twice, whatever a link does to a message.
+/// Issues single-use tickets that each authorize one action within <see cref="Lifetime"/>. Tickets prevent delayed or duplicated messages from
+/// running an action late or twice.
 /// </summary>
 public sealed class ActionTickets(TimeProvider time)
 {
-    /// <summary>From the issue until the action begins.</summary>
-    public static readonly TimeSpan Life = TimeSpan.FromSeconds(30);
+    /// <summary>The maximum time between issuing a ticket and starting the action.</summary>
+    public static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(30);
 
-    private const int Most = 1_000;
+    private const int MaxTickets = 1_000;
 
     private readonly Dictionary<ulong, (DateTimeOffset Wall, long Steady)> _issued = [];
     private readonly Lock _lock = new();
 
-    /// <summary>A new one, never 0.</summary>
+    /// <summary>Issues a new ticket. The value is never 0.</summary>
     public ulong Issue()
     {
         lock (_lock)
         {
-            foreach (var old in _issued.Where(t => !IsFresh(t.Value)).Select(t => t.Key).ToList())
+            foreach (var expired in _issued.Where(t => !IsValid(t.Value)).Select(t => t.Key).ToList())
             {
-                _issued.Remove(old);
+                _issued.Remove(expired);
             }
 
-            if (_issued.Count >= Most)
+            if (_issued.Count >= MaxTickets)
             {
                 _issued.Remove(_issued.MinBy(t => t.Value.Steady).Key);
             }
@@ -36,16 +37,16 @@ public sealed class ActionTickets(TimeProvider time)
         }
     }
 
-    /// <summary>True once, and only while it is valid.</summary>
-    public bool Use(ulong ticket)
+    /// <summary>Consumes a ticket. Returns false if the ticket is unknown, expired or already used.</summary>
+    public bool TryRedeem(ulong ticket)
     {
         lock (_lock)
         {
-            return _issued.Remove(ticket, out var issued) && IsFresh(issued);
+            return _issued.Remove(ticket, out var issued) && IsValid(issued);
         }
     }
 
-    /// <summary>Checks both clocks: the steady one stops while a machine sleeps, and the other one can be set back.</summary>
-    private bool IsFresh((DateTimeOffset Wall, long Steady) issued) =>
-        time.GetElapsedTime(issued.Steady) <= Life && time.GetUtcNow() - issued.Wall <= Life;
+    /// <summary>Checks both clocks, because the monotonic clock stops during suspend and the wall clock can be set back.</summary>
+    private bool IsValid((DateTimeOffset Wall, long Steady) issued) =>
+        time.GetElapsedTime(issued.Steady) <= Lifetime && time.GetUtcNow() - issued.Wall <= Lifetime;
 }

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// Keeps CAP_NET_RAW from child processes. The packaged Linux services have it for pings as an ambient capability, which every program
-/// that they start would inherit (capabilities(7)).
+/// Prevents child processes from inheriting CAP_NET_RAW. The packaged Linux services hold it as an ambient capability for ICMP, and ambient
+/// capabilities are inherited across exec. See capabilities(7).
 /// </summary>
 public static class AmbientCapabilities
 {
@@ -20,7 +20,7 @@ public static class AmbientCapabilities
     {
         if (OperatingSystem.IsLinux())
         {
-            // Fails only on kernels before 4.3, which have no ambient capabilities.
+            // This call fails only on kernels older than 4.3, which do not support ambient capabilities.
             _ = Prctl(PrCapAmbient, PrCapAmbientLower, CapNetRaw, 0, 0);
         }
     }

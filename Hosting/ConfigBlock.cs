@@ -3,176 +3,179 @@ using System.Collections.Immutable;
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// Reads the keys of one block of a configuration file. A mistake is a <see cref="HoconException"/> with file, line, column, key and the
-/// allowed values. At the end <see cref="NoOthers"/> refuses the keys that nobody read, as they are misspelt.
+/// Provides typed access to one block of a configuration file. Invalid values throw a <see cref="HoconException"/> that reports the
+/// location, key and allowed values. Call <see cref="RejectUnknownKeys"/> after reading all keys to detect misspellings.
 /// </summary>
-/// <param name="path">Position of the block in its file, such as <c>rules.disk-full</c>; empty: the whole file.</param>
+/// <param name="path">The path of the block, such as <c>rules.disk-full</c>, or an empty string for the root.</param>
 public class ConfigBlock(HoconObject block, string path)
 {
-    private readonly SortedSet<string> _known = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _knownKeys = new(StringComparer.Ordinal);
 
-    /// <summary>Converts a text; false: it can't.</summary>
-    public delegate bool TryRead<T>(string text, out T value);
+    /// <summary>Parses a string value, returning false if the value is invalid.</summary>
+    public delegate bool ValueParser<T>(string text, out T value);
 
     public HoconOrigin Origin => block.Origin;
 
-    public bool Has(string key) => Find(key) is not null;
+    public bool Contains(string key) => Find(key) is not null;
 
     public bool IsBlock(string key) => Find(key) is HoconObject;
 
-    public string Text(string key) => OptionalText(key) ?? throw Missing(key);
+    public string GetString(string key) => GetOptionalString(key) ?? throw MissingKeyError(key);
 
-    /// <summary>A text; null: it is not set.</summary>
-    public string? OptionalText(string key) => Find(key) is { } value ? TextOf(key, value) : null;
+    /// <summary>Returns a string value, or null if the key is not set.</summary>
+    public string? GetOptionalString(string key) => Find(key) is { } value ? ReadString(key, value) : null;
 
-    /// <summary>A converted value; null: it is not set.</summary>
-    /// <param name="expected">The allowed values, to follow "it must be".</param>
-    public T? Read<T>(string key, TryRead<T> read, string expected)
+    /// <summary>Returns a parsed value, or null if the key is not set.</summary>
+    /// <param name="expected">A description of the allowed values, used after "must be" in the error message.</param>
+    public T? GetValue<T>(string key, ValueParser<T> parser, string expected)
         where T : struct => Find(key) switch
         {
             null => null,
-            HoconScalar scalar when read(scalar.Text, out var value) => value,
-            _ => throw Wrong(key, expected),
+            HoconScalar scalar when parser(scalar.Text, out var value) => value,
+            _ => throw InvalidValueError(key, expected),
         };
 
-    public bool Flag(string key, bool ifAbsent) => Read<bool>(key, HoconUnits.TryBoolean, HoconUnits.BooleanHint) ?? ifAbsent;
+    public bool GetBoolean(string key, bool defaultValue) => GetValue<bool>(key, HoconUnits.TryBoolean, HoconUnits.BooleanHint) ?? defaultValue;
 
-    /// <summary>A whole number within bounds, both allowed.</summary>
-    public int Integer(string key, int ifAbsent, int least, int most = int.MaxValue) =>
-        Read(
+    /// <summary>Returns an integer within the specified inclusive range.</summary>
+    public int GetInt32(string key, int defaultValue, int min, int max = int.MaxValue) =>
+        GetValue(
             key,
             (string t, out int v) =>
-                int.TryParse(t, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out v) && v >= least && v <= most,
-            most == int.MaxValue ? $"a whole number of at least {least}" : $"a whole number from {least} to {most}") ?? ifAbsent;
+                int.TryParse(t, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out v) && v >= min && v <= max,
+            max == int.MaxValue ? $"a whole number of at least {min}" : $"a whole number from {min} to {max}") ?? defaultValue;
 
-    /// <summary>A finite duration within bounds, both allowed.</summary>
-    public TimeSpan Duration(string key, TimeSpan ifAbsent, TimeSpan least, TimeSpan most)
+    /// <summary>Returns a finite duration within the specified inclusive range.</summary>
+    public TimeSpan GetDuration(string key, TimeSpan defaultValue, TimeSpan min, TimeSpan max)
     {
-        var value = Read(
+        var value = GetValue(
             key,
             (string t, out TimeSpan v) => HoconUnits.TryDuration(t, out v) && v != Timeout.InfiniteTimeSpan,
-            "a duration such as 10s, 5m, 2h, 1d") ?? ifAbsent;
-        if (value >= least && value <= most)
+            "a duration such as 10s, 5m, 2h, 1d") ?? defaultValue;
+        if (value >= min && value <= max)
         {
             return value;
         }
 
-        var allowed = most == TimeSpan.MaxValue ? $"at least {Shown(least)}" : $"a duration from {Shown(least)} to {Shown(most)}";
-        throw Wrong(key, OptionalText(key)!.All(char.IsAsciiDigit) ? $"{allowed}; without a unit it is milliseconds" : allowed);
+        var allowed = max == TimeSpan.MaxValue ? $"at least {FormatDuration(min)}" : $"a duration from {FormatDuration(min)} to {FormatDuration(max)}";
+        throw InvalidValueError(key, GetOptionalString(key)!.All(char.IsAsciiDigit) ? $"{allowed}; without a unit it is milliseconds" : allowed);
     }
 
-    public string Word(string key, string ifAbsent, params ReadOnlySpan<string> allowed)
+    public string GetChoice(string key, string defaultValue, params ReadOnlySpan<string> allowed)
     {
-        var word = OptionalText(key) ?? ifAbsent;
-        return allowed.Contains(word) ? word : throw Wrong(key, $"one of {string.Join(", ", allowed!)}");
+        var choice = GetOptionalString(key) ?? defaultValue;
+        return allowed.Contains(choice) ? choice : throw InvalidValueError(key, $"one of {string.Join(", ", allowed!)}");
     }
 
-    public T Word<T>(string key, T ifAbsent, IReadOnlyDictionary<string, T> words)
-        where T : struct => Read<T>(key, words.TryGetValue, OneOf(words.Keys)) ?? ifAbsent;
+    public T GetChoice<T>(string key, T defaultValue, IReadOnlyDictionary<string, T> choices)
+        where T : struct => GetValue<T>(key, choices.TryGetValue, FormatChoices(choices.Keys)) ?? defaultValue;
 
-    public ImmutableArray<T> Words<T>(string key, IReadOnlyDictionary<string, T> words) =>
-        [.. Scalars(key).Select(s => words.TryGetValue(s.Text, out var word) ? word : throw Wrong(key, s, OneOf(words.Keys)))];
+    public ImmutableArray<T> GetChoices<T>(string key, IReadOnlyDictionary<string, T> choices) =>
+        [.. GetScalars(key).Select(s => choices.TryGetValue(s.Text, out var choice) ? choice : throw InvalidValueError(key, s, FormatChoices(choices.Keys)))];
 
-    /// <summary>One text or a list of them; empty: it is not set.</summary>
-    public ImmutableArray<string> Texts(string key) => [.. Scalars(key).Select(s => TextOf(key, s))];
+    /// <summary>Returns a single string or a list of strings as an array, which is empty if the key is not set.</summary>
+    public ImmutableArray<string> GetStrings(string key) => [.. GetScalars(key).Select(s => ReadString(key, s))];
 
-    /// <summary>A block of freely named texts, in the order of the file.</summary>
-    public IEnumerable<(string Key, string Value)> Pairs(string key) =>
-        Block(key)?.Fields.Select(f => (f.Key, TextOf($"{key}.{HoconPath.Render([f.Key])}", f.Value))) ?? [];
+    /// <summary>Returns the key-value pairs of a nested block, in file order.</summary>
+    public IEnumerable<(string Key, string Value)> GetPairs(string key) =>
+        FindObject(key)?.Fields.Select(f => (f.Key, ReadString($"{key}.{HoconPath.Render([f.Key])}", f.Value))) ?? [];
 
-    /// <summary>The same, by name.</summary>
-    public ImmutableSortedDictionary<string, string> Map(string key) =>
-        Pairs(key).ToImmutableSortedDictionary(p => p.Key, p => p.Value, StringComparer.Ordinal);
+    /// <summary>Returns the key-value pairs of a nested block, sorted by key.</summary>
+    public ImmutableSortedDictionary<string, string> GetDictionary(string key) =>
+        GetPairs(key).ToImmutableSortedDictionary(p => p.Key, p => p.Value, StringComparer.Ordinal);
 
-    /// <summary>One <c>HOST:PORT</c>; without a default, the port must be there.</summary>
-    public HostPort Server(string key, int? defaultPort) =>
-        ServerOf(key, Find(key) as HoconScalar ?? throw Wrong(key, HostPort.Hint), defaultPort);
+    /// <summary>Returns a <c>HOST:PORT</c> value. The port is required if there is no default port.</summary>
+    public HostPort GetEndpoint(string key, int? defaultPort) =>
+        ParseEndpoint(key, Find(key) as HoconScalar ?? throw InvalidValueError(key, HostPort.Hint), defaultPort);
 
-    /// <summary>Several of them; empty: it is not set.</summary>
-    public ImmutableArray<HostPort> Servers(string key, int? defaultPort) => [.. Scalars(key).Select(s => ServerOf(key, s, defaultPort))];
+    /// <summary>Returns a list of <c>HOST:PORT</c> values, which is empty if the key is not set.</summary>
+    public ImmutableArray<HostPort> GetEndpoints(string key, int? defaultPort) => [.. GetScalars(key).Select(s => ParseEndpoint(key, s, defaultPort))];
 
-    /// <summary>A block within this one; null: it is not set.</summary>
-    public ConfigBlock? Inner(string key) => Block(key) is { } inner ? new ConfigBlock(inner, Join(key)) : null;
+    /// <summary>Returns a nested block, or null if the key is not set.</summary>
+    public ConfigBlock? GetSection(string key) => FindObject(key) is { } inner ? new ConfigBlock(inner, GetFullPath(key)) : null;
 
     public IEnumerable<string> Keys => block.Fields.Select(f => f.Key);
 
-    /// <summary>A list of blocks; empty: it is not set.</summary>
-    public IEnumerable<ConfigBlock> Blocks(string key)
+    /// <summary>Returns a list of nested blocks, which is empty if the key is not set.</summary>
+    public IEnumerable<ConfigBlock> GetSections(string key)
     {
         if (Find(key) is not { } value)
         {
             return [];
         }
 
-        var items = value is HoconArray array ? array.Items : throw Wrong(key, value, "a list of blocks: [ { … } ]");
+        var items = value is HoconArray array ? array.Items : throw InvalidValueError(key, value, "a list of blocks: [ { … } ]");
         return items.Select((item, i) => item is HoconObject inner
-            ? new ConfigBlock(inner, $"{Join(key)}[{i}]")
-            : throw Wrong($"{key}[{i}]", item, "a block: { … }"));
+            ? new ConfigBlock(inner, $"{GetFullPath(key)}[{i}]")
+            : throw InvalidValueError($"{key}[{i}]", item, "a block: { … }"));
     }
 
-    /// <summary>Refuses keys that nobody asked for.</summary>
-    public void NoOthers()
+    /// <summary>Throws if the block contains a key that has not been read.</summary>
+    public void RejectUnknownKeys()
     {
         foreach (var (key, value) in block.Fields)
         {
-            if (!_known.Contains(key))
+            if (!_knownKeys.Contains(key))
             {
                 throw new HoconException(
-                    value.Origin, $"{Join(key)} is no key{DidYouMean.Hint(key, _known)}; allowed here: {string.Join(", ", _known)}");
+                    value.Origin, $"{GetFullPath(key)} is no key{DidYouMean.FormatHint(key, _knownKeys)}; allowed here: {string.Join(", ", _knownKeys)}");
             }
         }
     }
 
-    /// <summary>The error when none of these keys is set: perhaps one was misspelt.</summary>
-    public HoconException Missing(IReadOnlyCollection<string> keys, string problem)
+    /// <summary>
+    /// Creates the error for a block in which none of the given keys is set. A likely misspelling is reported instead if there is one.
+    /// </summary>
+    public HoconException MissingKeyError(IReadOnlyCollection<string> keys, string message)
     {
-        foreach (var (key, value) in block.Fields.Where(f => !_known.Contains(f.Key)))
+        foreach (var (key, value) in block.Fields.Where(f => !_knownKeys.Contains(f.Key)))
         {
-            if (DidYouMean.Hint(key, keys) is { Length: > 0 } hint)
+            if (DidYouMean.FormatHint(key, keys) is { Length: > 0 } hint)
             {
-                return new HoconException(value.Origin, $"{Join(key)} is no key{hint}");
+                return new HoconException(value.Origin, $"{GetFullPath(key)} is no key{hint}");
             }
         }
 
-        return Problem(problem);
+        return CreateError(message);
     }
 
-    public HoconException Missing(string key, string expected = "set") => new(block.Origin, $"{path} has no {key}; it must be {expected}");
+    public HoconException MissingKeyError(string key, string expected = "set") => new(block.Origin, $"{path} has no {key}; it must be {expected}");
 
-    public HoconException Wrong(string key, string expected) =>
-        Find(key) is { } value ? Wrong(key, value, expected) : new(block.Origin, $"{Join(key)} is not set; it must be {expected}");
+    public HoconException InvalidValueError(string key, string expected) =>
+        Find(key) is { } value ? InvalidValueError(key, value, expected) : new(block.Origin, $"{GetFullPath(key)} is not set; it must be {expected}");
 
-    /// <param name="problem">To follow the key.</param>
-    public HoconException Problem(string key, string problem) => Problem(key, Find(key) ?? block, problem);
+    /// <summary>Creates an error for a key.</summary>
+    /// <param name="message">The text that follows the key in the error message.</param>
+    public HoconException CreateError(string key, string message) => CreateError(key, Find(key) ?? block, message);
 
-    public HoconException Problem(string problem) => new(block.Origin, $"{path}: {problem}");
+    public HoconException CreateError(string message) => new(block.Origin, $"{path}: {message}");
 
-    /// <summary>The same at a value, which may be one of several at the key.</summary>
-    protected HoconException Problem(string key, HoconValue value, string problem) => new(value.Origin, $"{Join(key)} {problem}");
+    /// <summary>Creates an error located at a specific value, such as one item of a list.</summary>
+    protected HoconException CreateError(string key, HoconValue value, string message) => new(value.Origin, $"{GetFullPath(key)} {message}");
 
-    /// <summary>One text or the items of a list; empty: it is not set.</summary>
-    protected IEnumerable<HoconScalar> Scalars(string key) => Find(key) switch
+    /// <summary>Returns a single scalar or the items of a list. The sequence is empty if the key is not set.</summary>
+    protected IEnumerable<HoconScalar> GetScalars(string key) => Find(key) switch
     {
         null => [],
-        HoconArray array => array.Items.Select(i => i as HoconScalar ?? throw Wrong(key, i, "a text")),
-        var value => [value as HoconScalar ?? throw Wrong(key, value, "a text or a list of texts")],
+        HoconArray array => array.Items.Select(i => i as HoconScalar ?? throw InvalidValueError(key, i, "a text")),
+        var value => [value as HoconScalar ?? throw InvalidValueError(key, value, "a text or a list of texts")],
     };
 
-    /// <summary>The text of a value; a class with narrower rules for texts checks it here.</summary>
-    protected virtual string TextOf(string key, HoconValue value) =>
-        value is HoconScalar { IsNull: false } scalar ? scalar.Text : throw Wrong(key, value, "a text");
+    /// <summary>Returns the text of a value. Derived classes can override this method to add validation.</summary>
+    protected virtual string ReadString(string key, HoconValue value) =>
+        value is HoconScalar { IsNull: false } scalar ? scalar.Text : throw InvalidValueError(key, value, "a text");
 
-    private HoconException Wrong(string key, HoconValue value, string expected) =>
-        Problem(key, value, $"is {(value is HoconScalar { IsNull: false } s ? $"\"{s.Text}\"" : value.Kind)}; it must be {expected}");
+    private HoconException InvalidValueError(string key, HoconValue value, string expected) =>
+        CreateError(key, value, $"is {(value is HoconScalar { IsNull: false } s ? $"\"{s.Text}\"" : value.Kind)}; it must be {expected}");
 
-    private HostPort ServerOf(string key, HoconScalar value, int? defaultPort) =>
-        HostPort.TryParse(value.Text, defaultPort, out var server, out var problem)
-            ? server
-            : throw Problem(key, value, $"is \"{value.Text}\"; it {problem}");
+    private HostPort ParseEndpoint(string key, HoconScalar value, int? defaultPort) =>
+        HostPort.TryParse(value.Text, defaultPort, out var endpoint, out var message)
+            ? endpoint
+            : throw CreateError(key, value, $"is \"{value.Text}\"; it {message}");
 
-    private static string OneOf(IEnumerable<string> words) => "one of " + string.Join(", ", words);
+    private static string FormatChoices(IEnumerable<string> choices) => "one of " + string.Join(", ", choices);
 
-    private static string Shown(TimeSpan time) => time.Ticks switch
+    private static string FormatDuration(TimeSpan time) => time.Ticks switch
     {
         0 => "0s",
         var t when t % TimeSpan.TicksPerDay == 0 => $"{time.TotalDays}d",
@@ -182,18 +185,18 @@ public class ConfigBlock(HoconObject block, string path)
         _ => $"{time.TotalMilliseconds}ms",
     };
 
-    private string Join(string key) => path.Length == 0 ? key : $"{path}.{key}";
+    private string GetFullPath(string key) => path.Length == 0 ? key : $"{path}.{key}";
 
-    private HoconObject? Block(string key) => Find(key) switch
+    private HoconObject? FindObject(string key) => Find(key) switch
     {
         null => null,
         HoconObject inner => inner,
-        var value => throw Wrong(key, value, "a block: { … }"),
+        var value => throw InvalidValueError(key, value, "a block: { … }"),
     };
 
     private HoconValue? Find(string key)
     {
-        _known.Add(key);
+        _knownKeys.Add(key);
         return block.TryGet(key, out var value) && value is not HoconScalar { IsNull: true } ? value : null;
     }
 }

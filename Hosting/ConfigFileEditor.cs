@@ -1,60 +1,60 @@
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// A file that people write and programs add to. Programs add at its end, in the letters in which it was saved; no byte that a person wrote
-/// is changed.
+/// Edits configuration files that users also maintain by hand. The file's encoding and all other content are preserved byte for byte.
 /// </summary>
 public static class ConfigFileEditor
 {
-    /// <param name="path">The file; it need not exist. A link stays one.</param>
-    /// <param name="heading">The first line of a new file.</param>
-    /// <param name="read">Reads the new content; if it throws, the file stays unchanged.</param>
-    /// <exception cref="HoconException">The new content can't be read: braces may enclose the whole file.</exception>
-    public static T Add<T>(string path, string heading, string lines, Func<string, T> read)
+    /// <summary>Appends lines to a file after validating the result.</summary>
+    /// <param name="path">The file, which is created if it does not exist. Symbolic links are preserved.</param>
+    /// <param name="header">The first line of a newly created file.</param>
+    /// <param name="parse">Parses the new content from the given path. If the callback throws, the file is left unchanged.</param>
+    /// <exception cref="HoconException">The new content is invalid, for example because the entire file is enclosed in braces.</exception>
+    public static T Append<T>(string path, string header, string lines, Func<string, T> parse)
     {
-        return Write(
+        return Update(
             path,
             bytes =>
             {
-                var before = bytes ?? Encoding.UTF8.GetBytes(heading);
-                var encoding = TextFile.EncodingOf(before);
-                var lineEnd = before.Length > 0 && !encoding.GetString(before).EndsWith('\n') ? "\n" : "";
-                return [.. before, .. encoding.GetBytes(lineEnd + lines)];
+                var existing = bytes ?? Encoding.UTF8.GetBytes(header);
+                var encoding = TextFile.EncodingOf(existing);
+                var lineEnd = existing.Length > 0 && !encoding.GetString(existing).EndsWith('\n') ? "\n" : "";
+                return [.. existing, .. encoding.GetBytes(lineEnd + lines)];
             },
-            read);
+            parse);
     }
 
-    /// <summary>Removes some lines of a file that exists; all others stay as they are, byte by byte.</summary>
-    /// <param name="from">The first of them, counted from 1.</param>
-    /// <inheritdoc cref="Add" path="/param[@name='read']"/>
-    public static T Remove<T>(string path, int from, int count, Func<string, T> read)
+    /// <summary>Removes a range of lines from an existing file after validating the result.</summary>
+    /// <param name="firstLine">The one-based number of the first line to remove.</param>
+    /// <param name="parse">Parses the new content from the given path. If the callback throws, the file is left unchanged.</param>
+    public static T RemoveLines<T>(string path, int firstLine, int count, Func<string, T> parse)
     {
-        return Write(
+        return Update(
             path,
             bytes =>
             {
                 var encoding = TextFile.EncodingOf(bytes);
                 var lines = encoding.GetString(bytes!).Split('\n');
-                return encoding.GetBytes(string.Join('\n', lines.Where((_, i) => i < from - 1 || i >= from - 1 + count)));
+                return encoding.GetBytes(string.Join('\n', lines.Where((_, i) => i < firstLine - 1 || i >= firstLine - 1 + count)));
             },
-            read);
+            parse);
     }
 
-    private static T Write<T>(string path, Func<byte[]?, byte[]> change, Func<string, T> read)
+    private static T Update<T>(string path, Func<byte[]?, byte[]> transform, Func<string, T> parse)
     {
         var file = new FileInfo(path) is { LinkTarget: not null } link ? link.ResolveLinkTarget(returnFinalTarget: true)!.FullName : path;
         var exists = File.Exists(file);
 
-        // Beside the old one, so that what it includes is found.
-        var proposed = $"{file}.proposed";
+        // Use the same directory so that relative includes resolve.
+        var tempPath = $"{file}.proposed";
         FileModes.WriteAtomically(
-            proposed,
-            change(exists ? File.ReadAllBytes(file) : null),
+            tempPath,
+            transform(exists ? File.ReadAllBytes(file) : null),
             exists && !OperatingSystem.IsWindows() ? File.GetUnixFileMode(file) : FileModes.OwnerFile);
         try
         {
-            var result = read(proposed);
-            File.Move(proposed, file, overwrite: true);
+            var result = parse(tempPath);
+            File.Move(tempPath, file, overwrite: true);
             return result;
         }
         catch (HoconException e)
@@ -62,13 +62,13 @@ public static class ConfigFileEditor
             throw new HoconException(
                 e.Origin with
                 {
-                    Source = e.Origin.Source.Replace(Path.GetFileName(proposed), Path.GetFileName(path), StringComparison.Ordinal),
+                    Source = e.Origin.Source.Replace(Path.GetFileName(tempPath), Path.GetFileName(path), StringComparison.Ordinal),
                 },
                 e.Problem);
         }
         finally
         {
-            File.Delete(proposed);
+            File.Delete(tempPath);
         }
     }
 }

@@ -1,25 +1,26 @@
 namespace ClusterMonitor.Hosting;
 
-/// <summary>Text from outside on its way to a terminal or a log: one line, nothing that a terminal would obey.</summary>
+/// <summary>Sanitizes untrusted text for terminals and logs so that it cannot contain line breaks or escape sequences.</summary>
 public static class ControlCharEscaper
 {
     /// <summary>
-    /// Control, format and line-separating characters and lone surrogates become <c>\n</c>, <c>\t</c>, <c>\u001b</c> …; a backslash stays.
+    /// Replaces control characters, format characters, line separators and unpaired surrogates with escapes such as <c>\n</c> or
+    /// <c>\u001b</c>. Backslashes are not escaped.
     /// </summary>
     public static string Escape(string text)
     {
-        var to = (StringBuilder?)null;
+        var builder = (StringBuilder?)null;
         for (var i = 0; i < text.Length; i++)
         {
             if (char.IsSurrogatePair(text, i))
             {
-                to?.Append(text, i, 2);
+                builder?.Append(text, i, 2);
                 i++;
             }
-            else if (!IsHarmless(text[i]))
+            else if (!IsPrintable(text[i]))
             {
-                to ??= new StringBuilder(text, 0, i, text.Length + 16);
-                to.Append(text[i] switch
+                builder ??= new StringBuilder(text, 0, i, text.Length + 16);
+                builder.Append(text[i] switch
                 {
                     '\n' => "\\n",
                     '\r' => "\\r",
@@ -29,14 +30,14 @@ public static class ControlCharEscaper
             }
             else
             {
-                to?.Append(text[i]);
+                builder?.Append(text[i]);
             }
         }
 
-        return to?.ToString() ?? text;
+        return builder?.ToString() ?? text;
     }
 
-    private static bool IsHarmless(char c) => c is >= ' ' and < '\u007f'
+    private static bool IsPrintable(char c) => c is >= ' ' and < '\u007f'
         || CharUnicodeInfo.GetUnicodeCategory(c) is not (UnicodeCategory.Control or UnicodeCategory.Format
             or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator or UnicodeCategory.Surrogate);
 }

@@ -1,13 +1,13 @@
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// The layout of <c>--data</c>: <c>ca/</c> and <c>seed/</c> are the seed's alone, <c>agents/NAME/</c> holds one agent each,
-/// <c>dashboard/</c> is readable by its group, so that people of a group can watch over SSH.
-/// Making an object of this touches nothing on disk; only the methods that create do.
+/// Describes the layout of the <c>--data</c> directory. <c>ca/</c> and <c>seed/</c> are private to the seed, and <c>agents/NAME/</c> holds
+/// the state of one agent. <c>dashboard/</c> is group-readable so that group members can run the dashboard over SSH. The constructor does
+/// not access the file system.
 /// </summary>
 public sealed class DataFolder
 {
-    /// <param name="path">As given; relative to the working directory.</param>
+    /// <param name="path">The directory path. A relative path is resolved against the working directory.</param>
     public DataFolder(string path)
     {
         ArgumentException.ThrowIfNullOrEmpty(path);
@@ -16,93 +16,96 @@ public sealed class DataFolder
 
     public string Path { get; }
 
-    /// <summary>The option that names this folder, to be pasted into a shell.</summary>
-    public string Option => $"--data {ShellQuoting.Of(Path)}";
+    /// <summary>Gets the shell-quoted <c>--data</c> option for this directory.</summary>
+    public string CommandLineOption => $"--data {ShellQuoting.QuoteIfNeeded(Path)}";
 
-    /// <summary>The certificate authority: <c>ca.key</c>, <c>ca.crt</c>. 0700.</summary>
-    public string Ca => In("ca");
+    /// <summary>Gets the directory that contains <c>ca.key</c> and <c>ca.crt</c> (mode 0700).</summary>
+    public string CaDirectory => Combine("ca");
 
-    /// <summary>The seed's certificate and database. 0700.</summary>
-    public string Seed => In("seed");
+    /// <summary>Gets the directory that contains the seed's certificate and database (mode 0700).</summary>
+    public string SeedDirectory => Combine("seed");
 
-    /// <summary>Agents of this machine. 0700.</summary>
-    public string Agents => In("agents");
+    /// <summary>Gets the directory that contains the state of local agents (mode 0700).</summary>
+    public string AgentsDirectory => Combine("agents");
 
-    /// <summary>The dashboards' certificate. 2750, its files 0640: <c>chgrp -R GROUP</c> lets a group watch.</summary>
-    public string Dashboard => In("dashboard");
+    /// <summary>
+    /// Gets the directory that contains the dashboard certificate (mode 2750, files 0640). Run <c>chgrp -R GROUP</c> on it to grant a group
+    /// access.
+    /// </summary>
+    public string DashboardDirectory => Combine("dashboard");
 
-    /// <summary>Whether the cluster's authority lies here: then its seed gives the certificates.</summary>
-    public bool HasAuthority => File.Exists(System.IO.Path.Combine(Ca, "ca.key"));
+    /// <summary>Gets a value indicating whether the CA key is stored here, in which case this seed issues certificates.</summary>
+    public bool HasCaKey => File.Exists(System.IO.Path.Combine(CaDirectory, "ca.key"));
 
-    /// <summary>Written when a seed joined the cluster of another one, with the settings that it was given then.</summary>
-    public string JoinedSeed => System.IO.Path.Combine(Seed, "joined");
+    /// <summary>Gets the file that stores the settings this seed received when it joined an existing cluster.</summary>
+    public string JoinedSeedFile => System.IO.Path.Combine(SeedDirectory, "joined");
 
-    /// <summary>The seeds of the cluster as the seed knows them; the first of them gives certificates, if this one does not.</summary>
-    public string Seeds => System.IO.Path.Combine(Seed, "seeds");
+    /// <summary>Gets the file that lists the known seeds. If this seed does not issue certificates, the first listed seed does.</summary>
+    public string SeedListFile => System.IO.Path.Combine(SeedDirectory, "seeds");
 
-    /// <summary>The same, for the dashboards that share its folder.</summary>
-    public string DashboardSeeds => System.IO.Path.Combine(Dashboard, "seeds");
+    /// <summary>Gets the copy of the seed list for dashboards that share this data directory.</summary>
+    public string DashboardSeedListFile => System.IO.Path.Combine(DashboardDirectory, "seeds");
 
-    /// <summary>Where the seed of this folder listens, for the dashboards that share it.</summary>
-    public string DashboardAddress => System.IO.Path.Combine(Dashboard, "address");
+    /// <summary>Gets the file that stores the seed's listen address for dashboards that share this data directory.</summary>
+    public string DashboardAddressFile => System.IO.Path.Combine(DashboardDirectory, "address");
 
-    /// <summary>The seed's journal and snapshots.</summary>
-    public string SeedDatabase => System.IO.Path.Combine(Seed, "journal.db");
+    /// <summary>Gets the database file that contains the seed's journal and snapshots.</summary>
+    public string SeedDatabaseFile => System.IO.Path.Combine(SeedDirectory, "journal.db");
 
-    /// <summary>Exists if the seed's history is in a shared database.</summary>
-    public string StoreMarker => System.IO.Path.Combine(Seed, "store");
+    /// <summary>Gets the marker file that exists if the seed's history is stored in a shared database.</summary>
+    public string StoreMarkerFile => System.IO.Path.Combine(SeedDirectory, "store");
 
-    /// <summary>When to call people, and whom, unless the settings name another file.</summary>
-    public string Rules => In("rules.conf");
+    /// <summary>Gets the default path of the file that defines alert rules and receivers.</summary>
+    public string RulesFile => Combine("rules.conf");
 
-    public string Checks => In("checks.conf");
+    public string ChecksFile => Combine("checks.conf");
 
-    /// <summary>The seed's log while it draws.</summary>
-    public string SeedLog => In("seed.log");
+    /// <summary>Gets the log file that the seed writes while its terminal dashboard is active.</summary>
+    public string SeedLogFile => Combine("seed.log");
 
-    /// <summary>The seed's certificate with key, and the certificate it trusts.</summary>
-    public CertificateFiles SeedCertificate => CertificateFiles.In(Seed, "seed");
+    /// <summary>Gets the seed's certificate files.</summary>
+    public CertificateFiles SeedCertificate => CertificateFiles.InDirectory(SeedDirectory, "seed");
 
-    /// <summary>The certificate by which the seed's own verbs speak to it as an operator.</summary>
-    public CertificateFiles OperatorCertificate => CertificateFiles.In(Seed, "operator");
+    /// <summary>Gets the certificate files that the seed's CLI commands use to authenticate as an operator.</summary>
+    public CertificateFiles OperatorCertificate => CertificateFiles.InDirectory(SeedDirectory, "operator");
 
-    /// <summary>The dashboards' certificate with key, and the certificate they trust.</summary>
-    public CertificateFiles DashboardCertificate => CertificateFiles.In(Dashboard, "dashboard");
+    /// <summary>Gets the certificate files shared by dashboards.</summary>
+    public CertificateFiles DashboardCertificate => CertificateFiles.InDirectory(DashboardDirectory, "dashboard");
 
-    /// <summary>The certificate shared by agents that run on the seed's machine with the seed's data folder.</summary>
-    public CertificateFiles LocalAgentCertificate => CertificateFiles.In(Agents, "local");
+    /// <summary>Gets the certificate files shared by agents that use the seed's data directory.</summary>
+    public CertificateFiles LocalAgentCertificate => CertificateFiles.InDirectory(AgentsDirectory, "local");
 
-    /// <param name="nodeName">A valid <see cref="NodeName"/>: it can't lead out of the data folder.</param>
-    public string Agent(string nodeName) => NodeName.IsValid(nodeName)
-        ? System.IO.Path.Combine(Agents, nodeName)
+    /// <param name="nodeName">The node name. It is validated with <see cref="NodeName"/> to prevent path traversal.</param>
+    public string GetAgentDirectory(string nodeName) => NodeName.IsValid(nodeName)
+        ? System.IO.Path.Combine(AgentsDirectory, nodeName)
         : throw new UserError($"\"{nodeName}\" can't name a node: a name is {NodeName.Hint}");
 
-    /// <summary>The certificate an agent got for itself, or else the local one.</summary>
-    public CertificateFiles AgentCertificate(string nodeName)
+    /// <summary>Returns the certificate that the agent obtained by joining, or the shared local certificate if there is none.</summary>
+    public CertificateFiles GetAgentCertificate(string nodeName)
     {
-        var own = JoinedAgentCertificate(nodeName);
-        return File.Exists(own.Certificate) ? own : LocalAgentCertificate;
+        var joined = GetJoinedAgentCertificate(nodeName);
+        return File.Exists(joined.Certificate) ? joined : LocalAgentCertificate;
     }
 
-    public CertificateFiles JoinedAgentCertificate(string nodeName) => CertificateFiles.In(Agent(nodeName), "agent");
+    public CertificateFiles GetJoinedAgentCertificate(string nodeName) => CertificateFiles.InDirectory(GetAgentDirectory(nodeName), "agent");
 
-    /// <summary>Makes a folder of the layout if it is missing, and checks that files can be written to it.</summary>
+    /// <summary>Creates a subdirectory if it does not exist and verifies that it is writable.</summary>
     public void Create(string folder)
     {
         try
         {
-            // The data folder itself lets the group through to dashboard/, and nobody else.
+            // The group needs access to the root directory in order to reach dashboard/.
             FileModes.CreateFolder(Path, FileModes.GroupFolder);
-            FileModes.CreateFolder(folder, folder == Dashboard ? FileModes.SharedFolder : FileModes.OwnerFolder);
-            CheckWritable(folder);
+            FileModes.CreateFolder(folder, folder == DashboardDirectory ? FileModes.SharedFolder : FileModes.OwnerFolder);
+            EnsureWritable(folder);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or NotSupportedException)
         {
-            throw Unusable(folder, "write to", e);
+            throw CreateIOError(folder, "write to", e);
         }
     }
 
-    public void CheckReadable(string file, string remedyIfMissing)
+    public void EnsureReadable(string file, string hintIfMissing)
     {
         try
         {
@@ -110,18 +113,18 @@ public sealed class DataFolder
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw new UserError($"{file} does not exist; {remedyIfMissing}", e);
+            throw new UserError($"{file} does not exist; {hintIfMissing}", e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw Unusable(file, "read", e);
+            throw CreateIOError(file, "read", e);
         }
     }
 
-    /// <summary>One line for an I/O error under the data folder.</summary>
-    public static UserError Unusable(string path, string doing, Exception cause)
+    /// <summary>Converts an I/O exception in the data directory to a single-line user error.</summary>
+    public static UserError CreateIOError(string path, string operation, Exception cause)
     {
-        var why = cause switch
+        var reason = cause switch
         {
             UnauthorizedAccessException when OperatingSystem.IsWindows() =>
                 "access denied; run PowerShell as administrator, or give --data another folder",
@@ -131,32 +134,34 @@ public sealed class DataFolder
                 "the file system is read-only; give --data a folder that can be written",
             _ => $"{cause.Message.TrimEnd('.')}; give --data a folder that can be used",
         };
-        return new UserError($"can't {doing} {path}: {why}", cause);
+        return new UserError($"can't {operation} {path}: {reason}", cause);
     }
 
-    // errno values of Linux, which .NET keeps as the HResult.
+    // On Linux, .NET reports the errno value as the HResult.
     private const int NoSpaceLeft = 28;
     private const int ReadOnlyFileSystem = 30;
 
-    // Those of Windows: ERROR_DISK_FULL, ERROR_WRITE_PROTECT.
+    // The Windows HRESULTs for ERROR_DISK_FULL and ERROR_WRITE_PROTECT.
     private const int DiskFull = unchecked((int)0x80070070);
     private const int WriteProtected = unchecked((int)0x80070013);
 
-    private static void CheckWritable(string folder)
+    private static void EnsureWritable(string folder)
     {
         var probe = System.IO.Path.Combine(folder, $".probe-{System.IO.Path.GetRandomFileName()}");
         FileModes.WriteAtomically(probe, [], FileModes.OwnerFile);
         File.Delete(probe);
     }
 
-    private string In(string name) => System.IO.Path.Combine(Path, name);
+    private string Combine(string name) => System.IO.Path.Combine(Path, name);
 }
 
-/// <summary>The files by which a program shows who it is and knows whom to trust.</summary>
-/// <param name="Certificate">PKCS #12 with the key, without a password: the file's mode protects it.</param>
-/// <param name="Authority">The CA's certificate, PEM.</param>
-public sealed record CertificateFiles(string Certificate, string Authority)
+/// <summary>The paths of a program's own certificate and of the CA certificate that it trusts.</summary>
+/// <param name="Certificate">
+/// The PKCS #12 file, including the private key. The file has no password and is protected by its permissions.
+/// </param>
+/// <param name="CaCertificate">The CA certificate in PEM format.</param>
+public sealed record CertificateFiles(string Certificate, string CaCertificate)
 {
-    internal static CertificateFiles In(string folder, string name) =>
+    internal static CertificateFiles InDirectory(string folder, string name) =>
         new(Path.Combine(folder, $"{name}.pfx"), Path.Combine(folder, "ca.crt"));
 }

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Hosting;
 
-/// <summary>For work that blocks its thread. On the pool it would take a thread from the actors.</summary>
+/// <summary>Runs blocking work on a dedicated thread to avoid starving the thread pool that actors use.</summary>
 public static class DedicatedThread
 {
     public static Task<T> Run<T>(Func<T> work) =>

@@ -1,52 +1,52 @@
 namespace ClusterMonitor.Hosting;
 
-/// <summary>Access rights of files. On Windows the list of their folder decides: modes only say which folders get one.</summary>
+/// <summary>File permission constants and helpers. On Windows, access is controlled by the directory's ACL instead of file modes.</summary>
 public static class FileModes
 {
-    /// <summary>0600: the owner's.</summary>
+    /// <summary>Mode 0600: read and write access for the owner only.</summary>
     public const UnixFileMode OwnerFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>0640: the owner's, readable by the group.</summary>
+    /// <summary>Mode 0640: read and write access for the owner, and read access for the group.</summary>
     public const UnixFileMode GroupFile = OwnerFile | UnixFileMode.GroupRead;
 
-    /// <summary>0700: the owner's.</summary>
+    /// <summary>Mode 0700: full access for the owner only.</summary>
     public const UnixFileMode OwnerFolder = OwnerFile | UnixFileMode.UserExecute;
 
-    /// <summary>0750: the owner's, readable by the group.</summary>
+    /// <summary>Mode 0750: full access for the owner, and read access for the group.</summary>
     public const UnixFileMode GroupFolder = OwnerFolder | UnixFileMode.GroupRead | UnixFileMode.GroupExecute;
 
-    /// <summary>2750: as <see cref="GroupFolder"/>, and new files belong to the folder's group, whichever the operator gave it.</summary>
+    /// <summary>Mode 2750: <see cref="GroupFolder"/> with the setgid bit, so that new files inherit the directory's group.</summary>
     public const UnixFileMode SharedFolder = GroupFolder | UnixFileMode.SetGroup;
 
-    /// <summary>Makes a folder with this mode; one that exists keeps its own.</summary>
+    /// <summary>Creates a directory with the specified mode. The mode of an existing directory is not changed.</summary>
     public static void CreateFolder(string path, UnixFileMode mode)
     {
         if (OperatingSystem.IsWindows())
         {
-            WindowsRights.CreateFolder(path);
+            WindowsPermissions.CreateFolder(path);
         }
         else if (!Directory.Exists(path))
         {
-            // Parents get the system's usual mode; only the folder itself is ours to restrict.
+            // Parent directories are created with the default mode. Only the target directory is restricted.
             if (Path.GetDirectoryName(Path.GetFullPath(path)) is { } parent)
             {
                 Directory.CreateDirectory(parent);
             }
 
             Directory.CreateDirectory(path, mode);
-            File.SetUnixFileMode(path, mode); // regardless of the umask
+            File.SetUnixFileMode(path, mode); // Override the umask.
             FileOwners.InheritFromFolder(path);
         }
     }
 
     /// <summary>
-    /// Writes a file whole or not at all: a temporary one in the same folder is on disk before it takes the name.
-    /// It never exists with wider rights than these.
+    /// Writes a file atomically by flushing a temporary file to disk and renaming it. The file never has broader permissions than the
+    /// specified mode.
     /// </summary>
     public static void WriteAtomically(string path, ReadOnlySpan<byte> content, UnixFileMode mode)
     {
-        // A name of its own: several programs may share the folder.
-        var temporary = $"{path}.{Path.GetRandomFileName()}.new";
+        // Use a unique name because several processes may share the directory.
+        var tempPath = $"{path}.{Path.GetRandomFileName()}.new";
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Share = FileShare.None };
         if (!OperatingSystem.IsWindows())
         {
@@ -55,42 +55,44 @@ public static class FileModes
 
         try
         {
-            using (var stream = new FileStream(temporary, options))
+            using (var stream = new FileStream(tempPath, options))
             {
                 stream.Write(content);
                 if (!OperatingSystem.IsWindows())
                 {
-                    // The process's umask may have taken away the group's right; it is wanted where it is asked for.
+                    // The umask may have removed the requested group permissions.
                     File.SetUnixFileMode(stream.SafeFileHandle, mode);
                 }
 
                 stream.Flush(flushToDisk: true);
             }
 
-            FileOwners.InheritFromFolder(temporary);
-            Replace(path, temporary);
+            FileOwners.InheritFromFolder(tempPath);
+            Replace(path, tempPath);
         }
         catch
         {
-            // Else each attempt on a full disk would leave one.
-            File.Delete(temporary);
+            // Otherwise, every failed attempt on a full disk would leave a temporary file behind.
+            File.Delete(tempPath);
             throw;
         }
     }
 
-    /// <summary>Windows replaces no file that somebody has open, such as a virus scanner: that lasts for moments.</summary>
-    private static void Replace(string path, string by)
+    /// <summary>
+    /// Retries briefly on Windows, where a file cannot be replaced while another process, such as a virus scanner, has it open.
+    /// </summary>
+    private static void Replace(string path, string source)
     {
         if (!OperatingSystem.IsWindows() || !SpinWait.SpinUntil(TryMove, TimeSpan.FromSeconds(1)))
         {
-            File.Move(by, path, overwrite: true);
+            File.Move(source, path, overwrite: true);
         }
 
         bool TryMove()
         {
             try
             {
-                File.Move(by, path, overwrite: true);
+                File.Move(source, path, overwrite: true);
                 return true;
             }
             catch (Exception e) when (e is UnauthorizedAccessException || e.GetType() == typeof(IOException))
@@ -100,32 +102,32 @@ public static class FileModes
         }
     }
 
-    /// <summary>Gives a file that root made in a folder of a service's user to that user.</summary>
+    /// <summary>Transfers ownership of a file created by root to the owner of the containing directory.</summary>
     public static void InheritOwner(string path) => FileOwners.InheritFromFolder(path);
 
     /// <summary>
-    /// Makes a file, if need be, and locks it (flock) for as long as the stream is open; who else tries that gets an
-    /// <see cref="IOException"/>.
+    /// Opens or creates a file and holds an exclusive lock until the stream is disposed. Throws <see cref="IOException"/> if the file is
+    /// already locked.
     /// </summary>
-    public static FileStream Lock(string path)
+    public static FileStream AcquireLock(string path)
     {
-        // FileShare.None is an exclusive flock on Unix.
-        var held = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+        // FileShare.None maps to an exclusive flock on Unix.
+        var lockStream = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         FileOwners.InheritFromFolder(path);
-        return held;
+        return lockStream;
     }
 
-    /// <summary>The same, but waits for a while if somebody else has it.</summary>
-    public static FileStream Lock(string path, TimeSpan patience)
+    /// <summary>Acquires an exclusive file lock, waiting up to the specified timeout if the file is already locked.</summary>
+    public static FileStream AcquireLock(string path, TimeSpan timeout)
     {
-        FileStream? held = null;
-        return SpinWait.SpinUntil(TryLock, patience) ? held! : Lock(path);
+        FileStream? lockStream = null;
+        return SpinWait.SpinUntil(TryLock, timeout) ? lockStream! : AcquireLock(path);
 
         bool TryLock()
         {
             try
             {
-                held = Lock(path);
+                lockStream = AcquireLock(path);
                 return true;
             }
             catch (IOException e) when (e is not DirectoryNotFoundException)
@@ -135,9 +137,9 @@ public static class FileModes
         }
     }
 
-    /// <summary>Whether a file or folder grants any of these rights.</summary>
-    public static bool Grants(string path, UnixFileMode any) => !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & any) != 0;
+    /// <summary>Determines whether a file or directory grants any of the specified permissions. Always returns false on Windows.</summary>
+    public static bool GrantsAny(string path, UnixFileMode permissions) => !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & permissions) != 0;
 
-    public static bool IsWiderThan(string path, UnixFileMode most) =>
-        !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & ~most) != 0;
+    public static bool IsMorePermissiveThan(string path, UnixFileMode allowed) =>
+        !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & ~allowed) != 0;
 }

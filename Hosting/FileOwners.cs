@@ -3,20 +3,22 @@ using System.Runtime.InteropServices;
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// Gives files that root makes in a folder of a service's user to that user: <c>sudo Seed token create</c> must not leave files that the
-/// running seed can't read. Files of other users are theirs already.
+/// Transfers files created by root to the service user who owns the directory, so that commands such as <c>sudo Seed token create</c> do
+/// not leave files that the running seed cannot read.
 /// </summary>
 internal static class FileOwners
 {
-    private const int WorkingDirectory = -100;
-    private const int NoFollow = 0x100;
-    private const uint TypeModeUserAndGroup = 0x1b;
-    private const int StructureSize = 256;
+    private const int AtFdCwd = -100;
+    private const int AtSymlinkNoFollow = 0x100;
+    private const uint StatxMask = 0x1b;
+    private const int StatxSize = 256;
     private const int UserOffset = 20;
     private const int GroupOffset = 24;
     private const int ModeOffset = 28;
 
-    /// <summary>Gives a file or folder the owner of the folder it is in. Nothing happens unless root asks for it on Linux.</summary>
+    /// <summary>
+    /// Sets the owner of a file or directory to the owner of its parent directory. Does nothing unless running as root on Linux.
+    /// </summary>
     public static void InheritFromFolder(string path)
     {
         if (!OperatingSystem.IsLinux() || EffectiveUser() != 0)
@@ -30,7 +32,7 @@ internal static class FileOwners
             return;
         }
 
-        if (owner.User != 0 && Chown(Zeroed(path), owner.User, owner.Group) != 0)
+        if (owner.User != 0 && Chown(ToNullTerminatedUtf8(path), owner.User, owner.Group) != 0)
         {
             throw new IOException($"can't give {path} to the owner of its folder (error {Marshal.GetLastPInvokeError()})");
         }
@@ -40,21 +42,21 @@ internal static class FileOwners
     public static (uint User, uint Group, int Mode)? GetStatus(string path, bool followLink)
     {
         // statx(2) has the same layout on every architecture, unlike stat(2).
-        var status = new byte[StructureSize];
-        return Statx(WorkingDirectory, Zeroed(path), followLink ? 0 : NoFollow, TypeModeUserAndGroup, status) == 0
+        var status = new byte[StatxSize];
+        return Statx(AtFdCwd, ToNullTerminatedUtf8(path), followLink ? 0 : AtSymlinkNoFollow, StatxMask, status) == 0
             ? (BitConverter.ToUInt32(status, UserOffset), BitConverter.ToUInt32(status, GroupOffset),
                 BitConverter.ToUInt16(status, ModeOffset))
             : null;
     }
 
-    private static byte[] Zeroed(string path) => [.. Encoding.UTF8.GetBytes(path), 0];
+    private static byte[] ToNullTerminatedUtf8(string path) => [.. Encoding.UTF8.GetBytes(path), 0];
 
-    // Blittable throughout: bytes and numbers.
+    // All parameters are blittable, so no marshalling code is needed.
 #pragma warning disable SYSLIB1054
     [DllImport("libc", EntryPoint = "geteuid")]
     public static extern uint EffectiveUser();
 
-    // Not chown: it would follow a link that the folder's owner made, and hand over its target.
+    // Use lchown, because chown would follow a symbolic link planted by the directory owner and transfer ownership of its target.
     [DllImport("libc", EntryPoint = "lchown", SetLastError = true)]
     private static extern int Chown(byte[] path, uint user, uint group);
 

@@ -1,14 +1,14 @@
 namespace ClusterMonitor.Hosting;
 
-/// <summary>Shows whether a file was written since the last look, without reading it.</summary>
-/// <param name="Ticks">Time of its last change; 0 = no such file.</param>
+/// <summary>The modification time and size of a file, used to detect changes without reading the file.</summary>
+/// <param name="Ticks">The last write time, or 0 if the file does not exist.</param>
 public readonly record struct FileStamp(long Ticks, long Length)
 {
     /// <summary>
-    /// Stamp of the file behind this path, through all links: Kubernetes, certbot and distributions renew files by changing what a link
-    /// leads to, and the link keeps its own time.
+    /// Returns the stamp of a file, following symbolic links. Kubernetes, certbot and package managers update files by changing a link's
+    /// target, which does not change the timestamp of the link itself.
     /// </summary>
-    public static FileStamp Of(string path)
+    public static FileStamp FromPath(string path)
     {
         try
         {
@@ -22,7 +22,7 @@ public readonly record struct FileStamp(long Ticks, long Length)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Reading the file reports the error.
+            // The error is reported when the file is read.
             return default;
         }
     }

@@ -2,27 +2,27 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace ClusterMonitor.Hosting;
 
-/// <summary>Host names in any alphabet, as people write them, and as DNS, TLS and HTTP need them: <c>xn--…</c>, RFC 3492.</summary>
+/// <summary>Converts internationalized host names to the ASCII form that DNS, TLS and HTTP require (RFC 3492).</summary>
 public static class HostNames
 {
     private const char FirstCombining = '\u0300';
     private const char LastCombining = '\u036F';
-    private const char FirstWide = '\uFF01';
-    private const char LastWide = '\uFF5E';
-    private const int WideToNarrow = 0xFEE0;
+    private const char FirstFullWidth = '\uFF01';
+    private const char LastFullWidth = '\uFF5E';
+    private const int FullWidthOffset = 0xFEE0;
 
     private static readonly IdnMapping Mapping = new() { AllowUnassigned = true };
 
-    /// <summary>The host in ASCII; an address stays as it is.</summary>
-    /// <returns>Null: it is neither a host name nor an address.</returns>
-    public static string? Ascii(string text) => Letters(text) is { } ascii && HostPort.IsHost(ascii) ? ascii : null;
+    /// <summary>Converts a host name to ASCII. IP addresses are returned unchanged.</summary>
+    /// <returns>The ASCII host, or null if the text is not a valid host name or IP address.</returns>
+    public static string? ToAscii(string text) => ToPunycode(text) is { } ascii && HostPort.IsValidHost(ascii) ? ascii : null;
 
-    /// <summary>The same for a pattern such as <c>*.example.org</c>.</summary>
-    public static string? AsciiPattern(string text) =>
-        Letters(text) is { } ascii && HostPort.IsHost(ascii.Replace('*', 'x')) ? ascii : null;
+    /// <summary>Converts a host pattern such as <c>*.example.org</c> to ASCII. Returns null if the pattern is invalid.</summary>
+    public static string? ToAsciiPattern(string text) =>
+        ToPunycode(text) is { } ascii && HostPort.IsValidHost(ascii.Replace('*', 'x')) ? ascii : null;
 
-    /// <summary>Reads an http:// or https:// address. Its host is in ASCII.</summary>
-    public static bool TryUrl(string text, [NotNullWhen(true)] out Uri? url)
+    /// <summary>Parses an HTTP or HTTPS URL and converts its host to ASCII.</summary>
+    public static bool TryParseUrl(string text, [NotNullWhen(true)] out Uri? url)
     {
         if (!Uri.TryCreate(text, UriKind.Absolute, out url) || url.Scheme is not ("http" or "https") || url.Host.Length == 0)
         {
@@ -32,26 +32,26 @@ public static class HostNames
 
         if (!System.Text.Ascii.IsValid(url.Host))
         {
-            url = Ascii(url.Host) is { } host ? new UriBuilder(url) { Host = host }.Uri : null;
+            url = ToAscii(url.Host) is { } host ? new UriBuilder(url) { Host = host }.Uri : null;
         }
 
         return url is not null;
     }
 
-    // Programs run without ICU, where IdnMapping neither folds case nor composes letters (UTS 46, 4). .NET can fold case itself. A letter
-    // whose accent is a character of its own has another spelling in DNS than the composed one, so it is refused.
-    private static string? Letters(string text)
+    // Without ICU, IdnMapping performs neither case folding nor normalization (UTS #46, section 4). Case is folded here. Combining accents
+    // are rejected because they would encode differently from the composed form.
+    private static string? ToPunycode(string text)
     {
         if (System.Text.Ascii.IsValid(text))
         {
             return text;
         }
 
-        var folded = string.Create(text.Length, text, static (to, from) =>
+        var folded = string.Create(text.Length, text, static (destination, source) =>
         {
-            for (var i = 0; i < to.Length; i++)
+            for (var i = 0; i < destination.Length; i++)
             {
-                to[i] = char.ToLowerInvariant(from[i] is >= FirstWide and <= LastWide ? (char)(from[i] - WideToNarrow) : from[i]);
+                destination[i] = char.ToLowerInvariant(source[i] is >= FirstFullWidth and <= LastFullWidth ? (char)(source[i] - FullWidthOffset) : source[i]);
             }
         });
         try

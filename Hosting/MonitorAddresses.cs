@@ -7,10 +7,10 @@ public static class MonitorAddresses
     public static bool IsWildcard(string host) => host is "0.0.0.0" or "::";
 
     /// <summary>
-    /// The address that others most likely reach this machine by: of an interface that is up, has a gateway if there is one such, IPv4
-    /// before IPv6. Null when there is none but loopback.
+    /// Returns the local address that other hosts are most likely to reach, preferring interfaces with a gateway and then IPv4. Returns
+    /// null if only loopback is available.
     /// </summary>
-    public static string? Own() => NetworkInterface.GetAllNetworkInterfaces()
+    public static string? GetPrimaryAddress() => NetworkInterface.GetAllNetworkInterfaces()
         .Where(i => i.OperationalStatus == OperationalStatus.Up && i.NetworkInterfaceType != NetworkInterfaceType.Loopback)
         .SelectMany(i => i.GetIPProperties() is var p ? p.UnicastAddresses.Select(u => (u.Address, Gateway: HasGateway(p))) : [])
         .Where(a => a.Address is { IsIPv6LinkLocal: false, AddressFamily: AddressFamily.InterNetwork or AddressFamily.InterNetworkV6 })

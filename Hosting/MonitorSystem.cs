@@ -3,24 +3,24 @@ using ClusterMonitor.Hosting.Links;
 
 namespace ClusterMonitor.Hosting;
 
-/// <summary>Actor systems of the programs: one name, one registry of messages, no other way to serialize.</summary>
+/// <summary>Creates actor systems that share the same name and allow only registered message types to be serialized.</summary>
 public static class MonitorSystem
 {
-    /// <summary>Starts a system.</summary>
-    /// <param name="config">From <see cref="AkkaConfig"/>.</param>
-    /// <param name="log">Takes what actors and Akka log; null = nobody does.</param>
-    /// <param name="links">Those of another system in this process, which this one is to use; null: it gets its own.</param>
-    /// <exception cref="UserError">Its address is not available, or its certificate can't be read.</exception>
+    /// <summary>Starts an actor system.</summary>
+    /// <param name="config">The configuration created by <see cref="AkkaConfig"/>.</param>
+    /// <param name="log">The destination for actor and Akka log events, or null to discard them.</param>
+    /// <param name="links">The links of another actor system in this process to share, or null to create new ones.</param>
+    /// <exception cref="UserError">The address is not available, or the certificate cannot be read.</exception>
     public static ActorSystem Start(Config config, ProgramLog? log, PeerLinks? links = null)
     {
-        var setup = links is null ? Setup(config) : Setup(config).And(links);
+        var setup = links is null ? CreateSetup(config) : CreateSetup(config).And(links);
         var system = AkkaSystem.Start(AkkaConfig.SystemName, ProgramShutdown.Config.WithFallback(config), setup);
         log?.Attach(system);
-        ProgramShutdown.Get(system).Guard();
+        ProgramShutdown.Get(system).HoldFirstPhase();
         return system;
     }
 
-    /// <summary>What <see cref="Start"/> hands to Akka; tests add to it.</summary>
-    public static ActorSystemSetup Setup(Config config) =>
+    /// <summary>Creates the setup that <see cref="Start"/> passes to Akka. Tests can extend the result.</summary>
+    public static ActorSystemSetup CreateSetup(Config config) =>
         BootstrapSetup.Create().WithConfig(ProgramShutdown.Config.WithFallback(config)).And(MonitorSerializer.Setup);
 }

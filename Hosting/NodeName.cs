@@ -2,23 +2,25 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Hosting;
 
-/// <summary>The name of a node. It is also the name of a folder, a certificate and an actor, so it is plain.</summary>
+/// <summary>
+/// Validates node names. The character set is restricted because the name is also used for a directory, a certificate and an actor.
+/// </summary>
 public static partial class NodeName
 {
     public const string Hint = "1 to 63 letters a-z, digits, '.', '-' or '_', with a letter or digit first";
 
-    public static bool IsValid(string text) => Allowed().IsMatch(text);
+    public static bool IsValid(string text) => ValidNameRegex().IsMatch(text);
 
-    /// <summary>The name that a machine's host name suggests: other characters become <c>-</c>.</summary>
+    /// <summary>Derives a node name from a host name, replacing invalid characters with <c>-</c>.</summary>
     public static string FromHostName(string hostName)
     {
-        var plain = Other().Replace(hostName, "-").TrimStart('.', '-', '_');
-        return plain.Length == 0 ? "node" : plain[..Math.Min(plain.Length, 63)];
+        var sanitized = InvalidCharactersRegex().Replace(hostName, "-").TrimStart('.', '-', '_');
+        return sanitized.Length == 0 ? "node" : sanitized[..Math.Min(sanitized.Length, 63)];
     }
 
     [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._-]{0,62}\z", RegexOptions.CultureInvariant)]
-    private static partial Regex Allowed();
+    private static partial Regex ValidNameRegex();
 
     [GeneratedRegex(@"[^A-Za-z0-9._-]+", RegexOptions.CultureInvariant)]
-    private static partial Regex Other();
+    private static partial Regex InvalidCharactersRegex();
 }

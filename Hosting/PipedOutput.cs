@@ -3,24 +3,24 @@ using System.Runtime.InteropServices;
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// Standard output into a pipe. Writing when its reader has gone (<c>… | head -1</c>) ends the verb with
-/// <see cref="ReaderGoneException"/>; .NET swallows that error, and the verb would run on for nobody.
+/// Wraps piped standard output and throws <see cref="BrokenPipeException"/> once the reader has closed the pipe, as in <c>… | head -1</c>.
+/// .NET ignores broken pipe errors, so the command would otherwise keep running.
 /// </summary>
-public sealed class PipedOutput(TextWriter pipe, Func<bool> readerIsGone) : TextWriter
+public sealed class PipedOutput(TextWriter pipe, Func<bool> isPipeClosed) : TextWriter
 {
     private const int StandardOutput = 1;
 
-    // POLLERR and POLLHUP of poll(2), the same on all architectures that .NET runs on.
-    private const short NoReader = 0x8 | 0x10;
+    // POLLERR and POLLHUP from poll(2). The values are the same on all architectures that .NET supports.
+    private const short PipeClosedEvents = 0x8 | 0x10;
 
     public override Encoding Encoding => pipe.Encoding;
 
-    private TextWriter Pipe => readerIsGone() ? throw new ReaderGoneException() : pipe;
+    private TextWriter Pipe => isPipeClosed() ? throw new BrokenPipeException() : pipe;
 
-    public static bool ReaderIsGone()
+    public static bool IsStandardOutputClosed()
     {
         var output = new PollDescriptor { Descriptor = StandardOutput };
-        return Poll(ref output, 1, 0) > 0 && (output.Returned & NoReader) != 0;
+        return Poll(ref output, 1, 0) > 0 && (output.Returned & PipeClosedEvents) != 0;
     }
 
     public override void Write(char value) => Pipe.Write(value);
@@ -41,13 +41,13 @@ public sealed class PipedOutput(TextWriter pipe, Func<bool> readerIsGone) : Text
 
     public override Task FlushAsync() => pipe.FlushAsync();
 
-    // Blittable throughout.
+    // All parameters are blittable, so no marshalling code is needed.
 #pragma warning disable SYSLIB1054
     [DllImport("libc", EntryPoint = "poll")]
     private static extern int Poll(ref PollDescriptor descriptors, nuint count, int milliseconds);
 #pragma warning restore SYSLIB1054
 
-    // struct pollfd.
+    // Mirrors the native pollfd structure.
     private struct PollDescriptor
     {
         public int Descriptor;
@@ -56,5 +56,5 @@ public sealed class PipedOutput(TextWriter pipe, Func<bool> readerIsGone) : Text
     }
 }
 
-/// <summary>Nobody reads what a verb writes: it ends, and that is no failure.</summary>
-public sealed class ReaderGoneException() : Exception("the reader of the output has gone");
+/// <summary>The exception that is thrown when the reader closes the output pipe. The command stops without reporting a failure.</summary>
+public sealed class BrokenPipeException() : Exception("the reader of the output has gone");

@@ -2,41 +2,42 @@ using System.CommandLine;
 
 namespace ClusterMonitor.Hosting;
 
-/// <summary>One run of a program or of one of its verbs.</summary>
-/// <param name="Arguments">Options and arguments that are no settings.</param>
+/// <summary>The context, settings and arguments of a single command invocation.</summary>
+/// <param name="Arguments">The parse result, used for options and arguments that are not bound to settings.</param>
 public sealed record ProgramRun(ProgramContext Context, MonitorSettings Settings, ParseResult Arguments);
 
 /// <summary>
-/// A command whose options are settings: each option names the key that it sets, above file and environment.
-/// Options that are no settings (<c>--json</c>) and arguments are added as they are.
+/// A command whose options are bound to settings keys and override the configuration file and the environment. Arguments and unbound
+/// options, such as <c>--json</c>, can also be added.
 /// </summary>
 public sealed class ProgramCommand
 {
     private readonly ProgramContext _context;
-    private readonly List<(Option Option, string Key, string? Fixed)> _bound;
+    private readonly List<(Option Option, string Key, string? Fixed)> _bindings;
 
     internal ProgramCommand(Command command, ProgramContext context, IEnumerable<(Option Option, string Key, string? Fixed)> inherited)
     {
         Command = command;
         _context = context;
-        _bound = [.. inherited];
+        _bindings = [.. inherited];
     }
 
     public Command Command { get; }
 
-    /// <summary>For a verb that loads its settings itself, instead of using <see cref="OnRun"/>.</summary>
+    /// <summary>Gets the program context, for commands that load their own settings instead of using <see cref="SetHandler"/>.</summary>
     public ProgramContext Context => _context;
 
-    /// <param name="valueName">Its name in the help: <c>PORT</c>.</param>
-    /// <param name="check">From <see cref="OptionChecks"/>.</param>
-    public void Option(string name, string key, string valueName, string description, Func<string, string?> check, bool recursive = false)
+    /// <summary>Adds an option that is bound to a settings key.</summary>
+    /// <param name="valueName">The placeholder shown in the help, such as <c>PORT</c>.</param>
+    /// <param name="validate">A validator from <see cref="OptionValidators"/>.</param>
+    public void AddOption(string name, string key, string valueName, string description, Func<string, string?> validate, bool recursive = false)
     {
         var option = new Option<string>(name) { HelpName = valueName, Description = description, Recursive = recursive };
-        Bind(option, key, null, check);
+        Bind(option, key, null, validate);
     }
 
-    /// <summary>An option that may be repeated, for a list or a group.</summary>
-    public void List(string name, string key, string valueName, string description, Func<string, string?> check)
+    /// <summary>Adds a repeatable option that is bound to a list or block setting.</summary>
+    public void AddListOption(string name, string key, string valueName, string description, Func<string, string?> validate)
     {
         var option = new Option<string[]>(name)
         {
@@ -44,14 +45,15 @@ public sealed class ProgramCommand
             Description = $"{description} (may be repeated)",
             Arity = ArgumentArity.OneOrMore,
         };
-        Bind(option, key, null, check);
+        Bind(option, key, null, validate);
     }
 
-    /// <param name="value">What it sets: <c>--no-agent</c> sets <c>false</c>.</param>
-    public void Flag(string name, string key, bool value, string description)
+    /// <summary>Adds a flag that is bound to a Boolean setting.</summary>
+    /// <param name="value">The value that the flag assigns. For example, <c>--no-agent</c> assigns <c>false</c>.</param>
+    public void AddFlag(string name, string key, bool value, string description)
     {
         var option = new Option<bool>(name) { Description = description, Arity = ArgumentArity.Zero };
-        Bind(option, key, value ? "on" : "off", OptionChecks.Any);
+        Bind(option, key, value ? "on" : "off", OptionValidators.ValidateNotEmpty);
     }
 
     public void Add(params IEnumerable<Symbol> symbols)
@@ -69,52 +71,54 @@ public sealed class ProgramCommand
         }
     }
 
-    /// <summary>A verb: it has the recursive options of this command.</summary>
-    public ProgramCommand Verb(string name, string description)
+    /// <summary>Adds a subcommand that inherits the recursive options of this command.</summary>
+    public ProgramCommand AddCommand(string name, string description)
     {
-        var verb = new Command(name, description);
-        Command.Add(verb);
-        return new ProgramCommand(verb, _context, _bound.Where(b => b.Option.Recursive));
+        var subcommand = new Command(name, description);
+        Command.Add(subcommand);
+        return new ProgramCommand(subcommand, _context, _bindings.Where(b => b.Option.Recursive));
     }
 
-    public void OnRun(Func<ProgramRun, Task<int>> run) => Command.SetAction(arguments =>
+    public void SetHandler(Func<ProgramRun, Task<int>> handler) => Command.SetAction(arguments =>
     {
-        var settings = SettingsLoader.Load(_context.Environment, Layer(arguments));
+        var settings = SettingsLoader.Load(_context.Environment, CreateSettingsLayer(arguments));
         foreach (var warning in settings.Warnings)
         {
-            _context.Complain(warning);
+            _context.WriteError(warning);
         }
 
-        return run(new ProgramRun(_context, settings, arguments));
+        return handler(new ProgramRun(_context, settings, arguments));
     });
 
-    /// <summary>Like <see cref="OnRun"/>, for a command that loads its settings itself, to reload them or to handle their errors.</summary>
-    /// <param name="run">Its second argument loads the settings; see <see cref="SettingsLoader.Load"/> for the callback.</param>
-    public void OnRunWithLoader(Func<ProgramContext, Func<Action<string>, MonitorSettings>, Task<int>> run) => Command.SetAction(
-        arguments => run(_context, beforeRead => SettingsLoader.Load(_context.Environment, Layer(arguments), beforeRead)));
+    /// <summary>Sets a handler that loads its own settings, for commands that reload settings or handle load errors.</summary>
+    /// <param name="handler">
+    /// The handler. Its second argument loads the settings, and takes the callback described in <see cref="SettingsLoader.Load"/>.
+    /// </param>
+    public void SetHandlerWithLoader(Func<ProgramContext, Func<Action<string>, MonitorSettings>, Task<int>> handler) => Command.SetAction(
+        arguments => handler(_context, beforeRead => SettingsLoader.Load(_context.Environment, CreateSettingsLayer(arguments), beforeRead)));
 
-    private void Bind(Option option, string key, string? @fixed, Func<string, string?> check)
+    private void Bind(Option option, string key, string? @fixed, Func<string, string?> validate)
     {
         if (SettingsLoader.Reference.Find(key) is null)
         {
             throw new ArgumentException($"{option.Name} sets {key}, which is in no reference.conf", nameof(key));
         }
 
-        option.Validators.Add(OptionChecks.Validator(option.Name, check));
+        option.Validators.Add(OptionValidators.CreateValidator(option.Name, validate));
         Command.Add(option);
-        _bound.Add((option, key, @fixed));
+        _bindings.Add((option, key, @fixed));
     }
 
-    private HoconObject Layer(ParseResult arguments)
+    private HoconObject CreateSettingsLayer(ParseResult arguments)
     {
         var layer = HoconObject.Empty;
-        foreach (var (option, key, @fixed) in _bound)
+        foreach (var (option, key, @fixed) in _bindings)
         {
             if (arguments.GetResult(option) is { Implicit: false } result)
             {
-                var texts = @fixed is null ? result.Tokens.Select(t => t.Value) : [@fixed];
-                var value = SettingsLoader.FromTexts(key, texts, new HoconOrigin($"option {option.Name}", 0, 0));
-                layer = SettingsLoader.At(key, value).Over(layer);
+                var values = @fixed is null ? result.Tokens.Select(t => t.Value) : [@fixed];
+                var value = SettingsLoader.CreateValue(key, values, new HoconOrigin($"option {option.Name}", 0, 0));
+                layer = SettingsLoader.CreateTree(key, value).Over(layer);
             }
         }
 

@@ -3,39 +3,41 @@ using System.Reflection;
 
 namespace ClusterMonitor.Hosting;
 
-/// <summary>A program's surroundings; Program.cs passes in the real ones, tests their own.</summary>
-/// <param name="Name">The program's: <c>Seed</c>, <c>NodeAgent</c>, <c>Tui</c>.</param>
-/// <param name="Out">For results that scripts read.</param>
-/// <param name="Error">For log and errors.</param>
+/// <summary>The process environment of a program, abstracted so that tests can substitute it.</summary>
+/// <param name="Name">The program name: <c>Seed</c>, <c>NodeAgent</c> or <c>Tui</c>.</param>
+/// <param name="Out">The writer for command output.</param>
+/// <param name="Error">The writer for logs and errors.</param>
 public sealed record ProgramContext(
     string Name,
     TextWriter Out,
     TextWriter Error,
     TimeProvider Time,
-    Random Dice,
+    Random Random,
     IReadOnlyDictionary<string, string> Environment,
     Terminals Terminals)
 {
-    /// <summary>Reads an answer that somebody types; true: the terminal doesn't show it; null: there is none.</summary>
+    /// <summary>
+    /// Gets the function that reads a line of user input. Passing true disables echo. The function returns null at the end of input.
+    /// </summary>
     public Func<bool, string?> ReadLine { get; init; } = Terminals.ReadLine;
 
-    /// <summary>Cancelled when the program is to end in good order; signals ask for the same.</summary>
-    public CancellationToken Stop { get; init; }
+    /// <summary>Gets a token that requests a graceful shutdown, equivalent to a termination signal.</summary>
+    public CancellationToken StopToken { get; init; }
 
-    /// <summary>Called when the program has read its settings and begins its work.</summary>
-    public Action Ready { get; init; } = () => { };
+    /// <summary>Gets the callback that is invoked after the program has loaded its settings and started working.</summary>
+    public Action OnReady { get; init; } = () => { };
 
-    /// <summary>The version of the program, as <c>--version</c> prints it.</summary>
+    /// <summary>Gets the program version, as printed by <c>--version</c>.</summary>
     public static string Version { get; } =
         typeof(ProgramContext).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "0.0.0";
 
-    /// <summary>The commit that the program was built from, in 10 digits; empty when that is not known.</summary>
+    /// <summary>Gets the 10-character hash of the commit that the program was built from, or an empty string if it is unknown.</summary>
     public static string Commit { get; } = AppContext.GetData("ClusterMonitor.Commit") as string ?? "";
 
-    /// <summary>The program's name among those of other projects: <c>clustermonitor-seed</c>.</summary>
+    /// <summary>Gets the package name of the program, such as <c>clustermonitor-seed</c>.</summary>
     public string PackageName => $"clustermonitor-{(Name == "NodeAgent" ? "agent" : Name.ToLowerInvariant())}";
 
-    public static ProgramContext OfThisProcess(string name, TimeProvider time, Random dice)
+    public static ProgramContext FromCurrentProcess(string name, TimeProvider time, Random random)
     {
         var environment = System.Environment.GetEnvironmentVariables()
             .Cast<DictionaryEntry>()
@@ -46,10 +48,12 @@ public sealed record ProgramContext(
         var terminals = Terminals.Detect();
         TextWriter output = terminals.Output || !OperatingSystem.IsLinux()
             ? Console.Out
-            : new PipedOutput(Console.Out, PipedOutput.ReaderIsGone);
-        return new ProgramContext(name, output, Console.Error, time, dice, environment, terminals);
+            : new PipedOutput(Console.Out, PipedOutput.IsStandardOutputClosed);
+        return new ProgramContext(name, output, Console.Error, time, random, environment, terminals);
     }
 
-    /// <summary>One line on stderr: the program's name and a text made harmless.</summary>
-    public void Complain(string text) => Error.WriteLine($"{Name}: {ControlCharEscaper.Escape(HiddenLogin.In(text))}");
+    /// <summary>
+    /// Writes a single line to stderr, prefixed with the program name. Credentials are redacted and control characters are escaped.
+    /// </summary>
+    public void WriteError(string text) => Error.WriteLine($"{Name}: {ControlCharEscaper.Escape(HiddenLogin.In(text))}");
 }

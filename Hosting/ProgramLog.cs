@@ -1,38 +1,37 @@
 namespace ClusterMonitor.Hosting;
 
-/// <summary>
-/// The program's log: to stderr or to a file, never to stdout, which is for results and the dashboard. Usable from any thread.
-/// </summary>
+/// <summary>A thread-safe log that writes to stderr or a file. Stdout is reserved for command output and the dashboard.</summary>
 public sealed class ProgramLog : IDisposable
 {
     /// <summary>
-    /// How long an error of the journal's plug-in is not written again. It tries each second while its server is away.
+    /// The period for which duplicate journal plugin errors are suppressed. The plugin retries every second while the database is
+    /// unavailable.
     /// </summary>
-    private static readonly TimeSpan JournalsPause = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan JournalErrorSuppressionPeriod = TimeSpan.FromMinutes(10);
 
     private readonly TextWriter _writer;
     private readonly bool _ownsWriter;
     private readonly TimeProvider _time;
-    private readonly LogLevel _least;
+    private readonly LogLevel _minLevel;
     private readonly object _lock = new();
-    private readonly Dictionary<string, DateTime> _saidByJournal = [];
+    private readonly Dictionary<string, DateTime> _journalErrorTimes = [];
 
     private ProgramLog(TextWriter writer, bool ownsWriter, TimeProvider time, MonitorSettings settings)
     {
         _writer = writer;
         _ownsWriter = ownsWriter;
         _time = time;
-        _least = (LogLevel)ProgramLogging.Levels.IndexOf(settings.Word(ProgramLogging.LevelKey, ProgramLogging.Levels));
+        _minLevel = (LogLevel)ProgramLogging.Levels.IndexOf(settings.GetChoice(ProgramLogging.LevelKey, ProgramLogging.Levels));
     }
 
     public static ProgramLog ToStandardError(ProgramContext context, MonitorSettings settings) =>
         new ProgramLog(context.Error, ownsWriter: false, context.Time, settings);
 
-    /// <summary>To a file that is set aside when it is full.</summary>
-    /// <exception cref="UserError">It can't be opened.</exception>
+    /// <summary>Creates a log that writes to a file with size-based rotation.</summary>
+    /// <exception cref="UserError">The file cannot be opened.</exception>
     public static ProgramLog ToFile(ProgramContext context, MonitorSettings settings, string path)
     {
-        var file = new RotatingFile(path, settings.Size("monitor.log.file-size", 1024), settings.Integer("monitor.log.files", 0, 1000));
+        var file = new RotatingFile(path, settings.GetByteSize("monitor.log.file-size", 1024), settings.GetInt32("monitor.log.files", 0, 1000));
         return new ProgramLog(file, ownsWriter: true, context.Time, settings);
     }
 
@@ -44,7 +43,7 @@ public sealed class ProgramLog : IDisposable
 
     public void Error(string source, string text) => Write(LogLevel.ErrorLevel, source, text);
 
-    /// <summary>Writes what a system's actors and Akka log, from now until the system ends.</summary>
+    /// <summary>Forwards the log events of an actor system to this log until the system terminates.</summary>
     public void Attach(ActorSystem system)
     {
         var listener = system.ActorOf(Props.Create(() => new LogListener(this)), "log");
@@ -64,50 +63,53 @@ public sealed class ProgramLog : IDisposable
         var text = entry.Message?.ToString() ?? "";
         if (entry.Cause is { } cause)
         {
-            // The whole trace, on one line, only for those who asked for it.
-            text += _least == LogLevel.DebugLevel ? $": {cause}" : $": {cause.GetType().Name}: {cause.Message}";
+            // Include the stack trace only at the debug level.
+            text += _minLevel == LogLevel.DebugLevel ? $": {cause}" : $": {cause.GetType().Name}: {cause.Message}";
         }
 
-        var source = ProgramLogging.ShortSource(entry.LogSource);
+        var source = ProgramLogging.ShortenSource(entry.LogSource);
         var isRepeated = source.StartsWith("system/akka.persistence.", StringComparison.Ordinal) && IsRepeated(text, entry.Timestamp);
-        Write(new DateTimeOffset(entry.Timestamp.ToUniversalTime()), isRepeated ? LogLevel.DebugLevel : LevelOf(entry), source, text);
+        Write(new DateTimeOffset(entry.Timestamp.ToUniversalTime()), isRepeated ? LogLevel.DebugLevel : GetEffectiveLevel(entry), source, text);
     }
 
     /// <summary>
-    /// Akka's messages about itself are for developers, and so is everything about an association that broke: the link has logged that
-    /// in better words. Messages that are too large and the like stay errors.
+    /// Demotes Akka's internal messages to the debug level, including association failures, which the link layer already logs. Other
+    /// errors, such as oversized messages, keep their level.
     /// </summary>
-    private static LogLevel LevelOf(LogEvent entry)
+    private static LogLevel GetEffectiveLevel(LogEvent entry)
     {
         var level = entry.LogLevel();
-        var isRemotes = entry.LogSource.Contains("endpointManager", StringComparison.Ordinal)
+        var isRemoting = entry.LogSource.Contains("endpointManager", StringComparison.Ordinal)
             || entry.LogSource.StartsWith("remoting", StringComparison.Ordinal);
-        var isForDevelopers = entry.LogClass == typeof(CoordinatedShutdown)
-            || (level < LogLevel.ErrorLevel && IsOfSharedSeeds(entry.LogClass.Namespace ?? ""))
-            || (isRemotes && (level < LogLevel.ErrorLevel || entry.Cause?.GetType().Namespace == "Akka.Remote"));
-        return isForDevelopers ? LogLevel.DebugLevel : level;
+        var isInternal = entry.LogClass == typeof(CoordinatedShutdown)
+            || (level < LogLevel.ErrorLevel && IsSeedClusterNamespace(entry.LogClass.Namespace ?? ""))
+            || (isRemoting && (level < LogLevel.ErrorLevel || entry.Cause?.GetType().Namespace == "Akka.Remote"));
+        return isInternal ? LogLevel.DebugLevel : level;
     }
 
-    /// <summary>Akka's parts for seeds that share a database. The seed logs which others are there, and when it takes over.</summary>
-    private static bool IsOfSharedSeeds(string space) =>
-        space is "Akka.Cluster.SBR" || space.StartsWith("Akka.Cluster.Sharding", StringComparison.Ordinal)
-        || space.StartsWith("Akka.Cluster.Tools", StringComparison.Ordinal);
+    /// <summary>
+    /// Determines whether a namespace belongs to the Akka components used by seeds that share a database. The seed logs membership and
+    /// failover events itself.
+    /// </summary>
+    private static bool IsSeedClusterNamespace(string namespaceName) =>
+        namespaceName is "Akka.Cluster.SBR" || namespaceName.StartsWith("Akka.Cluster.Sharding", StringComparison.Ordinal)
+        || namespaceName.StartsWith("Akka.Cluster.Tools", StringComparison.Ordinal);
 
     private bool IsRepeated(string text, DateTime now)
     {
         lock (_lock)
         {
-            if (_saidByJournal.TryGetValue(text, out var last) && now - last < JournalsPause)
+            if (_journalErrorTimes.TryGetValue(text, out var lastLogged) && now - lastLogged < JournalErrorSuppressionPeriod)
             {
                 return true;
             }
 
-            if (_saidByJournal.Count >= 100)
+            if (_journalErrorTimes.Count >= 100)
             {
-                _saidByJournal.Clear();
+                _journalErrorTimes.Clear();
             }
 
-            _saidByJournal[text] = now;
+            _journalErrorTimes[text] = now;
             return false;
         }
     }
@@ -116,12 +118,12 @@ public sealed class ProgramLog : IDisposable
 
     private void Write(DateTimeOffset time, LogLevel level, string source, string text)
     {
-        if (level < _least)
+        if (level < _minLevel)
         {
             return;
         }
 
-        var line = ProgramLogging.Line(time, level, source, text);
+        var line = ProgramLogging.FormatLine(time, level, source, text);
         lock (_lock)
         {
             _writer.WriteLine(line);
@@ -129,7 +131,7 @@ public sealed class ProgramLog : IDisposable
     }
 }
 
-/// <summary>Takes log entries from the event stream to the program's log.</summary>
+/// <summary>Forwards log events from the event stream to the program log.</summary>
 internal sealed class LogListener(ProgramLog log) : UntypedActor
 {
     protected override void OnReceive(object message)

@@ -6,17 +6,17 @@ using ClusterMonitor.Hosting.Manual;
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// A program's command line from arguments to exit code. An error is one line on stderr with its remedy:
-/// a wrong command line exits with 2, anything else that fails with 1.
+/// Parses and runs a command line. Errors are written to stderr as a single line. Usage errors exit with code 2, and all other failures
+/// with code 1.
 /// </summary>
 public sealed class ProgramRunner
 {
     private readonly ProgramContext _context;
     private readonly RootCommand _root;
-    private readonly List<Example> _examples = [];
+    private readonly List<CommandExample> _examples = [];
 
     /// <summary>
-    /// A program with the options that all have: <c>--config</c>, <c>--data</c>, <c>--log-level</c>, <c>--help</c>, <c>--version</c>.
+    /// Creates a runner with the common options <c>--config</c>, <c>--data</c>, <c>--log-level</c>, <c>--help</c> and <c>--version</c>.
     /// </summary>
     public ProgramRunner(ProgramContext context, string description)
     {
@@ -25,52 +25,52 @@ public sealed class ProgramRunner
         _root.Directives.Clear();
         foreach (var version in _root.Options.OfType<VersionOption>())
         {
-            version.Action = new PrintVersion(
+            version.Action = new PrintVersionAction(
                 $"{context.Name} {ProgramContext.Version}{(ProgramContext.Commit.Length > 0 ? $" (commit {ProgramContext.Commit})" : "")}");
         }
 
         Root = new ProgramCommand(_root, context, []);
-        Root.Option(
-            "--config", SettingsLoader.ConfigKey, "FILE", "Settings in HOCON, over the defaults", OptionChecks.Any, recursive: true);
-        Root.Option(
+        Root.AddOption(
+            "--config", SettingsLoader.ConfigKey, "FILE", "Settings in HOCON, over the defaults", OptionValidators.ValidateNotEmpty, recursive: true);
+        Root.AddOption(
             "--data",
             "monitor.data",
             "DIR",
             "Folder of certificates, history and logs [default: ./data]",
-            OptionChecks.Any,
+            OptionValidators.ValidateNotEmpty,
             recursive: true);
-        Root.Option(
+        Root.AddOption(
             "--log-level",
             ProgramLogging.LevelKey,
             "LEVEL",
             "debug, info, warning or error [default: info]",
-            OptionChecks.OneOf(ProgramLogging.Levels.ToArray()),
+            OptionValidators.OneOf(ProgramLogging.Levels.ToArray()),
             recursive: true);
     }
 
     public ProgramCommand Root { get; }
 
-    /// <summary>Adds an example to the help of its command, and of the commands above.</summary>
-    /// <param name="line">The command line, with the program's name.</param>
-    public void Example(string line, string purpose) => _examples.Add(new Example(line, purpose));
+    /// <summary>Adds an example to the help of the matching command and its parent commands.</summary>
+    /// <param name="line">The command line, including the program name.</param>
+    public void AddExample(string line, string description) => _examples.Add(new CommandExample(line, description));
 
-    /// <summary>The fault of a command line, without running it; null: none.</summary>
-    public string? Check(IReadOnlyList<string> args) => Problem(Parse(args));
+    /// <summary>Parses a command line without running it. Returns the error message, or null if the command line is valid.</summary>
+    public string? Validate(IReadOnlyList<string> args) => GetParseError(Parse(args));
 
-    /// <summary>Runs, once. Never throws.</summary>
-    /// <returns>The exit code, one of <see cref="ExitCodes"/> or what the program's own run gave.</returns>
+    /// <summary>Runs the command line. This method can only be called once and does not throw.</summary>
+    /// <returns>One of the <see cref="ExitCodes"/> values, or the exit code returned by the command handler.</returns>
     public async Task<int> RunAsync(IReadOnlyList<string> args)
     {
-        var parsed = Parse(args);
-        if (Problem(parsed) is { } problem)
+        var parseResult = Parse(args);
+        if (GetParseError(parseResult) is { } error)
         {
-            return Usage(problem);
+            return ReportUsageError(error);
         }
 
         try
         {
-            // Signals are the program's own business (ProgramSignals), and so are exceptions.
-            return await parsed.InvokeAsync(new InvocationConfiguration
+            // Signals are handled by ProgramSignals, and exceptions are handled below.
+            return await parseResult.InvokeAsync(new InvocationConfiguration
             {
                 Output = _context.Out,
                 Error = _context.Error,
@@ -78,86 +78,86 @@ public sealed class ProgramRunner
                 ProcessTerminationTimeout = null,
             }).ConfigureAwait(false);
         }
-        catch (ReaderGoneException)
+        catch (BrokenPipeException)
         {
-            return ExitCodes.Done;
+            return ExitCodes.Success;
         }
         catch (UsageError e)
         {
-            return Usage(e.Message);
+            return ReportUsageError(e.Message);
         }
         catch (Exception e) when (e is UserError or HoconException or ConfigurationException)
         {
-            _context.Complain(e.Message);
-            Details(parsed, e);
-            return (e as UserError)?.ExitCode ?? ExitCodes.Failed;
+            _context.WriteError(e.Message);
+            WriteExceptionDetails(parseResult, e);
+            return (e as UserError)?.ExitCode ?? ExitCodes.Failure;
         }
 #pragma warning disable CA1031 // The last line of defence: whatever it is becomes one line and an exit code.
         catch (Exception e)
 #pragma warning restore CA1031
         {
             var cause = e is AggregateException { InnerException: { } inner } ? inner : e;
-            _context.Complain($"unexpected {cause.GetType().Name}: {cause.Message} (run with --log-level debug for the details)");
-            Details(parsed, e);
-            return ExitCodes.Failed;
+            _context.WriteError($"unexpected {cause.GetType().Name}: {cause.Message} (run with --log-level debug for the details)");
+            WriteExceptionDetails(parseResult, e);
+            return ExitCodes.Failure;
         }
     }
 
     private ParseResult Parse(IReadOnlyList<string> args)
     {
-        ManualVerbs.AddTo(_root, _context, _examples);
+        HelpCommands.AddTo(_root, _context, _examples);
         return _root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
     }
 
-    private int Usage(string problem)
+    private int ReportUsageError(string error)
     {
-        _context.Complain($"{problem.TrimEnd('.')}; see {_context.Name} --help");
+        _context.WriteError($"{error.TrimEnd('.')}; see {_context.Name} --help");
         return ExitCodes.Usage;
     }
 
-    private string? Problem(ParseResult parsed)
+    private string? GetParseError(ParseResult parseResult)
     {
-        // An argument takes a misspelt option as its own; behind a lone -- that is meant.
-        var swallowed = parsed.Tokens.Any(t => t.Type == TokenType.DoubleDash) ? null : parsed.CommandResult.Children
+        // A positional argument would consume a misspelled option. Allow that only after an explicit -- separator.
+        var misplacedOption = parseResult.Tokens.Any(t => t.Type == TokenType.DoubleDash) ? null : parseResult.CommandResult.Children
             .OfType<ArgumentResult>()
             .SelectMany(a => a.Tokens)
             .FirstOrDefault(t => t.Value.StartsWith("--", StringComparison.Ordinal))?.Value;
-        if (parsed.Action is not ParseErrorAction && swallowed is null)
+        if (parseResult.Action is not ParseErrorAction && misplacedOption is null)
         {
             return null;
         }
 
-        if ((swallowed ?? parsed.UnmatchedTokens.FirstOrDefault()) is not { } unknown)
+        if ((misplacedOption ?? parseResult.UnmatchedTokens.FirstOrDefault()) is not { } unknownToken)
         {
-            return parsed.Errors[0].Message;
+            return parseResult.Errors[0].Message;
         }
 
-        var command = parsed.CommandResult.Command;
+        var command = parseResult.CommandResult.Command;
         var options = command.Options.Concat(_root.Options.Where(o => o.Recursive)).Select(o => o.Name);
-        return unknown.StartsWith('-')
-            ? $"there is no option {unknown}{DidYouMean.Hint(unknown.Split('=')[0], options)}"
-            : $"\"{unknown}\" is not expected here{DidYouMean.Hint(unknown, command.Subcommands.Select(c => c.Name))}";
+        return unknownToken.StartsWith('-')
+            ? $"there is no option {unknownToken}{DidYouMean.FormatHint(unknownToken.Split('=')[0], options)}"
+            : $"\"{unknownToken}\" is not expected here{DidYouMean.FormatHint(unknownToken, command.Subcommands.Select(c => c.Name))}";
     }
 
-    private void Details(ParseResult parsed, Exception e)
+    private void WriteExceptionDetails(ParseResult parseResult, Exception e)
     {
-        var level = parsed.GetResult("--log-level") is { Tokens: [var token, ..] }
+        var level = parseResult.GetResult("--log-level") is { Tokens: [var token, ..] }
             ? token.Value
-            : _context.Environment.GetValueOrDefault(SettingsLoader.VariableOf(ProgramLogging.LevelKey));
+            : _context.Environment.GetValueOrDefault(SettingsLoader.GetEnvironmentVariableName(ProgramLogging.LevelKey));
         if (level == "debug")
         {
             _context.Error.WriteLine(e);
         }
     }
 
-    private sealed class PrintVersion(string line) : SynchronousCommandLineAction
+    private sealed class PrintVersionAction(string line) : SynchronousCommandLineAction
     {
         public override bool ClearsParseErrors => true;
 
         public override int Invoke(ParseResult parseResult)
         {
             parseResult.InvocationConfiguration.Output.WriteLine(line);
-            return ExitCodes.Done;
+            return ExitCodes.Success;
         }
     }
 }

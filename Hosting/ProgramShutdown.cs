@@ -1,13 +1,14 @@
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// The end of a program's actor system, in phases. Akka.NET starts a coordinated shutdown of its own when its cluster has removed this
-/// member; that one waits until the program has heard of it and calls <see cref="RunAsync"/>.
+/// Coordinates the shutdown of a program's actor system. Akka.NET starts a coordinated shutdown when the member is removed from the
+/// cluster. That shutdown is held until the program calls <see cref="RunAsync"/>.
 /// </summary>
 public sealed class ProgramShutdown : IExtension
 {
     /// <summary>
-    /// The first phase may last as long as the longest timer, and nothing is ended when it is over; Terminate does without phases.
+    /// The configuration that lets the first phase run for the maximum timer duration, without continuing on timeout. Terminate bypasses
+    /// the phases.
     /// </summary>
     public static readonly Config Config = ConfigurationFactory.ParseString("""
         akka.coordinated-shutdown {
@@ -16,47 +17,47 @@ public sealed class ProgramShutdown : IExtension
         }
         """);
 
-    private readonly TaskCompletionSource<Done> _wanted = new();
-    private readonly CancellationTokenSource _begun = new();
+    private readonly TaskCompletionSource<Done> _shutdownRequested = new();
+    private readonly CancellationTokenSource _shutdownStarted = new();
     private readonly ActorSystem _system;
     private CoordinatedShutdown.Reason? _reason;
 
     private ProgramShutdown(ActorSystem system) => _system = system;
 
-    /// <summary>The reason that the program or else Akka gave; null while the system runs.</summary>
+    /// <summary>Gets the shutdown reason given by the program or by Akka, or null if the system is still running.</summary>
     public CoordinatedShutdown.Reason? Reason => _reason ?? CoordinatedShutdown.Get(_system).ShutdownReason;
 
-    /// <summary>Cancelled when Akka begins to shut down: the system has no future, and the program ends it.</summary>
-    public CancellationToken Begun => _begun.Token;
+    /// <summary>Gets a token that is canceled when Akka initiates a shutdown, after which the program must terminate the system.</summary>
+    public CancellationToken ShutdownStarted => _shutdownStarted.Token;
 
-    public static ProgramShutdown Get(ActorSystem system) => new Id().Apply(system);
+    public static ProgramShutdown Get(ActorSystem system) => new Provider().Apply(system);
 
-    /// <summary>From now on nobody but <see cref="RunAsync"/> gets past the first phase.</summary>
-    public void Guard()
+    /// <summary>Blocks any coordinated shutdown in its first phase until <see cref="RunAsync"/> is called.</summary>
+    public void HoldFirstPhase()
     {
-        var phases = CoordinatedShutdown.Get(_system);
-        phases.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "until-the-program-ends", async () =>
+        var shutdown = CoordinatedShutdown.Get(_system);
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "until-the-program-ends", async () =>
         {
             if (_reason is null)
             {
-                _system.Log.Warning("Akka shuts down: {Reason}", phases.ShutdownReason.GetType().Name);
-                await _begun.CancelAsync().ConfigureAwait(false);
+                _system.Log.Warning("Akka shuts down: {Reason}", shutdown.ShutdownReason.GetType().Name);
+                await _shutdownStarted.CancelAsync().ConfigureAwait(false);
             }
 
-            return await _wanted.Task.ConfigureAwait(false);
+            return await _shutdownRequested.Task.ConfigureAwait(false);
         });
     }
 
-    /// <summary>Leaves the cluster, then ends the actors, and the links last.</summary>
+    /// <summary>Leaves the cluster, stops the actors, and then closes the links.</summary>
     public async Task RunAsync(CoordinatedShutdown.Reason reason)
     {
         _reason = reason;
-        _wanted.TrySetResult(Done.Instance);
+        _shutdownRequested.TrySetResult(Done.Instance);
         await CoordinatedShutdown.Get(_system).Run(reason).ConfigureAwait(false);
         await _system.WhenTerminated.ConfigureAwait(false);
     }
 
-    private sealed class Id : ExtensionIdProvider<ProgramShutdown>
+    private sealed class Provider : ExtensionIdProvider<ProgramShutdown>
     {
         public override ProgramShutdown CreateExtension(ExtendedActorSystem system) => new(system);
     }

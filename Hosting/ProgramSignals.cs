@@ -3,36 +3,36 @@ using System.Runtime.InteropServices;
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// TERM, INT and HUP: the first asks the program to stop in good order, a second ends the process at once.
-/// The runtime's own handling (the process ends when the handler returns) is switched off for these.
+/// Handles SIGTERM, SIGINT and SIGHUP in place of the runtime. The first signal requests a graceful shutdown, and a second SIGTERM or
+/// SIGINT exits the process immediately.
 /// </summary>
 public sealed class ProgramSignals : IDisposable
 {
     private readonly List<PosixSignalRegistration> _registrations = [];
-    private readonly Action<string> _stop;
-    private readonly Action? _hangup;
+    private readonly Action<string> _onStop;
+    private readonly Action? _onHangup;
     private readonly Action<int> _forceExit;
-    private readonly ManualResetEventSlim _ended = new();
-    private int _stops;
+    private readonly ManualResetEventSlim _disposed = new();
+    private int _stopSignalCount;
 
-    /// <param name="stop">Called once, with the signal's name, on a thread of the pool.</param>
-    /// <param name="hangup">What HUP means (a dropped SSH session); null = stop.</param>
-    /// <param name="forceExit">Ends the process with this code; null = <see cref="Environment.Exit"/>.</param>
-    public ProgramSignals(Action<string> stop, Action? hangup = null, Action<int>? forceExit = null)
+    /// <param name="onStop">Invoked once on a thread pool thread with the name of the signal.</param>
+    /// <param name="onHangup">Invoked on SIGHUP, for example when an SSH session drops. If null, SIGHUP requests a shutdown.</param>
+    /// <param name="forceExit">Exits the process with the given code. Defaults to <see cref="Environment.Exit"/>.</param>
+    public ProgramSignals(Action<string> onStop, Action? onHangup = null, Action<int>? forceExit = null)
     {
-        _stop = stop;
-        _hangup = hangup;
+        _onStop = onStop;
+        _onHangup = onHangup;
         _forceExit = forceExit ?? Environment.Exit;
         foreach (var signal in new[] { PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGHUP })
         {
             _registrations.Add(PosixSignalRegistration.Create(signal, context =>
             {
                 context.Cancel = true;
-                Receive(context.Signal);
+                HandleSignal(context.Signal);
                 if (OperatingSystem.IsWindows() && context.Signal != PosixSignal.SIGINT)
                 {
-                    // The window was closed, or the machine shuts down: Windows ends the process when this returns, or after 5 s.
-                    _ended.Wait(TimeSpan.FromSeconds(5));
+                    // On console close or system shutdown, Windows terminates the process when this handler returns, or after 5 seconds.
+                    _disposed.Wait(TimeSpan.FromSeconds(5));
                 }
             }));
         }
@@ -40,26 +40,26 @@ public sealed class ProgramSignals : IDisposable
 
     public void Dispose()
     {
-        _ended.Set();
+        _disposed.Set();
         _registrations.ForEach(r => r.Dispose());
     }
 
-    /// <summary>Handles a signal; tests call it instead of sending one.</summary>
-    internal void Receive(PosixSignal signal)
+    /// <summary>Internal so that tests can simulate a signal.</summary>
+    internal void HandleSignal(PosixSignal signal)
     {
-        if (signal == PosixSignal.SIGHUP && _hangup is not null)
+        if (signal == PosixSignal.SIGHUP && _onHangup is not null)
         {
-            _hangup();
+            _onHangup();
             return;
         }
 
-        if (Interlocked.Increment(ref _stops) == 1)
+        if (Interlocked.Increment(ref _stopSignalCount) == 1)
         {
-            _stop(signal.ToString());
+            _onStop(signal.ToString());
         }
         else if (signal != PosixSignal.SIGHUP)
         {
-            // The shell's convention for a process that a signal ended: 128 + the signal's number.
+            // By shell convention, the exit code is 128 plus the signal number.
             _forceExit(signal == PosixSignal.SIGINT ? 130 : 143);
         }
     }

@@ -1,37 +1,36 @@
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// A log file of bounded size: when it is full it becomes <c>NAME.1</c>, the former <c>.1</c> becomes <c>.2</c>, and so on;
-/// the oldest goes. Lines are on disk's way at once. A line that can't be written is counted, not thrown: a full disk must not stop a
-/// monitor.
+/// A log file with size-based rotation. A full file is renamed to <c>NAME.1</c>, older backups are shifted, and the oldest is deleted.
+/// Every write is flushed. Write failures are counted instead of thrown so that a full disk does not stop monitoring.
 /// </summary>
 public sealed class RotatingFile : TextWriter
 {
     private readonly string _path;
-    private readonly long _size;
-    private readonly int _kept;
+    private readonly long _maxSize;
+    private readonly int _maxBackups;
     private readonly object _lock = new();
     private FileStream? _stream;
 
-    /// <param name="size">Size in bytes at which it is rotated.</param>
-    public RotatingFile(string path, long size, int kept)
+    /// <param name="maxSize">The file size in bytes that triggers rotation.</param>
+    public RotatingFile(string path, long maxSize, int maxBackups)
     {
         _path = path;
-        _size = size;
-        _kept = kept;
+        _maxSize = maxSize;
+        _maxBackups = maxBackups;
         try
         {
             _stream = Open();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw DataFolder.Unusable(path, "write to", e);
+            throw DataFolder.CreateIOError(path, "write to", e);
         }
     }
 
     public override Encoding Encoding => Encoding.UTF8;
 
-    public long Lost { get; private set; }
+    public long FailedWriteCount { get; private set; }
 
     public override void Write(char value) => Write(value.ToString());
 
@@ -45,7 +44,7 @@ public sealed class RotatingFile : TextWriter
             try
             {
                 _stream ??= Open();
-                if (_stream.Length > 0 && _stream.Length + bytes.Length > _size)
+                if (_stream.Length > 0 && _stream.Length + bytes.Length > _maxSize)
                 {
                     Rotate();
                 }
@@ -55,7 +54,7 @@ public sealed class RotatingFile : TextWriter
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                Lost++;
+                FailedWriteCount++;
             }
         }
     }
@@ -94,17 +93,17 @@ public sealed class RotatingFile : TextWriter
     {
         _stream?.Dispose();
         _stream = null;
-        File.Delete($"{_path}.{_kept}");
-        for (var i = _kept - 1; i >= 0; i--)
+        File.Delete($"{_path}.{_maxBackups}");
+        for (var i = _maxBackups - 1; i >= 0; i--)
         {
-            var from = i == 0 ? _path : $"{_path}.{i}";
-            if (File.Exists(from))
+            var source = i == 0 ? _path : $"{_path}.{i}";
+            if (File.Exists(source))
             {
-                File.Move(from, $"{_path}.{i + 1}", overwrite: true);
+                File.Move(source, $"{_path}.{i + 1}", overwrite: true);
             }
         }
 
-        if (_kept == 0)
+        if (_maxBackups == 0)
         {
             File.Delete(_path);
         }

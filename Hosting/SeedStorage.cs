@@ -1,44 +1,44 @@
 namespace ClusterMonitor.Hosting;
 
-/// <summary>Where a seed keeps its data.</summary>
-/// <param name="Provider">As the journal's plug-in calls it.</param>
-/// <param name="ConnectionString">Null: the database in the data folder.</param>
-/// <param name="IsShared">All seeds with this database are one monitor.</param>
+/// <summary>The database configuration of a seed.</summary>
+/// <param name="Provider">The provider name used by the journal plugin.</param>
+/// <param name="ConnectionString">The connection string, or null to use the database in the data directory.</param>
+/// <param name="IsShared">Whether all seeds that use this database operate as a single monitor.</param>
 public sealed record SeedStorage(string Provider, string? ConnectionString, bool IsShared)
 {
-    /// <summary>The address of the database that all seeds share.</summary>
+    /// <summary>The settings key for the URL of the database shared by all seeds.</summary>
     public const string StoreKey = "monitor.seed.store";
 
-    private const string Connection = "monitor.seed.storage.connection-string";
-    private const string Postgres = "PostgreSQL.15";
+    private const string ConnectionStringKey = "monitor.seed.storage.connection-string";
+    private const string PostgresProvider = "PostgreSQL.15";
 
-    /// <summary>Whether it is on a PostgreSQL server.</summary>
-    public bool IsServer => Provider.StartsWith("PostgreSQL", StringComparison.OrdinalIgnoreCase);
+    /// <summary>Gets a value indicating whether the database is PostgreSQL.</summary>
+    public bool IsPostgres => Provider.StartsWith("PostgreSQL", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>From the settings of a seed.</summary>
-    /// <exception cref="UserError">The store's address is malformed, or two databases are named.</exception>
-    public static SeedStorage Of(MonitorSettings settings)
+    /// <summary>Reads the database configuration from the seed's settings.</summary>
+    /// <exception cref="UserError">The store URL is malformed, or two databases are configured.</exception>
+    public static SeedStorage FromSettings(MonitorSettings settings)
     {
         ArgumentNullException.ThrowIfNull(settings);
-        var connection = settings.OptionalText(Connection);
-        if (settings.OptionalText(StoreKey) is not { } store)
+        var connection = settings.GetOptionalString(ConnectionStringKey);
+        if (settings.GetOptionalString(StoreKey) is not { } store)
         {
-            return new SeedStorage(settings.Text("monitor.seed.storage.provider"), connection, IsShared: false);
+            return new SeedStorage(settings.GetString("monitor.seed.storage.provider"), connection, IsShared: false);
         }
 
         if (connection is not null)
         {
-            throw Invalid(settings, $"empty, as {Connection} names a database too: remove one of the two");
+            throw CreateInvalidStoreError(settings, $"empty, as {ConnectionStringKey} names a database too: remove one of the two");
         }
 
-        var shared = StoreAddress.Read(store, out var mustBe) ?? throw Invalid(settings, mustBe);
-        return new SeedStorage(Postgres, shared, IsShared: true);
+        var shared = StoreAddress.ToConnectionString(store, out var expected) ?? throw CreateInvalidStoreError(settings, expected);
+        return new SeedStorage(PostgresProvider, shared, IsShared: true);
     }
 
-    /// <summary>Whether the value of a setting may contain the database password, and must not appear in messages.</summary>
-    internal static bool IsSecret(string key) => key is StoreKey or Connection;
+    /// <summary>Determines whether a setting may contain the database password and must therefore be omitted from messages.</summary>
+    internal static bool IsSecret(string key) => key is StoreKey or ConnectionStringKey;
 
-    // The value is left out: in a malformed address the password can be anywhere.
-    private static UserError Invalid(MonitorSettings settings, string expected) =>
-        new($"{settings.Origin(StoreKey)}: {StoreKey} is invalid; it must be {expected}") { ExitCode = ExitCodes.Usage };
+    // Omit the value, because the password could appear anywhere in a malformed URL.
+    private static UserError CreateInvalidStoreError(MonitorSettings settings, string expected) =>
+        new($"{settings.GetOrigin(StoreKey)}: {StoreKey} is invalid; it must be {expected}") { ExitCode = ExitCodes.Usage };
 }

@@ -1,10 +1,10 @@
 namespace ClusterMonitor.Hosting;
 
-/// <summary>Quotes words of commands that messages suggest to paste.</summary>
+/// <summary>Quotes arguments in the shell commands that messages suggest.</summary>
 public static class ShellQuoting
 {
-    /// <summary>The text as one word of a shell: in quotes where it has spaces or other letters that a shell reads.</summary>
-    public static string Of(string text) =>
+    /// <summary>Returns the text as a single shell argument, quoting it only if it contains whitespace or special characters.</summary>
+    public static string QuoteIfNeeded(string text) =>
         text.Length > 0 && text.All(c => char.IsLetterOrDigit(c) || "/._-+:@%,=".Contains(c, StringComparison.Ordinal))
             ? text
             : Quote(text);

@@ -5,59 +5,60 @@ using System.Text.RegularExpressions;
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// Turns the address of a PostgreSQL database into a connection string of Npgsql. The form is that of libpq:
-/// https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNSTRING-URIS
+/// Converts a PostgreSQL connection URI to an Npgsql connection string. See
+/// https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNSTRING-URIS for the URI format.
 /// </summary>
 public static partial class StoreAddress
 {
-    private const string Form = "postgres://HOST:PORT/DATABASE, with USER:PASSWORD and an at sign before the host; "
+    private const string ExpectedFormat = "postgres://HOST:PORT/DATABASE, with USER:PASSWORD and an at sign before the host; "
         + "percent-encode special characters in USER and PASSWORD";
 
-    private const string Target = "Target Session Attributes";
+    private const string TargetSessionAttributesKey = "Target Session Attributes";
 
     private static readonly Dictionary<string, Parameter> s_parameters = new(StringComparer.Ordinal)
     {
         ["host"] = new("Host"),
-        ["port"] = Number("Port", 1, 65535),
+        ["port"] = IntegerParameter("Port", 1, 65535),
         ["user"] = new("Username"),
         ["password"] = new("Password"),
         ["dbname"] = new("Database"),
-        ["sslmode"] = Word("SSL Mode", "disable", "allow", "prefer", "require", "verify-ca", "verify-full"),
+        ["sslmode"] = ChoiceParameter("SSL Mode", "disable", "allow", "prefer", "require", "verify-ca", "verify-full"),
         ["sslrootcert"] = new("Root Certificate"),
         ["sslcert"] = new("SSL Certificate"),
         ["sslkey"] = new("SSL Key"),
-        ["channel_binding"] = Word("Channel Binding", "disable", "prefer", "require"),
+        ["channel_binding"] = ChoiceParameter("Channel Binding", "disable", "prefer", "require"),
         ["application_name"] = new("Application Name"),
         ["search_path"] = new("Search Path"),
-        ["connect_timeout"] = Number("Timeout", 0, 1024),
-        ["target_session_attrs"] = Word(Target, "any", "read-write", "primary"),
+        ["connect_timeout"] = IntegerParameter("Timeout", 0, 1024),
+        ["target_session_attrs"] = ChoiceParameter(TargetSessionAttributesKey, "any", "read-write", "primary"),
     };
 
-    /// <param name="store">Like <c>postgres://user:password@host:5432/database?sslmode=require</c>.</param>
-    /// <param name="mustBe">What is expected instead, if the result is null.</param>
-    public static string? Read(string store, out string mustBe)
+    /// <summary>Returns the connection string, or null if the URI is invalid.</summary>
+    /// <param name="storeUrl">A URI such as <c>postgres://user:password@host:5432/database?sslmode=require</c>.</param>
+    /// <param name="expected">A description of the expected format, for use when the result is null.</param>
+    public static string? ToConnectionString(string storeUrl, out string expected)
     {
-        mustBe = Form;
-        if (Parts(store) is not { } given)
+        expected = ExpectedFormat;
+        if (ParseParameters(storeUrl) is not { } parameters)
         {
             return null;
         }
 
-        // A server takes 100 connections by default, for all seeds.
+        // By default, PostgreSQL accepts 100 connections, which all seeds must share.
         var connection = new DbConnectionStringBuilder { ["Maximum Pool Size"] = 20 };
-        foreach (var (name, text) in given)
+        foreach (var (name, text) in parameters)
         {
             if (!s_parameters.TryGetValue(name, out var parameter))
             {
-                mustBe = $"an address with no parameters but {string.Join(", ", s_parameters.Keys)}";
+                expected = $"an address with no parameters but {string.Join(", ", s_parameters.Keys)}";
                 return null;
             }
 
             if (text.Length > 0)
             {
-                if (parameter.Read(text) is not { } value)
+                if (parameter.Convert(text) is not { } value)
                 {
-                    mustBe = $"an address whose {name} is {parameter.Allowed}";
+                    expected = $"an address whose {name} is {parameter.AllowedValues}";
                     return null;
                 }
 
@@ -70,40 +71,40 @@ public static partial class StoreAddress
             return null;
         }
 
-        // With this mode libpq checks the certificate if an authority is named; Npgsql never does.
+        // With sslmode=require, libpq verifies the certificate if a root certificate is specified, but Npgsql does not.
         if (connection.ContainsKey("Root Certificate") && connection.TryGetValue("SSL Mode", out var mode)
             && "require".Equals((string)mode, StringComparison.OrdinalIgnoreCase))
         {
             connection["SSL Mode"] = "verifyca";
         }
 
-        // A seed has no use for a standby. Npgsql refuses this key with a single host.
-        connection[Target] = ((string)hosts).Contains(',', StringComparison.Ordinal) ? "read-write" : null;
+        // A seed needs a writable server. Npgsql rejects this key when there is only one host.
+        connection[TargetSessionAttributesKey] = ((string)hosts).Contains(',', StringComparison.Ordinal) ? "read-write" : null;
         return connection.ConnectionString;
     }
 
-    /// <returns>All parts as parameters; null: it is no such address.</returns>
-    private static List<(string Name, string Value)>? Parts(string store)
+    /// <returns>The URI components as libpq parameters, or null if the URI is invalid.</returns>
+    private static List<(string Name, string Value)>? ParseParameters(string storeUrl)
     {
-        // Uri knows only one host.
-        var several = SeveralHosts().Match(store).Groups["hosts"];
-        var single = several.Success ? store.Remove(several.Index, several.Length).Insert(several.Index, "host") : store;
-        if (!Uri.TryCreate(single, UriKind.Absolute, out var url)
+        // System.Uri does not support multiple hosts.
+        var hostList = MultipleHostsRegex().Match(storeUrl).Groups["hosts"];
+        var singleHostUrl = hostList.Success ? storeUrl.Remove(hostList.Index, hostList.Length).Insert(hostList.Index, "host") : storeUrl;
+        if (!Uri.TryCreate(singleHostUrl, UriKind.Absolute, out var url)
             || url.Scheme is not ("postgres" or "postgresql")
             || url.Fragment.Length > 0
-            || url.AbsolutePath.Contains('@', StringComparison.Ordinal) // a slash in the password: errors would show it as the port
-            || (several.Success && !several.Value.Split(',').All(host => HostPort.TryParse(host, 5432, out _, out _))))
+            || url.AbsolutePath.Contains('@', StringComparison.Ordinal) // An unescaped slash would leak the password as the port.
+            || (hostList.Success && !hostList.Value.Split(',').All(host => HostPort.TryParse(host, 5432, out _, out _))))
         {
             return null;
         }
 
-        var user = url.UserInfo.Split(':', 2);
+        var userInfo = url.UserInfo.Split(':', 2);
         return
         [
-            ("host", several.Success ? several.Value : url.IdnHost),
+            ("host", hostList.Success ? hostList.Value : url.IdnHost),
             ("port", url.Port > 0 ? url.Port.ToString(CultureInfo.InvariantCulture) : ""),
-            ("user", Uri.UnescapeDataString(user[0])),
-            ("password", Uri.UnescapeDataString(user.ElementAtOrDefault(1) ?? "")),
+            ("user", Uri.UnescapeDataString(userInfo[0])),
+            ("password", Uri.UnescapeDataString(userInfo.ElementAtOrDefault(1) ?? "")),
             ("dbname", Uri.UnescapeDataString(url.AbsolutePath.TrimStart('/'))),
             .. url.Query
                 .TrimStart('?')
@@ -113,26 +114,26 @@ public static partial class StoreAddress
         ];
     }
 
-    private static Parameter Number(string key, int least, int most) => new(key, $"a number from {least} to {most}")
+    private static Parameter IntegerParameter(string key, int min, int max) => new(key, $"a number from {min} to {max}")
     {
-        Read = text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var n) && n >= least && n <= most
+        Convert = text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var n) && n >= min && n <= max
             ? text
             : null,
     };
 
-    // Npgsql writes these words without a hyphen.
-    private static Parameter Word(string key, params string[] words) => new(key, "one of " + string.Join(", ", words))
+    // Npgsql expects these values without hyphens.
+    private static Parameter ChoiceParameter(string key, params string[] choices) => new(key, "one of " + string.Join(", ", choices))
     {
-        Read = text => words.Contains(text, StringComparer.OrdinalIgnoreCase) ? text.Replace("-", "", StringComparison.Ordinal) : null,
+        Convert = text => choices.Contains(text, StringComparer.OrdinalIgnoreCase) ? text.Replace("-", "", StringComparison.Ordinal) : null,
     };
 
     [GeneratedRegex(@"^\w+://([^@/?]*@)?(?<hosts>[^@/?,]*,[^@/?]*)([/?]|$)")]
-    private static partial Regex SeveralHosts();
+    private static partial Regex MultipleHostsRegex();
 
-    /// <param name="Key">Npgsql's name for it.</param>
-    private sealed record Parameter(string Key, string Allowed = "")
+    /// <param name="Key">The Npgsql connection string keyword.</param>
+    private sealed record Parameter(string Key, string AllowedValues = "")
     {
-        /// <summary>The value for Npgsql; null: it is not allowed.</summary>
-        public Func<string, string?> Read { get; init; } = text => text;
+        /// <summary>Gets the function that converts a value for Npgsql, returning null if the value is invalid.</summary>
+        public Func<string, string?> Convert { get; init; } = text => text;
     }
 }

@@ -1,19 +1,19 @@
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// Tells systemd how the service is (sd_notify(3)): ready, alive, stopping. Without <c>NOTIFY_SOCKET</c> it does nothing.
-/// A message that can't be sent is lost: a monitor must not stop because its supervisor does not listen.
+/// Reports service state to systemd using the sd_notify(3) protocol. Does nothing if <c>NOTIFY_SOCKET</c> is not set. Send failures are
+/// ignored so that they cannot stop monitoring.
 /// </summary>
 public sealed class SystemdNotifier : IDisposable
 {
     private readonly Socket? _socket;
-    private readonly UnixDomainSocketEndPoint? _to;
+    private readonly UnixDomainSocketEndPoint? _endpoint;
     private readonly TimeProvider _time;
-    private readonly ITimer? _watchdog;
-    private ITimer? _starting;
+    private readonly ITimer? _watchdogTimer;
+    private ITimer? _startupTimer;
 
     /// <summary>
-    /// Reads <c>NOTIFY_SOCKET</c> and <c>WATCHDOG_USEC</c>; the watchdog is fed from now on, twice in the time it allows.
+    /// Reads <c>NOTIFY_SOCKET</c> and <c>WATCHDOG_USEC</c>, and starts sending watchdog pings at half the watchdog timeout.
     /// </summary>
     public SystemdNotifier(IReadOnlyDictionary<string, string> environment, TimeProvider time)
     {
@@ -23,47 +23,48 @@ public sealed class SystemdNotifier : IDisposable
             return;
         }
 
-        // A leading @ means the NUL of an abstract name (unix(7)).
-        _to = new UnixDomainSocketEndPoint(path[0] == '@' ? "\0" + path[1..] : path);
+        // A leading @ denotes an abstract socket, whose name starts with a NUL byte. See unix(7).
+        _endpoint = new UnixDomainSocketEndPoint(path[0] == '@' ? "\0" + path[1..] : path);
         _socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified) { Blocking = false };
         if (long.TryParse(
             environment.GetValueOrDefault("WATCHDOG_USEC"), NumberStyles.None, CultureInfo.InvariantCulture, out var microseconds)
                 && microseconds > 0)
         {
-            var half = TimeSpan.FromMicroseconds(Math.Min(microseconds, 3_600_000_000) / 2.0);
-            _watchdog = time.CreateTimer(_ => Say("WATCHDOG=1"), null, half, half);
+            var interval = TimeSpan.FromMicroseconds(Math.Min(microseconds, 3_600_000_000) / 2.0);
+            _watchdogTimer = time.CreateTimer(_ => Send("WATCHDOG=1"), null, interval, interval);
         }
     }
 
-    /// <summary>The start may take minutes: systemd waits as long as this program asks for it every 20 s.</summary>
-    public void Starting() =>
-        _starting = _time.CreateTimer(_ => Say("EXTEND_TIMEOUT_USEC=90000000"), null, TimeSpan.Zero, TimeSpan.FromSeconds(20));
+    /// <summary>Extends the systemd start timeout every 20 seconds, because startup can take several minutes.</summary>
+    public void NotifyStarting() =>
+        _startupTimer = _time.CreateTimer(_ => Send("EXTEND_TIMEOUT_USEC=90000000"), null, TimeSpan.Zero, TimeSpan.FromSeconds(20));
 
-    /// <summary>It serves; <paramref name="status"/> is what systemctl status shows.</summary>
-    public void Ready(string status)
+    /// <summary>Reports that the service is ready.</summary>
+    /// <param name="status">The text shown by <c>systemctl status</c>.</param>
+    public void NotifyReady(string status)
     {
-        _starting?.Dispose();
-        Say($"READY=1\nSTATUS={ControlCharEscaper.Escape(status)}");
+        _startupTimer?.Dispose();
+        Send($"READY=1\nSTATUS={ControlCharEscaper.Escape(status)}");
     }
 
-    public void Stopping() => Say("STOPPING=1");
+    public void NotifyStopping() => Send("STOPPING=1");
 
     public void Dispose()
     {
-        _starting?.Dispose();
-        _watchdog?.Dispose();
+        _startupTimer?.Dispose();
+        _watchdogTimer?.Dispose();
         _socket?.Dispose();
     }
 
-    private void Say(string text)
+    private void Send(string text)
     {
         try
         {
-            _socket?.SendTo(Encoding.UTF8.GetBytes(text), _to!);
+            _socket?.SendTo(Encoding.UTF8.GetBytes(text), _endpoint!);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // Nobody listens, or this program is past its end.
+            // systemd is not listening, or the notifier has been disposed.
         }
     }
 }

@@ -1,17 +1,17 @@
 namespace ClusterMonitor.Hosting;
 
-/// <summary>Whether a person sits at the other end. The only place that asks.</summary>
+/// <summary>Indicates which standard streams are attached to a terminal. All terminal detection goes through this type.</summary>
 public sealed record Terminals(bool Input, bool Output, bool Error)
 {
-    /// <summary>None: pipes, files, services.</summary>
+    /// <summary>Gets an instance for a process whose streams are all redirected.</summary>
     public static Terminals None { get; } = new(false, false, false);
 
-    public bool CanDraw => Input && Output;
+    public bool IsInteractive => Input && Output;
 
     public static Terminals Detect() => new(!Console.IsInputRedirected, !Console.IsOutputRedirected, !Console.IsErrorRedirected);
 
-    /// <summary>Reads a line that somebody types.</summary>
-    /// <param name="isSecret">The terminal doesn't show it.</param>
+    /// <summary>Reads a line of user input.</summary>
+    /// <param name="isSecret">Whether to disable echo.</param>
     public static string? ReadLine(bool isSecret)
     {
         if (!isSecret)

@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Hosting;
 
-/// <summary>Points in time as people type them.</summary>
+/// <summary>Parses absolute and relative times entered by users.</summary>
 public static partial class TimeParser
 {
-    /// <summary>The allowed forms, for messages.</summary>
+    /// <summary>A description of the accepted formats, for use in error messages.</summary>
     public const string Hint = "a time such as 2026-11-21T20:15:00Z, 2026-11-21 20:15, 20:15, now, or 1h (ago)";
 
     private static readonly string[] Formats =
@@ -14,7 +14,8 @@ public static partial class TimeParser
     ];
 
     /// <summary>
-    /// Reads a time. Without an offset it is local time; a time of day is today's, or yesterday's when today's is still to come.
+    /// Parses a time. A time without an offset is interpreted as local time. A time of day refers to its most recent occurrence, today or
+    /// yesterday.
     /// </summary>
     public static bool TryParse(string text, TimeProvider time, out DateTimeOffset value)
     {
@@ -31,49 +32,52 @@ public static partial class TimeParser
             return true;
         }
 
-        if (TimeOnly.TryParseExact(text, ["HH:mm", "HH:mm:ss"], CultureInfo.InvariantCulture, DateTimeStyles.None, out var clock))
+        if (TimeOnly.TryParseExact(text, ["HH:mm", "HH:mm:ss"], CultureInfo.InvariantCulture, DateTimeStyles.None, out var timeOfDay))
         {
-            value = LastTimeOf(clock, time.GetLocalNow(), time.LocalTimeZone);
+            value = GetMostRecentOccurrence(timeOfDay, time.GetLocalNow(), time.LocalTimeZone);
             return true;
         }
 
-        // In the query of an address a + means a space (URL Standard, 5.1).
-        var whole = OffsetAfterSpace().Replace(text, "+");
-        if (!DateTime.TryParseExact(whole, Formats, CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal, out var parsed))
+        // A + in a query string is decoded as a space (URL Standard, section 5.1), so restore it.
+        var normalized = SpaceBeforeOffsetRegex().Replace(text, "+");
+        if (!DateTime.TryParseExact(normalized, Formats, CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal, out var parsed))
         {
             return false;
         }
 
-        value = parsed.Kind == DateTimeKind.Utc ? new DateTimeOffset(parsed) : Instants(parsed, time.LocalTimeZone).Last();
+        value = parsed.Kind == DateTimeKind.Utc ? new DateTimeOffset(parsed) : GetOccurrences(parsed, time.LocalTimeZone).Last();
         return true;
     }
 
     [GeneratedRegex(@"(?<=:\d\d(\.\d+)?) (?=\d\d:?\d\d$)")]
-    private static partial Regex OffsetAfterSpace();
+    private static partial Regex SpaceBeforeOffsetRegex();
 
-    public static DateTimeOffset BeginOf(DateOnly day, TimeZoneInfo zone) =>
-        TimeZoneInfo.ConvertTime(FirstAt(day.ToDateTime(TimeOnly.MinValue), zone), zone);
-
-    /// <summary>When clocks there show this time first. If they skip 2:30, that is at 3:30.</summary>
-    public static DateTimeOffset FirstAt(DateTime local, TimeZoneInfo zone) => Instants(local, zone).First();
-
-    /// <summary>When they show it last.</summary>
-    public static DateTimeOffset LastAt(DateTime local, TimeZoneInfo zone) => Instants(local, zone).Last();
+    public static DateTimeOffset GetStartOfDay(DateOnly day, TimeZoneInfo zone) =>
+        TimeZoneInfo.ConvertTime(GetFirstOccurrence(day.ToDateTime(TimeOnly.MinValue), zone), zone);
 
     /// <summary>
-    /// When the clock on the wall showed this time last, today or yesterday. Where clocks were changed that night, that is not 24 hours
-    /// ago.
+    /// Returns the first occurrence of a local time in a time zone. A time skipped by daylight saving time moves forward, so 2:30 becomes
+    /// 3:30.
     /// </summary>
-    private static DateTimeOffset LastTimeOf(TimeOnly clock, DateTimeOffset localNow, TimeZoneInfo zone)
+    public static DateTimeOffset GetFirstOccurrence(DateTime local, TimeZoneInfo zone) => GetOccurrences(local, zone).First();
+
+    /// <summary>Returns the last occurrence of a local time in a time zone.</summary>
+    public static DateTimeOffset GetLastOccurrence(DateTime local, TimeZoneInfo zone) => GetOccurrences(local, zone).Last();
+
+    /// <summary>
+    /// Returns the most recent occurrence of a time of day. Subtracting 24 hours would be incorrect across a daylight saving time
+    /// transition.
+    /// </summary>
+    private static DateTimeOffset GetMostRecentOccurrence(TimeOnly timeOfDay, DateTimeOffset localNow, TimeZoneInfo zone)
     {
         var today = DateOnly.FromDateTime(localNow.DateTime);
-        return Instants(today.AddDays(-1).ToDateTime(clock), zone)
-            .Concat(Instants(today.ToDateTime(clock), zone))
+        return GetOccurrences(today.AddDays(-1).ToDateTime(timeOfDay), zone)
+            .Concat(GetOccurrences(today.ToDateTime(timeOfDay), zone))
             .Last(i => i <= localNow);
     }
 
-    /// <summary>When clocks there showed this time, oldest first: twice in the night in which they are set back.</summary>
-    private static IEnumerable<DateTimeOffset> Instants(DateTime local, TimeZoneInfo zone) =>
+    /// <summary>Returns the occurrences of a local time in ascending order. A time occurs twice when daylight saving time ends.</summary>
+    private static IEnumerable<DateTimeOffset> GetOccurrences(DateTime local, TimeZoneInfo zone) =>
         (zone.IsAmbiguousTime(local) ? zone.GetAmbiguousTimeOffsets(local) : [zone.GetUtcOffset(local)])
             .Select(offset => new DateTimeOffset(local, offset).ToUniversalTime())
             .Order();

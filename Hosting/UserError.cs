@@ -1,22 +1,24 @@
 namespace ClusterMonitor.Hosting;
 
-/// <summary>Something the person at the terminal can mend. The message is one line: what is wrong, and what to do.</summary>
-/// <param name="cause">Its details are for <c>--log-level debug</c>.</param>
-public class UserError(string message, Exception? cause = null) : Exception(message, cause)
+/// <summary>An error that the user can correct. The message is a single line that describes the problem and how to fix it.</summary>
+/// <param name="innerException">The underlying exception, which is printed with <c>--log-level debug</c>.</param>
+public class UserError(string message, Exception? innerException = null) : Exception(message, innerException)
 {
-    /// <summary>The exit code: 1, or 2 for a wrong command line or setting, where a retry can't help.</summary>
-    public int ExitCode { get; init; } = ExitCodes.Failed;
+    /// <summary>
+    /// Gets the exit code. The default is 1. Code 2 indicates an invalid command line or setting, for which retrying cannot succeed.
+    /// </summary>
+    public int ExitCode { get; init; } = ExitCodes.Failure;
 }
 
-/// <summary>The command line itself is wrong. Exit code 2.</summary>
+/// <summary>An error in the command line, which results in exit code 2.</summary>
 public sealed class UsageError(string message) : UserError(message);
 
 public static class ExitCodes
 {
-    public const int Done = 0;
+    public const int Success = 0;
 
-    /// <summary>It failed; stderr has the reason.</summary>
-    public const int Failed = 1;
+    /// <summary>The command failed, and the reason was written to stderr.</summary>
+    public const int Failure = 1;
 
     public const int Usage = 2;
 }

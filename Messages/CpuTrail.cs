@@ -1,27 +1,27 @@
 namespace ClusterMonitor.Messages;
 
 /// <summary>
-/// A node's CPU of the last seconds, a byte each, as <see cref="FleetNode.CpuTrail"/> carries it: 0 to 200 is 0 to 100 %, <see cref="Gap"/>
-/// is a second in which nothing was measured.
+/// A ring buffer of a node's recent CPU usage with one byte per second, in the format of <see cref="FleetNode.CpuTrail"/>. Values from 0 to
+/// 200 represent 0 to 100%, and <see cref="Gap"/> marks a missing sample.
 /// </summary>
 public sealed class CpuTrail(int seconds = CpuTrail.Minute)
 {
-    /// <summary>Seconds in a frame.</summary>
+    /// <summary>The number of seconds of history that a frame carries.</summary>
     public const int Minute = 60;
 
-    /// <summary>Nothing was measured.</summary>
+    /// <summary>The value for a second without a sample.</summary>
     public const byte Gap = 255;
 
-    /// <summary>A sample that is older than this is not late: the node's clock was set back.</summary>
-    private const int LatestSeconds = 3_600;
+    /// <summary>A sample older than this indicates that the node's clock was set back, rather than a late delivery.</summary>
+    private const int MaxLatenessSeconds = 3_600;
 
-    private readonly byte[] _ring = Enumerable.Repeat(Gap, seconds).ToArray();
+    private readonly byte[] _buffer = Enumerable.Repeat(Gap, seconds).ToArray();
 
-    /// <summary>The newest second, Unix seconds; 0 when there is none.</summary>
+    /// <summary>Gets the Unix time in seconds of the latest entry, or 0 if the buffer is empty.</summary>
     public long LastSecond { get; private set; }
 
     /// <summary>
-    /// Notes the CPU of a second (0 to 1, NaN when it is not known). Seconds that were skipped are gaps; a late one goes where it belongs.
+    /// Records CPU usage from 0 to 1, or NaN if unknown. Skipped seconds become gaps, and a late sample is stored at its own timestamp.
     /// </summary>
     public void Add(long timeMs, double cpu)
     {
@@ -31,9 +31,9 @@ public sealed class CpuTrail(int seconds = CpuTrail.Minute)
             return;
         }
 
-        if (second <= LastSecond - _ring.Length)
+        if (second <= LastSecond - _buffer.Length)
         {
-            if (second > LastSecond - LatestSeconds)
+            if (second > LastSecond - MaxLatenessSeconds)
             {
                 return;
             }
@@ -41,35 +41,40 @@ public sealed class CpuTrail(int seconds = CpuTrail.Minute)
             Clear();
         }
 
-        Put(second, double.IsNaN(cpu) ? Gap : (byte)Math.Round(Math.Clamp(cpu, 0, 1) * 200));
+        SetValue(second, double.IsNaN(cpu) ? Gap : (byte)Math.Round(Math.Clamp(cpu, 0, 1) * 200));
     }
 
-    /// <summary>Becomes this trail, oldest first, which ends with <paramref name="lastSecond"/>.</summary>
+    /// <summary>
+    /// Replaces the contents with the given values, which are ordered oldest first and end at <paramref name="lastSecond"/>.
+    /// </summary>
     public void Load(ReadOnlySpan<byte> trail, long lastSecond)
     {
         Clear();
-        for (var i = Math.Max(0, trail.Length - _ring.Length); i < trail.Length && lastSecond > 0; i++)
+        for (var i = Math.Max(0, trail.Length - _buffer.Length); i < trail.Length && lastSecond > 0; i++)
         {
-            Put(lastSecond - trail.Length + 1 + i, trail[i]);
+            SetValue(lastSecond - trail.Length + 1 + i, trail[i]);
         }
     }
 
-    /// <summary>Goes on with the seconds of another trail that are newer than all of this one.</summary>
+    /// <summary>Appends the entries of another buffer that are newer than <see cref="LastSecond"/>.</summary>
     public void GoOnWith(CpuTrail newer)
     {
-        for (var second = Math.Max(LastSecond, newer.LastSecond - newer._ring.Length) + 1; second <= newer.LastSecond; second++)
+        for (var second = Math.Max(LastSecond, newer.LastSecond - newer._buffer.Length) + 1; second <= newer.LastSecond; second++)
         {
-            Put(second, newer.At(second));
+            SetValue(second, newer.GetValue(second));
         }
     }
 
-    /// <summary>The highest of some seconds up to and with <paramref name="last"/>, 0 to 1; NaN if all are gaps.</summary>
+    /// <summary>
+    /// Returns the peak usage from 0 to 1 in the window that ends at <paramref name="last"/> (inclusive), or NaN if the window has no
+    /// samples.
+    /// </summary>
     public double Peak(long last, int seconds)
     {
         var peak = -1;
         for (var second = last; second > last - seconds; second--)
         {
-            if (At(second) is var value and not Gap)
+            if (GetValue(second) is var value and not Gap)
             {
                 peak = Math.Max(peak, value);
             }
@@ -78,43 +83,43 @@ public sealed class CpuTrail(int seconds = CpuTrail.Minute)
         return peak < 0 ? double.NaN : Math.Min(peak, 200) / 200.0;
     }
 
-    /// <summary>Oldest first; as many bytes as seconds are kept.</summary>
+    /// <summary>Returns one byte for each retained second, oldest first.</summary>
     public byte[] ToArray()
     {
-        var bytes = new byte[_ring.Length];
+        var bytes = new byte[_buffer.Length];
         for (var i = 0; i < bytes.Length; i++)
         {
-            bytes[i] = At(LastSecond - bytes.Length + 1 + i);
+            bytes[i] = GetValue(LastSecond - bytes.Length + 1 + i);
         }
 
         return bytes;
     }
 
-    private byte At(long second) =>
-        second > 0 && second <= LastSecond && second > LastSecond - _ring.Length ? _ring[second % _ring.Length] : Gap;
+    private byte GetValue(long second) =>
+        second > 0 && second <= LastSecond && second > LastSecond - _buffer.Length ? _buffer[second % _buffer.Length] : Gap;
 
-    private void Put(long second, byte value)
+    private void SetValue(long second, byte value)
     {
         if (second <= 0)
         {
             return;
         }
 
-        var place = (int)(second % _ring.Length);
-        var skipped = (int)Math.Clamp(second - LastSecond - 1, 0, _ring.Length - 1);
+        var index = (int)(second % _buffer.Length);
+        var skipped = (int)Math.Clamp(second - LastSecond - 1, 0, _buffer.Length - 1);
         if (skipped > 0)
         {
-            _ring.AsSpan(Math.Max(0, place - skipped)..place).Fill(Gap);
-            _ring.AsSpan(^Math.Max(0, skipped - place)).Fill(Gap);
+            _buffer.AsSpan(Math.Max(0, index - skipped)..index).Fill(Gap);
+            _buffer.AsSpan(^Math.Max(0, skipped - index)).Fill(Gap);
         }
 
-        _ring[place] = value;
+        _buffer[index] = value;
         LastSecond = Math.Max(LastSecond, second);
     }
 
     private void Clear()
     {
-        _ring.AsSpan().Fill(Gap);
+        _buffer.AsSpan().Fill(Gap);
         LastSecond = 0;
     }
 }

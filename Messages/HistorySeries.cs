@@ -1,15 +1,15 @@
 namespace ClusterMonitor.Messages;
 
 /// <summary>
-/// In an hour of seconds most points are one sample each: <c>min</c> and <c>max</c> are sent only where samples differ, and <c>spread</c>
-/// has the positions.
+/// A time series with sparse minimum and maximum values. At one-second resolution most points contain a single sample, so <c>min</c> and
+/// <c>max</c> are sent only for the points listed in <c>spread</c>.
 /// </summary>
 public sealed partial class HistorySeries
 {
-    /// <summary>Adds a point behind the others.</summary>
+    /// <summary>Appends a point to the series.</summary>
     public void Add(long timeMs, double min, double avg, double max)
     {
-        // NaN differs from itself, and is sent.
+        // NaN never compares equal, so it is always stored explicitly.
         if (min != avg || max != avg)
         {
             Spread.Add(TimeMs.Count);
@@ -21,37 +21,37 @@ public sealed partial class HistorySeries
         Avg.Add(avg);
     }
 
-    /// <summary>Adds the points of the time that follows.</summary>
+    /// <summary>Appends the points of a series that covers the following time range.</summary>
     public void Add(HistorySeries next)
     {
-        var before = TimeMs.Count;
-        Spread.Add(next.Spread.Select(point => before + point));
+        var offset = TimeMs.Count;
+        Spread.Add(next.Spread.Select(point => offset + point));
         Min.Add(next.Min);
         Max.Add(next.Max);
         TimeMs.Add(next.TimeMs);
         Avg.Add(next.Avg);
     }
 
-    /// <summary>The least of a point.</summary>
-    public double MinOf(int point) => PlaceOf(point) is var place and >= 0 ? Min[place] : Avg[point];
+    /// <summary>Returns the minimum value of the point at the given index.</summary>
+    public double MinOf(int point) => FindSpreadIndex(point) is var index and >= 0 ? Min[index] : Avg[point];
 
-    /// <summary>The most of a point.</summary>
-    public double MaxOf(int point) => PlaceOf(point) is var place and >= 0 ? Max[place] : Avg[point];
+    /// <summary>Returns the maximum value of the point at the given index.</summary>
+    public double MaxOf(int point) => FindSpreadIndex(point) is var index and >= 0 ? Max[index] : Avg[point];
 
-    private int PlaceOf(int point)
+    private int FindSpreadIndex(int point)
     {
-        var from = 0;
-        var to = Spread.Count - 1;
-        while (from <= to)
+        var low = 0;
+        var high = Spread.Count - 1;
+        while (low <= high)
         {
-            var middle = (from + to) / 2;
+            var middle = (low + high) / 2;
             if (Spread[middle] == point)
             {
-                // A peer that sent fewer values than it announced is read as far as they go.
+                // Tolerate a peer that sent fewer values than it listed in the spread.
                 return middle < Min.Count && middle < Max.Count ? middle : -1;
             }
 
-            (from, to) = Spread[middle] < point ? (middle + 1, to) : (from, middle - 1);
+            (low, high) = Spread[middle] < point ? (middle + 1, high) : (low, middle - 1);
         }
 
         return -1;

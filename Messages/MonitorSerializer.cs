@@ -5,18 +5,18 @@ using Google.Protobuf;
 namespace ClusterMonitor.Messages;
 
 /// <summary>
-/// The only registry of messages that cross a wire or reach the journal: a short manifest for each protobuf type.
-/// A manifest is never reused; one that is only read stays in <see cref="Readers"/>, or in <see cref="Retired"/> when no data
+/// Serializes all messages that are sent over the network or persisted, using a short manifest for each protobuf type. Manifests must never
+/// be reused. A manifest that is no longer written stays in <see cref="Parsers"/>, and moves to <see cref="Retired"/> once no stored data
 /// can contain it.
 /// </summary>
 public sealed class MonitorSerializer : SerializerWithStringManifest
 {
-    /// <summary>Stored with every row and frame; never changes.</summary>
+    /// <summary>The serializer ID. It is stored in every row and frame and must never change.</summary>
     public const int SerializerIdentifier = 4053;
 
     private static readonly (string Manifest, Type Type, MessageParser Parser)[] Registry =
     [
-        // agent <-> seed
+        // Messages between agents and seeds
         ("a1", typeof(NodeHello), NodeHello.Parser),
         ("a2", typeof(HelloAccepted), HelloAccepted.Parser),
         ("a3", typeof(HelloRefused), HelloRefused.Parser),
@@ -39,14 +39,14 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("a60", typeof(ActionAsked), ActionAsked.Parser),
         ("a61", typeof(ActionAnswered), ActionAnswered.Parser),
 
-        // seed <-> seed
+        // Messages between seeds
         ("s1", typeof(SeedHello), SeedHello.Parser),
         ("s2", typeof(NodesSeen), NodesSeen.Parser),
         ("s3", typeof(OperatorsSaid), OperatorsSaid.Parser),
         ("s4", typeof(CertificatesNoted), CertificatesNoted.Parser),
         ("s5", typeof(AlertsSaid), AlertsSaid.Parser),
 
-        // seeds that share one database
+        // Messages between seeds that share a database
         ("s20", typeof(NodeOrder), NodeOrder.Parser),
         ("s21", typeof(NodeNews), NodeNews.Parser),
         ("s22", typeof(SeedSight), SeedSight.Parser),
@@ -60,7 +60,7 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("s30", typeof(InstantWanted), InstantWanted.Parser),
         ("s31", typeof(InstantSeen), InstantSeen.Parser),
 
-        // journal and snapshots
+        // Journal events and snapshots
         ("j1", typeof(StateChanged), StateChanged.Parser),
         ("j2", typeof(NodeRegistered), NodeRegistered.Parser),
         ("j3", typeof(ClaimRefused), ClaimRefused.Parser),
@@ -75,7 +75,7 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("j41", typeof(PageSettled), PageSettled.Parser),
         ("j42", typeof(NotificationsSnapshot), NotificationsSnapshot.Parser),
 
-        // dashboard <-> seed
+        // Messages between dashboards and seeds
         ("d1", typeof(DashboardHello), DashboardHello.Parser),
         ("d2", typeof(DashboardWelcome), DashboardWelcome.Parser),
         ("d3", typeof(FleetPull), FleetPull.Parser),
@@ -91,7 +91,7 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d13", typeof(ForgetNode), ForgetNode.Parser),
         ("d14", typeof(OperatorDone), OperatorDone.Parser),
 
-        // alerts: dashboard <-> seed
+        // Alert queries and commands
         ("d30", typeof(AlertsPull), AlertsPull.Parser),
         ("d31", typeof(AlertsFrame), AlertsFrame.Parser),
         ("d32", typeof(AlertsQuery), AlertsQuery.Parser),
@@ -100,7 +100,7 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d35", typeof(SetSilence), SetSilence.Parser),
         ("d36", typeof(EndSilence), EndSilence.Parser),
 
-        // the past: dashboard <-> seed
+        // History queries
         ("d50", typeof(FleetAtQuery), FleetAtQuery.Parser),
         ("d51", typeof(FleetAt), FleetAt.Parser),
         ("d52", typeof(TopQuery), TopQuery.Parser),
@@ -112,14 +112,14 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d58", typeof(ReplayQuery), ReplayQuery.Parser),
         ("d59", typeof(ReplayAnswer), ReplayAnswer.Parser),
 
-        // processes and workloads: dashboard <-> seed
+        // Process and workload queries
         ("d80", typeof(ProcessesQuery), ProcessesQuery.Parser),
         ("d81", typeof(ProcessList), ProcessList.Parser),
         ("d82", typeof(WorkloadsQuery), WorkloadsQuery.Parser),
         ("d83", typeof(WorkloadList), WorkloadList.Parser),
         ("d84", typeof(ReportJob), ReportJob.Parser),
 
-        // actions on machines: dashboard <-> seed, and an event of alerts
+        // Node action requests and their journal event
         ("d120", typeof(ActionsQuery), ActionsQuery.Parser),
         ("d121", typeof(ActionsAllowed), ActionsAllowed.Parser),
         ("d122", typeof(DoAction), DoAction.Parser),
@@ -128,7 +128,7 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d125", typeof(ActionOutput), ActionOutput.Parser),
         ("j60", typeof(MachineAction), MachineAction.Parser),
 
-        // what people set up: dashboard <-> seed
+        // Configuration commands
         ("d90", typeof(KeepRule), KeepRule.Parser),
         ("d91", typeof(KeepReceiver), KeepReceiver.Parser),
         ("d92", typeof(TestReceiver), TestReceiver.Parser),
@@ -137,7 +137,7 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d95", typeof(MaintenanceQuery), MaintenanceQuery.Parser),
         ("d96", typeof(PlannedMaintenances), PlannedMaintenances.Parser),
 
-        // checks of services: dashboard <-> seed, and a snapshot
+        // Check queries and the check snapshot
         ("d60", typeof(ChecksPull), ChecksPull.Parser),
         ("d61", typeof(ChecksFrame), ChecksFrame.Parser),
         ("d62", typeof(TryCheck), TryCheck.Parser),
@@ -146,7 +146,7 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d65", typeof(MeshFrame), MeshFrame.Parser),
         ("j50", typeof(ChecksSnapshot), ChecksSnapshot.Parser),
 
-        // alerts: journal and snapshots
+        // Alert journal events and snapshots
         ("j30", typeof(AlertFired), AlertFired.Parser),
         ("j31", typeof(AlertChanged), AlertChanged.Parser),
         ("j32", typeof(AlertAcknowledged), AlertAcknowledged.Parser),
@@ -156,7 +156,7 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("j36", typeof(IncidentJoined), IncidentJoined.Parser),
         ("j37", typeof(AlertsSnapshot), AlertsSnapshot.Parser),
 
-        // reports: dashboard <-> seed, and an event of alerts
+        // Report queries and related journal events
         ("d110", typeof(ReportQuery), ReportQuery.Parser),
         ("d111", typeof(ReportAnswer), ReportAnswer.Parser),
         ("d112", typeof(ServicesQuery), ServicesQuery.Parser),
@@ -164,7 +164,7 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("j38", typeof(ReportsTold), ReportsTold.Parser),
         ("j39", typeof(PageHeld), PageHeld.Parser),
 
-        // anybody with a certificate <-> seed
+        // Certificate renewal
         ("e1", typeof(CertificateWanted), CertificateWanted.Parser),
         ("e2", typeof(CertificateIssued), CertificateIssued.Parser),
     ];
@@ -172,26 +172,26 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
     private static readonly FrozenDictionary<Type, string> Manifests =
         Registry.ToFrozenDictionary(r => r.Type, r => r.Manifest);
 
-    private static readonly FrozenDictionary<string, MessageParser> Readers =
+    private static readonly FrozenDictionary<string, MessageParser> Parsers =
         Registry.ToFrozenDictionary(r => r.Manifest, r => r.Parser, StringComparer.Ordinal);
 
-    /// <summary>Makes the serializer of this system.</summary>
+    /// <summary>Initializes the serializer for the given actor system.</summary>
     public MonitorSerializer(ExtendedActorSystem system)
         : base(system)
     {
     }
 
-    /// <summary>Registers the serializer with an actor system.</summary>
+    /// <summary>Gets the setup that registers the serializer with an actor system.</summary>
     public static SerializationSetup Setup { get; } = SerializationSetup.Create(system =>
     [
         SerializerDetails.Create("monitor", new MonitorSerializer(system), [.. Manifests.Keys]),
         SerializerDetails.Create("reject", new RejectSerializer(system), [typeof(object)]),
     ]);
 
-    /// <summary>Every message type that may be sent to another process or persisted.</summary>
+    /// <summary>Gets all message types that can be sent to another process or persisted.</summary>
     public static IEnumerable<Type> Types => Manifests.Keys;
 
-    /// <summary>Manifests that were written once, are read no more, and must not come back with another meaning.</summary>
+    /// <summary>Gets the manifests that are no longer read and must not be reused.</summary>
     public static IReadOnlyList<string> Retired { get; } = [];
 
     /// <inheritdoc/>
@@ -200,17 +200,17 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
     /// <inheritdoc/>
     public override string Manifest(object o) => ManifestOf(o.GetType());
 
-    /// <summary>The manifest of a message type, as frames and rows carry it.</summary>
-    /// <exception cref="SerializationException">It has none.</exception>
+    /// <summary>Returns the manifest that identifies a message type in frames and database rows.</summary>
+    /// <exception cref="SerializationException">The type is not registered.</exception>
     public static string ManifestOf(Type type) =>
         Manifests.TryGetValue(type, out var manifest)
             ? manifest
             : throw new SerializationException($"{type} has no manifest in {nameof(MonitorSerializer)}");
 
-    /// <summary>Reads the bytes of a row of this manifest.</summary>
-    /// <exception cref="SerializationException">It is unknown.</exception>
+    /// <summary>Returns the parser for a manifest.</summary>
+    /// <exception cref="SerializationException">The manifest is unknown.</exception>
     public static MessageParser ParserOf(string manifest) =>
-        Readers.TryGetValue(manifest, out var parser)
+        Parsers.TryGetValue(manifest, out var parser)
             ? parser
             : throw new SerializationException($"unknown manifest '{manifest}': written by a newer version?");
 
@@ -223,7 +223,7 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
     /// <inheritdoc/>
     public override object FromBinary(byte[] bytes, string manifest)
     {
-        if (!Readers.TryGetValue(manifest, out var parser))
+        if (!Parsers.TryGetValue(manifest, out var parser))
         {
             throw new SerializationException($"unknown manifest '{manifest}': written by a newer version?");
         }

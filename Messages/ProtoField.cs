@@ -3,52 +3,52 @@ using ClusterMonitor.Messages.Metrics.Dense;
 namespace ClusterMonitor.Messages;
 
 /// <summary>
-/// A field of a protobuf message, found where it lies, for messages of which only a part is wanted. (protobuf.dev, "Encoding": a tag of
-/// number and kind, then the value.)
+/// A protobuf field that is located in place, so that part of a message can be read without parsing all of it. See "Encoding" at
+/// protobuf.dev.
 /// </summary>
-/// <param name="Number">The field's number in its <c>.proto</c>.</param>
-/// <param name="Kind">0: a variable-length integer, 1: eight bytes, 2: bytes with a length, 5: four bytes.</param>
-/// <param name="Integer">Its value, if it is a variable-length integer.</param>
-/// <param name="Value">Where its bytes are, if it has a length or a fixed size.</param>
-internal readonly record struct ProtoField(int Number, int Kind, ulong Integer, Range Value)
+/// <param name="Number">The field number in the <c>.proto</c> file.</param>
+/// <param name="WireType">The wire type: 0 for varint, 1 for 64-bit, 2 for length-delimited or 5 for 32-bit.</param>
+/// <param name="Integer">The value of a varint field.</param>
+/// <param name="Value">The byte range of a length-delimited or fixed-size field.</param>
+internal readonly record struct ProtoField(int Number, int WireType, ulong Integer, Range Value)
 {
-    /// <summary>Reads the next field, and moves to its end.</summary>
+    /// <summary>Reads the next field and advances the offset past it.</summary>
     /// <exception cref="InvalidDataException">The message is malformed.</exception>
-    public static ProtoField Next(ReadOnlySpan<byte> from, ref int at)
+    public static ProtoField ReadNext(ReadOnlySpan<byte> buffer, ref int offset)
     {
-        var tag = VarInt.ReadCount(from, ref at);
+        var tag = VarInt.ReadUnsigned(buffer, ref offset);
         var number = (int)(tag >> 3);
-        var kind = (int)(tag & 7);
+        var wireType = (int)(tag & 7);
         if (tag > uint.MaxValue || number == 0)
         {
             throw new InvalidDataException("a message has a field without a valid number");
         }
 
         var length = 0UL;
-        switch (kind)
+        switch (wireType)
         {
             case 0:
-                return new ProtoField(number, kind, VarInt.ReadCount(from, ref at), default);
+                return new ProtoField(number, wireType, VarInt.ReadUnsigned(buffer, ref offset), default);
             case 1:
                 length = sizeof(ulong);
                 break;
             case 2:
-                length = VarInt.ReadCount(from, ref at);
+                length = VarInt.ReadUnsigned(buffer, ref offset);
                 break;
             case 5:
                 length = sizeof(uint);
                 break;
             default:
-                throw new InvalidDataException($"a message has a field of kind {kind}");
+                throw new InvalidDataException($"a message has a field of kind {wireType}");
         }
 
-        if (length > (ulong)(from.Length - at))
+        if (length > (ulong)(buffer.Length - offset))
         {
             throw new InvalidDataException("a message ends within a field");
         }
 
-        var start = at;
-        at += (int)length;
-        return new ProtoField(number, kind, 0, start..at);
+        var start = offset;
+        offset += (int)length;
+        return new ProtoField(number, wireType, 0, start..offset);
     }
 }

@@ -3,12 +3,15 @@ using Google.Protobuf;
 
 namespace ClusterMonitor.Messages;
 
-/// <summary>A row with one run starts with the sizes of its minutes, so that a server can send some of them alone.</summary>
+/// <summary>
+/// One hour of raw samples. A row with a single run starts with an index of per-minute sizes, so that the database server can return a
+/// subset of the minutes.
+/// </summary>
 public sealed partial class RawHour
 {
     private const long MinuteMs = 60_000;
 
-    /// <summary>The bytes of a row whose chunks are minutes: the index first, then the rest.</summary>
+    /// <summary>Serializes a row that has one chunk per minute, with the index before the data.</summary>
     public byte[] ToIndexedRow()
     {
         var index = new RawHour();
@@ -16,7 +19,7 @@ public sealed partial class RawHour
         {
             foreach (var chunk in run.Chunks)
             {
-                index.MinuteBytes.Add(new uint[MinuteOf(run, chunk.FirstMs) - index.MinuteBytes.Count]);
+                index.MinuteBytes.Add(new uint[GetMinuteIndex(run, chunk.FirstMs) - index.MinuteBytes.Count]);
                 index.MinuteBytes.Add((uint)(CodedOutputStream.ComputeTagSize(RawRun.ChunksFieldNumber)
                     + CodedOutputStream.ComputeMessageSize(chunk)));
             }
@@ -25,37 +28,37 @@ public sealed partial class RawHour
         return [.. index.ToByteArray(), .. this.ToByteArray()];
     }
 
-    /// <summary>Finds the chunks of the minutes that touch [<paramref name="fromMs"/>, <paramref name="toMs"/>).</summary>
-    /// <param name="start">The first bytes of a row.</param>
+    /// <summary>Locates the chunks for the minutes that overlap [<paramref name="fromMs"/>, <paramref name="toMs"/>).</summary>
+    /// <param name="start">The leading bytes of the row.</param>
     /// <returns>
-    /// The run without chunks, and the bytes of the row to merge into it. Null: the row has no index, or these bytes don't reach its first
-    /// chunk. It has to be read whole then, which also reports damage.
+    /// The run without its chunks, and the byte range to merge into it. Null if the row has no index or the leading bytes do not reach the
+    /// first chunk, in which case the caller must read the entire row, which also detects corruption.
     /// </returns>
     public static (RawRun Head, int Offset, int Length)? Locate(ReadOnlySpan<byte> start, long fromMs, long toMs)
     {
         try
         {
-            var at = 0;
-            if (ProtoField.Next(start, ref at).Number != MinuteBytesFieldNumber)
+            var position = 0;
+            if (ProtoField.ReadNext(start, ref position).Number != MinuteBytesFieldNumber)
             {
                 return null;
             }
 
-            var sizes = Parser.ParseFrom(start[..at]).MinuteBytes;
-            VarInt.ReadCount(start, ref at); // the run's tag
-            VarInt.ReadCount(start, ref at); // and length
-            var head = at;
-            while (at < start.Length && start[at] >> 3 != RawRun.ChunksFieldNumber)
+            var sizes = Parser.ParseFrom(start[..position]).MinuteBytes;
+            VarInt.ReadUnsigned(start, ref position); // Skip the run's tag.
+            VarInt.ReadUnsigned(start, ref position); // Skip the run's length.
+            var headerStart = position;
+            while (position < start.Length && start[position] >> 3 != RawRun.ChunksFieldNumber)
             {
-                ProtoField.Next(start, ref at);
+                ProtoField.ReadNext(start, ref position);
             }
 
-            var run = RawRun.Parser.ParseFrom(start[head..at]);
-            var first = MinuteOf(run, fromMs);
-            var last = MinuteOf(run, toMs - 1);
-            var offset = at + sizes.Where((_, minute) => minute < first).Sum(size => size);
+            var run = RawRun.Parser.ParseFrom(start[headerStart..position]);
+            var first = GetMinuteIndex(run, fromMs);
+            var last = GetMinuteIndex(run, toMs - 1);
+            var offset = position + sizes.Where((_, minute) => minute < first).Sum(size => size);
             var length = sizes.Where((_, minute) => minute >= first && minute <= last).Sum(size => size);
-            return at < start.Length && offset + length < int.MaxValue ? (run, (int)offset, (int)length) : null;
+            return position < start.Length && offset + length < int.MaxValue ? (run, (int)offset, (int)length) : null;
         }
         catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
         {
@@ -63,8 +66,8 @@ public sealed partial class RawHour
         }
     }
 
-    /// <summary>Counted from the minute of the run's first sample.</summary>
-    private static long MinuteOf(RawRun run, long ms) => Minutes(ms) - Minutes(run.FirstMs);
+    /// <summary>Returns the minute index relative to the run's first sample.</summary>
+    private static long GetMinuteIndex(RawRun run, long timeMs) => FloorToMinutes(timeMs) - FloorToMinutes(run.FirstMs);
 
-    private static long Minutes(long ms) => (ms / MinuteMs) - (ms % MinuteMs < 0 ? 1 : 0);
+    private static long FloorToMinutes(long timeMs) => (timeMs / MinuteMs) - (timeMs % MinuteMs < 0 ? 1 : 0);
 }

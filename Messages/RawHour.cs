@@ -2,36 +2,40 @@ using Google.Protobuf;
 
 namespace ClusterMonitor.Messages;
 
-/// <summary>A row has a chunk for each minute, and whoever looks at an instant needs two of them.</summary>
+/// <summary>
+/// One stored hour of raw samples, with one chunk per minute. Supports partial parsing because a point-in-time query needs only two chunks.
+/// </summary>
 public sealed partial class RawHour
 {
     /// <summary>
-    /// Reads a row without the chunks outside [<paramref name="fromMs"/>, <paramref name="toMs"/>), which are skipped without decoding.
+    /// Parses a stored row, skipping the chunks outside [<paramref name="fromMs"/>, <paramref name="toMs"/>) without decoding them.
     /// </summary>
-    /// <param name="row">The bytes of the stored row.</param>
-    /// <param name="fromMs">A chunk that ends before this is left out.</param>
-    /// <param name="toMs">A chunk that starts at or after this too.</param>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
+    /// <param name="row">The serialized row.</param>
+    /// <param name="fromMs">Chunks that end before this time are skipped.</param>
+    /// <param name="toMs">Chunks that start at or after this time are skipped.</param>
+    /// <exception cref="InvalidDataException">The row is malformed.</exception>
     /// <exception cref="InvalidProtocolBufferException">A field is malformed.</exception>
     public static RawHour ParsePart(ReadOnlySpan<byte> row, long fromMs, long toMs) => ParseInPlace(row.ToArray(), fromMs, toMs);
 
-    /// <summary>The same without a copy: the blocks are parts of <paramref name="row"/>.</summary>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
+    /// <summary>
+    /// Parses a time range of a stored row without copying. The returned blocks reference the memory of <paramref name="row"/>.
+    /// </summary>
+    /// <exception cref="InvalidDataException">The row is malformed.</exception>
     /// <exception cref="InvalidProtocolBufferException">A field is malformed.</exception>
     public static RawHour ParseInPlace(ReadOnlyMemory<byte> row, long fromMs, long toMs)
     {
         var hour = new RawHour();
-        for (var at = 0; at < row.Length;)
+        for (var offset = 0; offset < row.Length;)
         {
-            var begin = at;
-            var field = ProtoField.Next(row.Span, ref at);
+            var fieldStart = offset;
+            var field = ProtoField.ReadNext(row.Span, ref offset);
             if (field.Number == RunsFieldNumber)
             {
                 hour.Runs.Add(ParseRun(row[field.Value], fromMs, toMs));
             }
             else
             {
-                hour.MergeFrom(row.Span[begin..at]);
+                hour.MergeFrom(row.Span[fieldStart..offset]);
             }
         }
 
@@ -41,22 +45,22 @@ public sealed partial class RawHour
     private static RawRun ParseRun(ReadOnlyMemory<byte> bytes, long fromMs, long toMs)
     {
         var run = new RawRun();
-        var rest = 0;
-        for (var at = 0; at < bytes.Length;)
+        var unmergedStart = 0;
+        for (var offset = 0; offset < bytes.Length;)
         {
-            var begin = at;
-            var field = ProtoField.Next(bytes.Span, ref at);
+            var fieldStart = offset;
+            var field = ProtoField.ReadNext(bytes.Span, ref offset);
             if (field.Number != RawRun.ChunksFieldNumber)
             {
                 continue;
             }
 
-            run.MergeFrom(bytes.Span[rest..begin]);
-            rest = at;
+            run.MergeFrom(bytes.Span[unmergedStart..fieldStart]);
+            unmergedStart = offset;
             var chunk = ParseChunk(bytes[field.Value]);
             if (chunk.FirstMs <= fromMs)
             {
-                // A chunk ends where the next one starts.
+                // Each chunk ends where the next one starts, so all earlier chunks are out of range.
                 run.Chunks.Clear();
             }
 
@@ -66,16 +70,16 @@ public sealed partial class RawHour
             }
         }
 
-        run.MergeFrom(bytes.Span[rest..]);
+        run.MergeFrom(bytes.Span[unmergedStart..]);
         return run;
     }
 
     private static RawChunk ParseChunk(ReadOnlyMemory<byte> bytes)
     {
         var chunk = new RawChunk();
-        for (var at = 0; at < bytes.Length;)
+        for (var offset = 0; offset < bytes.Length;)
         {
-            var field = ProtoField.Next(bytes.Span, ref at);
+            var field = ProtoField.ReadNext(bytes.Span, ref offset);
             if (field.Number == RawChunk.FirstMsFieldNumber)
             {
                 chunk.FirstMs = (long)field.Integer;

@@ -3,18 +3,17 @@ using System.Runtime.Serialization;
 namespace ClusterMonitor.Messages;
 
 /// <summary>
-/// Bound to <c>object</c>, so that a message type which nobody registered is a clear error. It also takes the place of Akka's JSON
-/// serializer, which makes an object of any type that the bytes name: with that one gone, nobody reads such bytes.
+/// A serializer that always throws. It is bound to <c>object</c> so that an unregistered message type fails with a clear error. It also
+/// replaces Akka's JSON serializer, which would instantiate any type named in the payload.
 /// </summary>
 internal sealed class RejectSerializer : Serializer
 {
-    /// <summary>Makes the serializer of this system.</summary>
     public RejectSerializer(ExtendedActorSystem system)
         : base(system)
     {
     }
 
-    /// <summary>Akka makes the serializer that is called <c>json</c> with its settings.</summary>
+    /// <summary>Akka requires this constructor for the serializer registered as <c>json</c>.</summary>
     public RejectSerializer(ExtendedActorSystem system, Config settings)
         : this(system) => _ = settings;
 

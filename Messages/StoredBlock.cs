@@ -3,38 +3,38 @@ using System.Buffers.Binary;
 namespace ClusterMonitor.Messages;
 
 /// <summary>
-/// The parts of a <see cref="BlockStored"/> that readers of the history need, read in place: an hour of a node that is not archived yet has
-/// hundreds of them.
+/// A zero-copy view of the <see cref="BlockStored"/> fields that history queries need. One unarchived hour of a node contains hundreds of
+/// these events.
 /// </summary>
-/// <param name="Incarnation">The run of the agent that took the samples.</param>
-/// <param name="Sequence">Its number among the blocks of that incarnation.</param>
-/// <param name="FirstMs">The first sample, Unix milliseconds.</param>
-/// <param name="LastMs">The last sample, Unix milliseconds.</param>
-/// <param name="SchemaHash">Hash of the columns' schema.</param>
-/// <param name="SealedBySeed">True for the last samples of an agent that died, sealed by the seed.</param>
-/// <param name="Block">For <see cref="Metrics.SampleBlock"/>; a part of the parsed row.</param>
+/// <param name="Incarnation">The incarnation of the agent that collected the samples.</param>
+/// <param name="Sequence">The sequence number of the block within the incarnation.</param>
+/// <param name="FirstMs">The time of the first sample, in Unix milliseconds.</param>
+/// <param name="LastMs">The time of the last sample, in Unix milliseconds.</param>
+/// <param name="SchemaHash">The hash of the block's schema.</param>
+/// <param name="SealedBySeed">True if the seed sealed the block from the last samples of a terminated agent.</param>
+/// <param name="Block">The encoded <see cref="Metrics.SampleBlock"/>, as a slice of the parsed row.</param>
 public readonly record struct StoredBlock(
     ulong Incarnation, long Sequence, long FirstMs, long LastMs, ulong SchemaHash, bool SealedBySeed, ReadOnlyMemory<byte> Block)
 {
-    /// <summary>The same of an event that is there as a whole.</summary>
+    /// <summary>Creates a view of an already deserialized event.</summary>
     public static StoredBlock Of(BlockStored stored) => new(
         stored.Offered.Incarnation, stored.Offered.Sequence, stored.Offered.FirstMs, stored.Offered.LastMs, stored.Offered.SchemaHash,
         stored.SealedBySeed, stored.Offered.Block.Memory);
 
-    /// <summary>Reads a <see cref="BlockStored"/> as the journal has it.</summary>
-    /// <exception cref="InvalidDataException">It is malformed, or there is no block in it.</exception>
+    /// <summary>Parses a serialized <see cref="BlockStored"/> event from the journal.</summary>
+    /// <exception cref="InvalidDataException">The row is malformed or does not contain a block.</exception>
     public static StoredBlock Parse(ReadOnlyMemory<byte> row)
     {
         var bytes = row.Span;
         var stored = default(StoredBlock);
-        var isThere = false;
-        for (var at = 0; at < bytes.Length;)
+        var hasBlock = false;
+        for (var offset = 0; offset < bytes.Length;)
         {
-            var field = ProtoField.Next(bytes, ref at);
+            var field = ProtoField.ReadNext(bytes, ref offset);
             if (field.Number == BlockStored.OfferedFieldNumber)
             {
                 stored = ParseOffered(row[field.Value]) with { SealedBySeed = stored.SealedBySeed };
-                isThere = true;
+                hasBlock = true;
             }
             else if (field.Number == BlockStored.SealedBySeedFieldNumber)
             {
@@ -42,23 +42,23 @@ public readonly record struct StoredBlock(
             }
         }
 
-        return isThere ? stored : throw new InvalidDataException("there is no block in it");
+        return hasBlock ? stored : throw new InvalidDataException("there is no block in it");
     }
 
     private static StoredBlock ParseOffered(ReadOnlyMemory<byte> offered)
     {
         var bytes = offered.Span;
         var block = default(StoredBlock);
-        for (var at = 0; at < bytes.Length;)
+        for (var offset = 0; offset < bytes.Length;)
         {
-            var field = ProtoField.Next(bytes, ref at);
+            var field = ProtoField.ReadNext(bytes, ref offset);
             block = field.Number switch
             {
-                BlockOffered.IncarnationFieldNumber => block with { Incarnation = Fixed(bytes[field.Value]) },
+                BlockOffered.IncarnationFieldNumber => block with { Incarnation = ReadFixed64(bytes[field.Value]) },
                 BlockOffered.SequenceFieldNumber => block with { Sequence = (long)field.Integer },
                 BlockOffered.FirstMsFieldNumber => block with { FirstMs = (long)field.Integer },
                 BlockOffered.LastMsFieldNumber => block with { LastMs = (long)field.Integer },
-                BlockOffered.SchemaHashFieldNumber => block with { SchemaHash = Fixed(bytes[field.Value]) },
+                BlockOffered.SchemaHashFieldNumber => block with { SchemaHash = ReadFixed64(bytes[field.Value]) },
                 BlockOffered.BlockFieldNumber => block with { Block = offered[field.Value] },
                 _ => block,
             };
@@ -67,7 +67,7 @@ public readonly record struct StoredBlock(
         return block;
     }
 
-    private static ulong Fixed(ReadOnlySpan<byte> value) =>
+    private static ulong ReadFixed64(ReadOnlySpan<byte> value) =>
         value.Length == sizeof(ulong)
             ? BinaryPrimitives.ReadUInt64LittleEndian(value)
             : throw new InvalidDataException("a number of 64 bits has others");

@@ -3,16 +3,16 @@ using ClusterMonitor.Messages.Metrics;
 namespace ClusterMonitor.Messages;
 
 /// <summary>
-/// One number of the summary that lists show for every node (<see cref="NodeVitals"/>): its names and its metric.
-/// The seed computes the summary from these rows; list, sorting, filter, map, rankings and JSON use the same ones.
+/// Defines one value of the per-node summary (<see cref="NodeVitals"/>). The seed computes the summary from these definitions, which are
+/// also used for lists, sorting, filters, the map, rankings and JSON output.
 /// </summary>
-/// <param name="Title">Its name on the map and in rankings: <c>net rx</c>.</param>
-/// <param name="Heading">The heading of its column: <c>RX/s</c>. In small letters and without <c>/s</c> it is the word for filters.</param>
-/// <param name="JsonName">Its name in JSON, where a name is a contract: <c>rx_bytes_per_s</c>.</param>
-/// <param name="Unit">UCUM: <c>1</c> for a share of 0 to 1, <c>By/s</c>, <c>{thread}</c>.</param>
-/// <param name="Metric">The metric it is computed from; a counter by its rate.</param>
-/// <param name="Get">Reads it from a summary; NaN when the node has no such metric.</param>
-/// <param name="Set">Writes it to a summary.</param>
+/// <param name="Title">The name shown on the map and in rankings, for example <c>net rx</c>.</param>
+/// <param name="Heading">The column heading, for example <c>RX/s</c>. The filter keyword is derived from it.</param>
+/// <param name="JsonName">The stable JSON property name, for example <c>rx_bytes_per_s</c>.</param>
+/// <param name="Unit">The UCUM unit, such as <c>By/s</c>, <c>{thread}</c>, or <c>1</c> for a ratio from 0 to 1.</param>
+/// <param name="Metric">The name of the source metric. Counters are converted to rates.</param>
+/// <param name="Get">Reads the value from a summary. Returns NaN if the node does not report the metric.</param>
+/// <param name="Set">Writes the value to a summary.</param>
 public sealed record SummaryColumn(
     string Title,
     string Heading,
@@ -28,7 +28,7 @@ public sealed record SummaryColumn(
     ];
     private static readonly string[] ImageFilesystems = ["squashfs", "iso9660", "erofs", "udf", "cramfs"];
 
-    /// <summary>Busy processors: neither idle nor waiting for a disk.</summary>
+    /// <summary>Gets the CPU utilization column, which excludes idle and I/O wait time.</summary>
     public static SummaryColumn Cpu { get; } = new(
         "cpu", "CPU", "cpu", "1", "system.cpu.utilization", v => v.Cpu, (v, x) => v.Cpu = (float)x)
     {
@@ -36,7 +36,7 @@ public sealed record SummaryColumn(
         ListRank = 1,
     };
 
-    /// <summary>The fullest local file system. Its history is that of one mount point.</summary>
+    /// <summary>Gets the column for the highest utilization among local file systems. Its history covers a single mount point.</summary>
     public static SummaryColumn Disk { get; } = new(
         "disk used", "DISK", "disk", "1", "system.filesystem.utilization", v => v.Disk, (v, x) => v.Disk = (float)x)
     {
@@ -47,7 +47,7 @@ public sealed record SummaryColumn(
         ListRank = 5,
     };
 
-    /// <summary>All columns, in the order in which they are shown.</summary>
+    /// <summary>Gets all columns in display order.</summary>
     public static IReadOnlyList<SummaryColumn> All { get; } =
     [
         Cpu,
@@ -83,26 +83,29 @@ public sealed record SummaryColumn(
             (v, x) => v.Updates = (float)x),
     ];
 
-    /// <summary>The attribute that its history is asked for with; of several metrics of this name only those with it are counted.</summary>
+    /// <summary>
+    /// Gets the attribute used in history queries. If several series share the metric name, only those with this attribute are included.
+    /// </summary>
     public KeyValuePair<string, string>? Attribute { get; init; }
 
     /// <summary>
-    /// In a narrow list the column with the highest rank is left out first. Null: it is not in lists, only on the map and in rankings.
+    /// Gets the rank that determines which columns a narrow list hides, highest rank first. If null, the column appears only on the map and
+    /// in rankings.
     /// </summary>
     public int? ListRank { get; init; }
 
-    /// <summary>The highest of several series counts, not their sum.</summary>
+    /// <summary>Gets a value indicating whether multiple series are aggregated by maximum instead of by sum.</summary>
     public bool IsHighest { get; private init; }
 
-    /// <summary>Its word in filters: <c>load</c>, <c>rx</c>.</summary>
+    /// <summary>Gets the keyword used in filters, such as <c>load</c> or <c>rx</c>.</summary>
     public string FilterWord { get; } = Heading.Replace("/s", "", StringComparison.Ordinal).ToLowerInvariant();
 
-    /// <summary>Its name in rankings, where the history covers less than the summary.</summary>
+    /// <summary>Gets the title used in rankings, where the history can cover fewer series than the summary.</summary>
     public string HistoryTitle { get; private init; } = Title;
 
     private Func<MetricDescriptor, bool>? Includes { get; init; }
 
-    /// <summary>The column of a word in a filter, <c>mem</c> or <c>memory</c>, or null.</summary>
+    /// <summary>Returns the column for a filter keyword or title, such as <c>mem</c> or <c>memory</c>, or null if none matches.</summary>
     public static SummaryColumn? Find(string word) =>
         All.FirstOrDefault(c => word.Equals(c.FilterWord, StringComparison.OrdinalIgnoreCase)
             || word.Equals(c.Title, StringComparison.OrdinalIgnoreCase));
@@ -119,18 +122,19 @@ public sealed record SummaryColumn(
     }
 
     /// <summary>
-    /// Whether the summary counts this metric: the used part of memory and disks, and all network interfaces except loopback.
+    /// Determines whether a series contributes to this column. Only used memory and disk space are included, and the loopback interface is
+    /// excluded.
     /// </summary>
     public bool Counts(MetricDescriptor metric) => metric.Name == Metric
         && (Includes?.Invoke(metric)
             ?? (IsUsed(metric) && metric.Attribute("device") != "lo"
-                && (Attribute is not { } wanted || metric.Attribute(wanted.Key) == wanted.Value)));
+                && (Attribute is not { } required || metric.Attribute(required.Key) == required.Value)));
 
-    /// <summary>The columns of a schema that it is made of, ascending.</summary>
+    /// <summary>Returns the indexes of the schema columns that contribute to this value, in ascending order.</summary>
     public int[] ColumnsOf(MetricSchema schema) => [.. Enumerable.Range(0, schema.Count).Where(i => Counts(schema.Descriptors[i]))];
 
-    /// <summary>The selector for the seed's history.</summary>
-    /// <param name="value">Another value of <see cref="Attribute"/>, or null.</param>
+    /// <summary>Creates the selector for a history query.</summary>
+    /// <param name="value">Overrides the value of <see cref="Attribute"/> if not null.</param>
     public MetricSelector Selector(string? value = null)
     {
         var selector = new MetricSelector { Metric = Metric };
@@ -146,7 +150,7 @@ public sealed record SummaryColumn(
 
     private static bool IsLocal(MetricDescriptor metric)
     {
-        // A full image (a snap, a CD) is how it should be, and a full share is its server's matter.
+        // Images such as snaps and CDs are always full, and network shares are monitored on their own server.
         var type = metric.Attribute("type");
         return type is null || (!RemoteFilesystems.Contains(type) && !ImageFilesystems.Contains(type));
     }

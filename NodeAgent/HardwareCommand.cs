@@ -3,44 +3,46 @@ using ClusterMonitor.NodeAgent.Collectors.Linux;
 
 namespace ClusterMonitor.NodeAgent;
 
-/// <summary><c>NodeAgent hardware</c>: lists the parts that the agent remembers, and forgets those that were removed on purpose.</summary>
+/// <summary>
+/// Implements <c>NodeAgent hardware</c>, which lists the hardware inventory and drops parts that were intentionally removed.
+/// </summary>
 internal static class HardwareCommand
 {
     public static void AddTo(ProgramCommand root)
     {
-        var hardware = root.Verb("hardware", "Lists the arrays, disks, GPUs and other parts that the agent expects on this machine");
-        hardware.OnRun(run => PrintAsync(run, "", Collect(run, inventory => inventory.All())));
+        var hardware = root.AddCommand("hardware", "Lists the arrays, disks, GPUs and other parts that the agent expects on this machine");
+        hardware.SetHandler(run => PrintAsync(run, "", QueryInventories(run, inventory => inventory.GetAll())));
 
-        var forget = hardware.Verb("forget", "Forgets a part that was removed on purpose, which resolves its alert");
-        var part = new Argument<string>("PART") { Description = "Its name or id, as NodeAgent hardware lists it" };
-        forget.Add(part);
-        forget.OnRun(run =>
+        var forget = hardware.AddCommand("forget", "Forgets a part that was removed on purpose, which resolves its alert");
+        var partArgument = new Argument<string>("PART") { Description = "Its name or id, as NodeAgent hardware lists it" };
+        forget.Add(partArgument);
+        forget.SetHandler(run =>
         {
-            var name = run.Arguments.GetValue(part)!;
-            var forgotten = Collect(run, inventory => inventory.Forget(name));
-            return forgotten.Count > 0
-                ? PrintAsync(run, "forgot ", forgotten)
-                : throw new UserError($"no part has the name or id {ShellQuoting.Of(name)}; NodeAgent hardware lists them");
+            var name = run.Arguments.GetValue(partArgument)!;
+            var removed = QueryInventories(run, inventory => inventory.RemoveByNameOrId(name));
+            return removed.Count > 0
+                ? PrintAsync(run, "forgot ", removed)
+                : throw new UserError($"no part has the name or id {ShellQuoting.QuoteIfNeeded(name)}; NodeAgent hardware lists them");
         });
     }
 
-    // A data folder may hold several agents, such as that of a seed. All of them measure this machine.
-    private static List<(string Type, string Id, string? Name)> Collect(
-        ProgramRun run, Func<HardwareInventory, IEnumerable<(string Type, string Id, string? Name)>> select)
+    // A data directory can contain several agents, such as a seed's embedded agent. They all monitor the same host.
+    private static List<(string Type, string Id, string? Name)> QueryInventories(
+        ProgramRun run, Func<HardwareInventory, IEnumerable<(string Type, string Id, string? Name)>> selector)
     {
-        var agents = new DataFolder(run.Settings.Text("monitor.data")).Agents;
+        var agentsDirectory = new DataFolder(run.Settings.GetString("monitor.data")).AgentsDirectory;
         try
         {
             return
             [
-                .. Directory.GetDirectories(agents)
-                    .SelectMany(folder => select(new HardwareInventory(Path.Combine(folder, HardwareInventory.FileName))))
+                .. Directory.GetDirectories(agentsDirectory)
+                    .SelectMany(directory => selector(new HardwareInventory(Path.Combine(directory, HardwareInventory.FileName))))
                     .Distinct(),
             ];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new UserError($"can't use {agents}: {e.Message} Run this as root, or pass the agent's folder with --data");
+            throw new UserError($"can't use {agentsDirectory}: {e.Message} Run this as root, or pass the agent's folder with --data");
         }
     }
 
@@ -52,6 +54,6 @@ internal static class HardwareCommand
             await run.Context.Out.WriteAsync($"{prefix}{line}\n").ConfigureAwait(false);
         }
 
-        return ExitCodes.Done;
+        return ExitCodes.Success;
     }
 }

@@ -2,25 +2,28 @@ using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent;
 
-/// <summary><c>NodeAgent helper</c>: systemd starts it as root for each request of the agent, with the connection as its input.</summary>
+/// <summary>
+/// Implements <c>NodeAgent helper</c>. systemd starts one instance as root for each agent request and passes the connection as standard
+/// input.
+/// </summary>
 internal static class HelperCommand
 {
     public static void AddTo(ProgramCommand root) => root
-        .Verb("helper", "Answers one request of the agent with rights that the agent lacks; systemd starts it")
-        .OnRunWithLoader(RunAsync);
+        .AddCommand("helper", "Answers one request of the agent with rights that the agent lacks; systemd starts it")
+        .SetHandlerWithLoader(RunAsync);
 
-    private static async Task<int> RunAsync(ProgramContext context, Func<Action<string>, MonitorSettings> load)
+    private static async Task<int> RunAsync(ProgramContext context, Func<Action<string>, MonitorSettings> loadSettings)
     {
-        using var stop = new CancellationTokenSource();
-        using var signals = new ProgramSignals(_ => stop.Cancel());
-        await using var agent = Connection();
-        var server = new HelperServer(() => HelperConfig.Load(load), context.Time, context.Complain);
-        await server.AnswerAsync(agent, stop.Token).ConfigureAwait(false);
-        return ExitCodes.Done;
+        using var stopSource = new CancellationTokenSource();
+        using var signals = new ProgramSignals(_ => stopSource.Cancel());
+        await using var connection = OpenConnection();
+        var server = new HelperServer(() => HelperConfig.Load(loadSettings), context.Time, context.WriteError);
+        await server.HandleRequestAsync(connection, stopSource.Token).ConfigureAwait(false);
+        return ExitCodes.Success;
     }
 
-    /// <summary>The standard input, which systemd makes the connection.</summary>
-    private static NetworkStream Connection()
+    /// <summary>Opens the socket that systemd passes as standard input.</summary>
+    private static NetworkStream OpenConnection()
     {
         try
         {

@@ -1,73 +1,77 @@
 namespace ClusterMonitor.NodeAgent;
 
-/// <summary>Separates the arguments of <c>NodeAgent job</c> from those of the command that it runs.</summary>
+/// <summary>Separates the arguments of <c>NodeAgent job</c> from the arguments of the wrapped command.</summary>
 internal static class JobArguments
 {
     private static readonly Dictionary<string, Func<string, string?>> ValueOptions = new(StringComparer.Ordinal)
     {
-        ["--config"] = OptionChecks.Any,
-        ["--data"] = OptionChecks.Any,
-        ["--log-level"] = OptionChecks.OneOf(ProgramLogging.Levels.ToArray()),
+        ["--config"] = OptionValidators.ValidateNotEmpty,
+        ["--data"] = OptionValidators.ValidateNotEmpty,
+        ["--log-level"] = OptionValidators.OneOf(ProgramLogging.Levels.ToArray()),
     };
 
     /// <summary>
-    /// Inserts <c>--</c> before the command, and keeps the last valid value of each option. The parser would otherwise take the command's
-    /// options as its own, and reject a repeated option. Arguments of other verbs are returned unchanged.
+    /// Inserts <c>--</c> before the wrapped command and keeps the last valid value of each option. Otherwise, the parser would consume the
+    /// wrapped command's options and reject repeated options. Arguments for other subcommands are returned unchanged.
     /// </summary>
     public static string[] Normalize(string[] args, Action<string> warn)
     {
         var (options, warnings) = (new Dictionary<string, string>(StringComparer.Ordinal), new List<string>());
-        var own = new List<string>();
-        var words = 0;
-        var next = 0;
-        for (; next < args.Length && args[next] != "--"; next++)
+        var jobArgs = new List<string>();
+        var positionalCount = 0;
+        var index = 0;
+        for (; index < args.Length && args[index] != "--"; index++)
         {
-            var parts = args[next].Split(['=', ':'], 2);
-            if (ValueOptions.TryGetValue(parts[0], out var check))
+            var parts = args[index].Split(['=', ':'], 2);
+            if (ValueOptions.TryGetValue(parts[0], out var validate))
             {
-                var value = parts.Length > 1 ? parts[1] : next + 1 < args.Length && args[next + 1] != "--" ? args[++next] : "";
-                if (check(value) is { } problem)
+                var value = parts.Length > 1 ? parts[1] : index + 1 < args.Length && args[index + 1] != "--" ? args[++index] : "";
+                if (validate(value) is { } error)
                 {
-                    warnings.Add($"ignoring {parts[0]}: it {problem}");
+                    warnings.Add($"ignoring {parts[0]}: it {error}");
                 }
                 else
                 {
                     options[parts[0]] = value;
                 }
             }
-            else if (args[next] == "--forget")
+            else if (args[index] == "--forget")
             {
-                own.Add(args[next]);
+                jobArgs.Add(args[index]);
             }
-            else if (IsOption(args[next]) || words == 2)
+            else if (IsOption(args[index]) || positionalCount == 2)
             {
                 break;
             }
             else
             {
-                // The verb, then the name.
-                own.Add(args[next]);
-                words++;
+                // The first two positional arguments are the subcommand and the job name.
+                jobArgs.Add(args[index]);
+                positionalCount++;
             }
         }
 
-        if (own is not ["job", ..])
+        if (jobArgs is not ["job", ..])
         {
             return args;
         }
 
         warnings.ForEach(warn);
-        string[] separator = next < args.Length && !IsOption(args[next]) ? ["--"] : [];
-        return ["job", .. options.SelectMany(o => new[] { o.Key, o.Value }), .. own.Skip(1), .. separator, .. args[next..]];
+        string[] separator = index < args.Length && !IsOption(args[index]) ? ["--"] : [];
+        return ["job", .. options.SelectMany(o => new[] { o.Key, o.Value }), .. jobArgs.Skip(1), .. separator, .. args[index..]];
     }
 
-    /// <summary>The number of leading <c>NAME=value</c> arguments, as in env(1). The last argument is never one.</summary>
+    /// <summary>
+    /// Returns the number of leading <c>NAME=value</c> arguments, as in env(1). The last argument is never treated as an assignment.
+    /// </summary>
     public static int CountAssignments(string[] command) => command.SkipLast(1).TakeWhile(IsAssignment).Count();
 
-    /// <summary>Whether the word starts a command: an assignment, a path, or an executable in PATH.</summary>
-    public static bool StartsCommand(string word, IReadOnlyDictionary<string, string> environment)
+    /// <summary>
+    /// Determines whether an argument can start a command line, that is, whether it is an assignment, a path or an executable in PATH.
+    /// </summary>
+    public static bool StartsCommand(string argument, IReadOnlyDictionary<string, string> environment)
     {
-        if (IsAssignment(word) || Path.IsPathRooted(word) || word is ['.', '/' or '\\', ..] or ['.', '.', '/' or '\\', ..])
+        if (IsAssignment(argument) || Path.IsPathRooted(argument) || argument is ['.', '/' or '\\', ..] or ['.', '.', '/' or '\\', ..])
         {
             return true;
         }
@@ -75,11 +79,11 @@ internal static class JobArguments
         if (OperatingSystem.IsWindows())
         {
             var path = environment.FirstOrDefault(v => v.Key.Equals("PATH", StringComparison.OrdinalIgnoreCase)).Value;
-            return $".;{path}".Split(';').Select(folder => Path.Combine(folder, word)).Any(f => File.Exists(f) || File.Exists($"{f}.exe"));
+            return $".;{path}".Split(';').Select(directory => Path.Combine(directory, argument)).Any(f => File.Exists(f) || File.Exists($"{f}.exe"));
         }
 
-        var folders = word.Contains('/', StringComparison.Ordinal) ? "." : environment.GetValueOrDefault("PATH", "/bin:/usr/bin");
-        return folders.Split(':').Select(folder => Path.Combine(folder, word)).Any(IsExecutable);
+        var searchPath = argument.Contains('/', StringComparison.Ordinal) ? "." : environment.GetValueOrDefault("PATH", "/bin:/usr/bin");
+        return searchPath.Split(':').Select(directory => Path.Combine(directory, argument)).Any(IsExecutable);
     }
 
     private static bool IsExecutable(string file)
@@ -87,16 +91,16 @@ internal static class JobArguments
         try
         {
             return File.Exists(file)
-                && FileModes.Grants(file, UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
+                && FileModes.GrantsAny(file, UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // A broken link, or one into a folder that this user cannot search.
+            // The file is a broken symlink or points into a directory that this user cannot search.
             return false;
         }
     }
 
-    private static bool IsOption(string word) => word is "-h" or "-?" || word.StartsWith("--", StringComparison.Ordinal);
+    private static bool IsOption(string argument) => argument is "-h" or "-?" || argument.StartsWith("--", StringComparison.Ordinal);
 
-    private static bool IsAssignment(string word) => word.IndexOfAny(['=', '/', '\\']) is > 0 and var end && word[end] == '=';
+    private static bool IsAssignment(string argument) => argument.IndexOfAny(['=', '/', '\\']) is > 0 and var separatorIndex && argument[separatorIndex] == '=';
 }

@@ -10,20 +10,20 @@ using Hocon;
 namespace ClusterMonitor.NodeAgent;
 
 /// <summary>
-/// <c>NodeAgent job NAME -- COMMAND</c>: runs a command, and reports the run to the agent of this machine. A problem with the monitor or
-/// its config is only a warning: the command always runs.
+/// Implements <c>NodeAgent job NAME -- COMMAND</c>, which runs a command and reports the result to the local agent. Monitoring and
+/// configuration errors only produce warnings, so the command always runs.
 /// </summary>
 internal sealed class JobCommand(ProgramContext context)
 {
-    // As in env(1) and shells.
-    private const int CannotExecute = 126;
-    private const int NotFound = 127;
+    // These exit codes match env(1) and POSIX shells.
+    private const int CannotExecuteExitCode = 126;
+    private const int NotFoundExitCode = 127;
 
-    private const string Usage = "either a command, as in job NAME -- COMMAND, or --forget is required";
+    private const string UsageMessage = "either a command, as in job NAME -- COMMAND, or --forget is required";
     private const string ConfigVariable = "MONITOR_CONFIG";
     private const string SocketVariable = "MONITOR_AGENT_JOBS_SOCKET";
 
-    // Long enough for a restart of the agent.
+    // The retries must last long enough to cover an agent restart.
     private const int MaxReportRetries = 5;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
@@ -32,7 +32,7 @@ internal sealed class JobCommand(ProgramContext context)
 
     public static void AddTo(ProgramCommand root)
     {
-        var verb = root.Verb("job", "Runs a command and reports the run: alerts tell when it fails, is late, or ends too soon");
+        var jobCommand = root.AddCommand("job", "Runs a command and reports the run: alerts tell when it fails, is late, or ends too soon");
         var name = new Argument<string>("NAME") { Description = "What the job is called" };
         var command = new Argument<string[]>("COMMAND")
         {
@@ -40,26 +40,26 @@ internal sealed class JobCommand(ProgramContext context)
             Arity = ArgumentArity.ZeroOrMore,
         };
         var forget = new Option<bool>("--forget") { Description = "Remove the job and its alerts instead", Arity = ArgumentArity.Zero };
-        verb.Add(name, command, forget);
-        verb.Command.Validators.Add(result =>
+        jobCommand.Add(name, command, forget);
+        jobCommand.Command.Validators.Add(result =>
         {
             if (result.GetValue(forget) && result.GetResult(command) is { Tokens.Count: > 0 })
             {
-                result.AddError(Usage);
+                result.AddError(UsageMessage);
             }
         });
 
-        // Not OnRun, which fails if the config is invalid.
-        verb.Command.SetAction(arguments =>
+        // OnRun is not used because it fails if the configuration is invalid.
+        jobCommand.Command.SetAction(arguments =>
         {
             var job = new JobCommand(root.Context);
-            var config = arguments.GetValue<string>("--config");
-            var first = arguments.GetRequiredValue(name);
-            var rest = arguments.GetValue(command) ?? [];
-            return arguments.GetValue(forget) ? job.ForgetAsync(first, config)
-                : IsNameMissing(arguments, first, rest, root.Context) ? job.RunAsync("", [first, .. rest], config)
-                : rest.Length > 0 ? job.RunAsync(first, rest, config)
-                : throw new UserError($"{Usage}; see NodeAgent --help") { ExitCode = ExitCodes.Usage };
+            var configPath = arguments.GetValue<string>("--config");
+            var firstArgument = arguments.GetRequiredValue(name);
+            var remainingArguments = arguments.GetValue(command) ?? [];
+            return arguments.GetValue(forget) ? job.ForgetAsync(firstArgument, configPath)
+                : IsNameMissing(arguments, firstArgument, remainingArguments, root.Context) ? job.RunAsync("", [firstArgument, .. remainingArguments], configPath)
+                : remainingArguments.Length > 0 ? job.RunAsync(firstArgument, remainingArguments, configPath)
+                : throw new UserError($"{UsageMessage}; see NodeAgent --help") { ExitCode = ExitCodes.Usage };
         });
     }
 
@@ -68,55 +68,55 @@ internal sealed class JobCommand(ProgramContext context)
         JobArguments.Normalize(args, new JobCommand(context).Warn);
 
     // `job -- NAME COMMAND` is valid, but an empty variable in `job $NAME -- ssh host reboot` must not run `host reboot`.
-    private static bool IsNameMissing(ParseResult arguments, string first, string[] rest, ProgramContext context) =>
-        arguments.Tokens.SkipWhile(t => t.Type != TokenType.DoubleDash).Skip(1).Count() > rest.Length
-        && (rest.Length == 0 || JobArguments.StartsCommand(first, context.Environment));
+    private static bool IsNameMissing(ParseResult arguments, string firstArgument, string[] remainingArguments, ProgramContext context) =>
+        arguments.Tokens.SkipWhile(t => t.Type != TokenType.DoubleDash).Skip(1).Count() > remainingArguments.Length
+        && (remainingArguments.Length == 0 || JobArguments.StartsCommand(firstArgument, context.Environment));
 
-    private async Task<int> ForgetAsync(string name, string? config)
+    private async Task<int> ForgetAsync(string name, string? configPath)
     {
-        var agent = await FindAgentAsync(config).ConfigureAwait(false);
-        return agent is var (reports, _) && reports.Forget(name)
-            ? ExitCodes.Done
+        var agent = await FindAgentAsync(configPath).ConfigureAwait(false);
+        return agent is var (reports, _) && reports.TrySendRemove(name)
+            ? ExitCodes.Success
             : throw new UserError(agent is null
-                ? $"cannot remove the job {name}: {JobReports.PlaceKey} is empty"
+                ? $"cannot remove the job {name}: {JobReportSocket.SocketPathKey} is empty"
                 : $"cannot remove the job {name}: no agent listens at {agent.Value.Socket}");
     }
 
-    private async Task<int> RunAsync(string name, string[] command, string? config)
+    private async Task<int> RunAsync(string name, string[] command, string? configPath)
     {
-        var agent = await FindAgentAsync(config).ConfigureAwait(false);
-        var assignments = JobArguments.CountAssignments(command);
-        var program = command[assignments];
+        var agent = await FindAgentAsync(configPath).ConfigureAwait(false);
+        var assignmentCount = JobArguments.CountAssignments(command);
+        var program = command[assignmentCount];
         if (!JobRegistry.IsValidName(name))
         {
-            name = SafeName.Of(name.Length > 0 ? name : Path.GetFileName(program), JobRegistry.MaxNameLength);
+            name = SafeName.Sanitize(name.Length > 0 ? name : Path.GetFileName(program), JobRegistry.MaxNameLength);
             Warn($"a job name must have 1 to {JobRegistry.MaxNameLength} characters and no control characters; using \"{name}\"");
         }
 
-        using var unix = OperatingSystem.IsWindows() ? null : new JobProcess();
-        var isReported = Report(agent, name, 0, null, "");
-        if (!isReported && agent is not null)
+        using var unixProcess = OperatingSystem.IsWindows() ? null : new JobProcess();
+        var isStartReported = TryReport(agent, name, 0, null, "");
+        if (!isStartReported && agent is not null)
         {
             Warn($"runs {name} without reporting it: no agent listens at {agent.Value.Socket}");
         }
 
-        var errors = new JobOutput();
-        var begun = context.Time.GetTimestamp();
+        var stderr = new JobOutput();
+        var startTimestamp = context.Time.GetTimestamp();
         ChildExit exit;
         try
         {
-            exit = unix?.Run(command, assignments, context.Environment, errors)
-                ?? await RunOnWindowsAsync(command, assignments, errors).ConfigureAwait(false);
+            exit = unixProcess?.Run(command, assignmentCount, context.Environment, stderr)
+                ?? await RunOnWindowsAsync(command, assignmentCount, stderr).ConfigureAwait(false);
         }
         catch (Exception e) when (e is Win32Exception or InvalidOperationException)
         {
             Warn($"{program}: {e.Message}");
-            errors.Append(Encoding.UTF8.GetBytes($"{program}: {e.Message}"));
-            exit = new ChildExit(e is Win32Exception { NativeErrorCode: not ChildProcess.NotFound } ? CannotExecute : NotFound, 0);
+            stderr.Append(Encoding.UTF8.GetBytes($"{program}: {e.Message}"));
+            exit = new ChildExit(e is Win32Exception { NativeErrorCode: not ChildProcess.FileNotFoundErrno } ? CannotExecuteExitCode : NotFoundExitCode, 0);
         }
 
-        var durationMs = (long)context.Time.GetElapsedTime(begun).TotalMilliseconds;
-        for (var retry = 0; !Report(agent, name, exit.Code, durationMs, exit.Code == 0 ? "" : errors.LastLine) && isReported; retry++)
+        var durationMs = (long)context.Time.GetElapsedTime(startTimestamp).TotalMilliseconds;
+        for (var retry = 0; !TryReport(agent, name, exit.Code, durationMs, exit.Code == 0 ? "" : stderr.LastLine) && isStartReported; retry++)
         {
             if (retry == MaxReportRetries)
             {
@@ -135,59 +135,61 @@ internal sealed class JobCommand(ProgramContext context)
         return exit.Code;
     }
 
-    private async Task<ChildExit> RunOnWindowsAsync(string[] command, int assignments, JobOutput errors)
+    private async Task<ChildExit> RunOnWindowsAsync(string[] command, int assignmentCount, JobOutput stderr)
     {
-        // Windows sends Ctrl+C to every process of the console, so this one only has to outlive the command.
+        // Windows sends Ctrl+C to every process attached to the console, so this process only needs to outlive the command.
         using var signals = new ProgramSignals(_ => { }, forceExit: _ => { });
-        var start = new ProcessStartInfo(command[assignments], command[(assignments + 1)..]) { RedirectStandardError = true };
-        foreach (var parts in command.Take(assignments).Select(assignment => assignment.Split('=', 2)))
+        var startInfo = new ProcessStartInfo(command[assignmentCount], command[(assignmentCount + 1)..]) { RedirectStandardError = true };
+        foreach (var parts in command.Take(assignmentCount).Select(assignment => assignment.Split('=', 2)))
         {
-            start.Environment[parts[0]] = parts[1];
+            startInfo.Environment[parts[0]] = parts[1];
         }
 
-        using var process = Process.Start(start)!;
-        var copying = CopyErrorsAsync(process.StandardError.BaseStream, errors);
+        using var process = Process.Start(startInfo)!;
+        var copyTask = CopyStandardErrorAsync(process.StandardError.BaseStream, stderr);
         await process.WaitForExitAsync().ConfigureAwait(false);
 
         // Background processes may keep the pipe open.
-        await Task.WhenAny(copying, Task.Delay(DrainTimeout, context.Time)).ConfigureAwait(false);
+        await Task.WhenAny(copyTask, Task.Delay(DrainTimeout, context.Time)).ConfigureAwait(false);
         return new ChildExit(process.ExitCode, 0);
     }
 
-    private static async Task CopyErrorsAsync(Stream source, JobOutput errors)
+    private static async Task CopyStandardErrorAsync(Stream source, JobOutput stderr)
     {
-        await using var own = Console.OpenStandardError();
+        await using var standardError = Console.OpenStandardError();
         var buffer = new byte[4096];
         while (await source.ReadAsync(buffer).ConfigureAwait(false) is > 0 and var length)
         {
-            errors.Append(buffer.AsSpan(0, length));
+            stderr.Append(buffer.AsSpan(0, length));
             try
             {
-                await own.WriteAsync(buffer.AsMemory(0, length)).ConfigureAwait(false);
+                await standardError.WriteAsync(buffer.AsMemory(0, length)).ConfigureAwait(false);
             }
             catch (IOException)
             {
-                // A full disk. The pipe must still be drained, or the command blocks.
+                // The disk may be full. Keep draining the pipe, or the command will block.
             }
         }
     }
 
 #pragma warning disable CA1031 // No failure of the monitor may keep the command from running or change its exit code.
-    /// <summary>Null if reporting is turned off. Leaves out more of the settings with each attempt that fails.</summary>
-    private async Task<(JobReports Reports, string Socket)?> FindAgentAsync(string? config)
+    /// <summary>
+    /// Locates the local agent, or returns null if reporting is disabled. Each failed attempt is retried with fewer settings.
+    /// </summary>
+    private async Task<(JobReportSocket Reports, string Socket)?> FindAgentAsync(string? configPath)
     {
-        var all = new Dictionary<string, string>(context.Environment);
-        if (config is not null)
+        var variables = new Dictionary<string, string>(context.Environment);
+        if (configPath is not null)
         {
-            all[ConfigVariable] = config;
+            variables[ConfigVariable] = configPath;
         }
 
-        string[][] attempts = [[.. all.Keys], [ConfigVariable, SocketVariable], [SocketVariable], []];
+        string[][] attempts = [[.. variables.Keys], [ConfigVariable, SocketVariable], [SocketVariable], []];
         foreach (var (attempt, names) in attempts.Index())
         {
             try
             {
-                var environment = all.Where(v => names.Contains(v.Key) || !v.Key.StartsWith("MONITOR_", StringComparison.Ordinal));
+                var environment = variables.Where(v => names.Contains(v.Key) || !v.Key.StartsWith("MONITOR_", StringComparison.Ordinal));
                 return await Task.Run(() => Connect(SettingsLoader.Load(environment.ToDictionary(), HoconObject.Empty)))
                     .WaitAsync(ConfigTimeout, context.Time)
                     .ConfigureAwait(false);
@@ -203,16 +205,16 @@ internal sealed class JobCommand(ProgramContext context)
 
         return null;
 
-        (JobReports, string)? Connect(MonitorSettings settings) => settings.OptionalText(JobReports.PlaceKey) is { } socket
-            ? (new JobReports(AgentCommand.ThisMachine(settings, context.Time).Programs, socket), socket)
+        (JobReportSocket, string)? Connect(MonitorSettings settings) => settings.GetOptionalString(JobReportSocket.SocketPathKey) is { } socket
+            ? (new JobReportSocket(AgentCommand.CreateLocalMachine(settings, context.Time).Programs, socket), socket)
             : null;
     }
 
-    private bool Report((JobReports Reports, string Socket)? agent, string name, int exitCode, long? durationMs, string output)
+    private bool TryReport((JobReportSocket Reports, string Socket)? agent, string name, int exitCode, long? durationMs, string output)
     {
         try
         {
-            return agent?.Reports.Report(name, exitCode, durationMs, output) ?? false;
+            return agent?.Reports.TrySendReport(name, exitCode, durationMs, output) ?? false;
         }
         catch (Exception e)
         {
@@ -222,18 +224,18 @@ internal sealed class JobCommand(ProgramContext context)
     }
 #pragma warning restore CA1031
 
-    private void Warn(string text)
+    private void Warn(string message)
     {
         try
         {
             if (OperatingSystem.IsWindows() || JobProcess.HasStandardError)
             {
-                context.Complain(text);
+                context.WriteError(message);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Standard error is on a full disk or is read-only, so there is nowhere to report this.
+            // Standard error is read-only or on a full disk, so the warning cannot be written.
         }
     }
 }

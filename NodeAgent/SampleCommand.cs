@@ -4,70 +4,70 @@ using ClusterMonitor.NodeAgent.Collectors.Own;
 
 namespace ClusterMonitor.NodeAgent;
 
-/// <summary><c>NodeAgent sample</c>: what this machine would report, without a seed.</summary>
+/// <summary>Implements <c>NodeAgent sample</c>, which prints the node's metrics without connecting to a seed.</summary>
 internal static class SampleCommand
 {
-    /// <summary>Samples once a second, and writes each as a table or as one line of JSON.</summary>
-    /// <param name="sources">This machine's collectors, owned from now on.</param>
-    public static async Task Run(ProgramContext context, IReadOnlyList<ICollector> sources, int count, bool json, CancellationToken stop)
+    /// <summary>Collects one sample per second and writes each as a table or a line of JSON.</summary>
+    /// <param name="sources">The collectors. This method takes ownership and disposes them.</param>
+    public static async Task RunAsync(ProgramContext context, IReadOnlyList<ICollector> sources, int count, bool json, CancellationToken cancellationToken)
     {
-        using var collectors = new CollectorSet(sources, context.Time, context.Complain);
-        var loading = Task.WhenAll(sources.OfType<CustomMetricsCollector>().Select(own => own.LoadAsync()));
-        await loading.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var collectors = new CollectorSet(sources, context.Time, context.WriteError);
+        var loadTask = Task.WhenAll(sources.OfType<CustomMetricsCollector>().Select(collector => collector.LoadAsync()));
+        await loadTask.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        // Shares and rates need two looks; the first is not shown.
-        var before = collectors.Collect();
-        for (var n = 0; n < count && !stop.IsCancellationRequested; n++)
+        // Utilization and rates need two readings, so the first one is not printed.
+        var previous = collectors.Collect();
+        for (var n = 0; n < count && !cancellationToken.IsCancellationRequested; n++)
         {
             var timestamp = context.Time.GetTimestamp();
-            await Task.Delay(TimeSpan.FromSeconds(1), context.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (stop.IsCancellationRequested)
+            await Task.Delay(TimeSpan.FromSeconds(1), context.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (cancellationToken.IsCancellationRequested)
             {
                 return;
             }
 
-            var now = collectors.Collect();
+            var current = collectors.Collect();
             var time = context.Time.GetUtcNow();
-            var seconds = context.Time.GetElapsedTime(timestamp).TotalSeconds;
-            await context.Out.WriteAsync(json ? Json(time, now) + "\n" : Table(time, before, now, seconds)).ConfigureAwait(false);
+            var elapsedSeconds = context.Time.GetElapsedTime(timestamp).TotalSeconds;
+            await context.Out.WriteAsync(json ? FormatJson(time, current) + "\n" : FormatTable(time, previous, current, elapsedSeconds)).ConfigureAwait(false);
             await context.Out.FlushAsync(CancellationToken.None).ConfigureAwait(false);
-            before = now;
+            previous = current;
         }
     }
 
-    /// <summary>One line per metric: name, attributes, value with its unit; of counters the total and the rate.</summary>
-    public static string Table(DateTimeOffset time, in CollectedValues before, in CollectedValues now, double seconds)
+    /// <summary>Formats one line per metric with its name, attributes, value and unit. Counters also include their rate.</summary>
+    public static string FormatTable(DateTimeOffset time, in CollectedValues previous, in CollectedValues current, double elapsedSeconds)
     {
         var text = new StringBuilder();
-        var columns = MetricColumns(now.Schema);
-        Line($"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}  {columns.Count} metrics, schema {now.Schema.Hash:x16}");
+        var columns = GetMetricColumns(current.Schema);
+        AppendLine($"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}  {columns.Count} metrics, schema {current.Schema.Hash:x16}");
         foreach (var c in columns)
         {
-            var metric = now.Schema.Descriptors[c];
+            var metric = current.Schema.Descriptors[c];
             var attributes = string.Join(" ", metric.Attributes.Select(a => $"{a.Key}={a.Value}"));
-            var rate = metric.Kind == MetricKind.Counter ? Rate(c, before, now, seconds) : "";
-            Line($"  {metric.Name,-34} {attributes,-52} {Value(metric, now.Values[c]),20} {metric.Unit,-12}{rate}");
+            var rate = metric.Kind == MetricKind.Counter ? FormatRate(c, previous, current, elapsedSeconds) : "";
+            AppendLine($"  {metric.Name,-34} {attributes,-52} {FormatValue(metric, current.Values[c]),20} {metric.Unit,-12}{rate}");
         }
 
-        foreach (var p in now.Processes)
+        foreach (var p in current.Processes)
         {
             var cpu = p.CpuPermyriad / 100.0;
             var mebibytes = p.ResidentBytes / 1048576.0;
-            Line($"  process {p.Pid,8} {p.Name,-16} cpu {cpu,7:F2} %  resident {mebibytes,9:F1} MiB  threads {p.Threads}");
+            AppendLine($"  process {p.Pid,8} {p.Name,-16} cpu {cpu,7:F2} %  resident {mebibytes,9:F1} MiB  threads {p.Threads}");
         }
 
         return text.ToString();
 
-        void Line(FormattableString line) => text.Append(line.ToString(CultureInfo.InvariantCulture).TrimEnd()).Append('\n');
+        void AppendLine(FormattableString line) => text.Append(line.ToString(CultureInfo.InvariantCulture).TrimEnd()).Append('\n');
     }
 
-    /// <summary>One JSON object on one line; values that were not measured are null.</summary>
-    public static string Json(DateTimeOffset time, in CollectedValues now)
+    /// <summary>Formats a sample as a single-line JSON object. Missing values are written as null.</summary>
+    public static string FormatJson(DateTimeOffset time, in CollectedValues current)
     {
-        var values = now.Values;
-        var descriptors = now.Schema.Descriptors;
-        var metrics = MetricColumns(now.Schema).Select(column => MetricJson(descriptors[column], values[column]));
-        var processes = now.Processes.Select(p => (JsonNode)new JsonObject
+        var values = current.Values;
+        var descriptors = current.Schema.Descriptors;
+        var metrics = GetMetricColumns(current.Schema).Select(column => CreateMetricJson(descriptors[column], values[column]));
+        var processes = current.Processes.Select(p => (JsonNode)new JsonObject
         {
             ["pid"] = p.Pid,
             ["name"] = p.Name,
@@ -83,15 +83,15 @@ internal static class SampleCommand
         }.ToJsonString();
     }
 
-    private static string Value(MetricDescriptor metric, long value) =>
+    private static string FormatValue(MetricDescriptor metric, long value) =>
         value == MetricValue.Missing
             ? "-"
             : metric.ToDouble(value).ToString($"F{Math.Max(0, -metric.Scale)}", CultureInfo.InvariantCulture);
 
-    private static List<int> MetricColumns(MetricSchema schema) =>
+    private static List<int> GetMetricColumns(MetricSchema schema) =>
         [.. Enumerable.Range(0, schema.Count).Where(c => !schema.Rates.IsRate(c))];
 
-    private static JsonNode MetricJson(MetricDescriptor metric, long value) => new JsonObject
+    private static JsonNode CreateMetricJson(MetricDescriptor metric, long value) => new JsonObject
     {
         ["name"] = metric.Name,
         ["attributes"] = new JsonObject(metric.Attributes.Select(a => KeyValuePair.Create(a.Key, (JsonNode?)a.Value))),
@@ -100,14 +100,14 @@ internal static class SampleCommand
         ["value"] = value == MetricValue.Missing ? null : metric.ToDouble(value),
     };
 
-    private static string Rate(int column, in CollectedValues before, in CollectedValues now, double seconds)
+    private static string FormatRate(int column, in CollectedValues previous, in CollectedValues current, double elapsedSeconds)
     {
-        var metric = now.Schema.Descriptors[column];
-        var value = now.Values[column];
-        var earlier = before.Schema.IndexOf(metric) is >= 0 and var index ? before.Values[index] : MetricValue.Missing;
-        var rate = now.Schema.Rates.Of(column) is >= 0 and var held ? now.Schema.Descriptors[held].ToDouble(now.Values[held])
-            : earlier == MetricValue.Missing || value < earlier || seconds <= 0 ? double.NaN
-            : metric.ToDouble(value - earlier) / seconds;
+        var metric = current.Schema.Descriptors[column];
+        var value = current.Values[column];
+        var previousValue = previous.Schema.IndexOf(metric) is >= 0 and var index ? previous.Values[index] : MetricValue.Missing;
+        var rate = current.Schema.Rates.Of(column) is >= 0 and var rateColumn ? current.Schema.Descriptors[rateColumn].ToDouble(current.Values[rateColumn])
+            : previousValue == MetricValue.Missing || value < previousValue || elapsedSeconds <= 0 ? double.NaN
+            : metric.ToDouble(value - previousValue) / elapsedSeconds;
         return double.IsNaN(rate) ? "" : string.Create(CultureInfo.InvariantCulture, $"{rate,16:F2} /s");
     }
 }

@@ -4,8 +4,8 @@ using System.ServiceProcess;
 namespace ClusterMonitor.NodeAgent;
 
 /// <summary>
-/// The agent's command on Windows. Administrators work on the machine's agent, others on one of their own; and what an administrator joins
-/// is run by the service, where there is one. On Linux packaging/command.sh does so.
+/// The entry point on Windows. Administrators use the system-wide agent, and other users get a per-user agent. After an administrator joins
+/// a cluster, the Windows service runs the agent if it is installed. On Linux, packaging/command.sh provides the same behavior.
 /// </summary>
 [SupportedOSPlatform("windows")]
 internal static class WindowsProgram
@@ -14,118 +14,120 @@ internal static class WindowsProgram
     {
         try
         {
-            return await RunInPlaceAsync(context, args).ConfigureAwait(false);
+            return await RunCoreAsync(context, args).ConfigureAwait(false);
         }
         catch (UserError e)
         {
-            context.Complain(e.Message);
+            context.WriteError(e.Message);
             return e.ExitCode;
         }
     }
 
-    /// <summary>Whether this is <c>join SEED …</c> for the machine's agent.</summary>
-    internal static bool StartsService(string[] args) =>
+    /// <summary>Determines whether the arguments are a <c>join</c> command for the system-wide agent.</summary>
+    internal static bool ShouldStartService(string[] args) =>
         args is ["join", [not '-', ..], ..]
         && !args.Any(a => a.Split('=')[0] is "--no-run" or "--data" or "--config" or "--help" or "-h" or "-?");
 
-    private static async Task<int> RunInPlaceAsync(ProgramContext context, string[] args)
+    private static async Task<int> RunCoreAsync(ProgramContext context, string[] args)
     {
         var isService = args is ["--service", ..];
-        var isMachines = isService || WindowsRights.IsAdministrator;
-        var folder = Path.Combine(
-            Environment.GetFolderPath(isMachines
+        var isSystemWide = isService || WindowsPermissions.IsAdministrator;
+        var dataDirectory = Path.Combine(
+            Environment.GetFolderPath(isSystemWide
                 ? Environment.SpecialFolder.CommonApplicationData
                 : Environment.SpecialFolder.LocalApplicationData),
             "ClusterMonitor");
-        if (isMachines)
+        if (isSystemWide)
         {
             try
             {
-                WindowsRights.CheckOwner(folder);
+                WindowsPermissions.EnsureTrustedOwner(dataDirectory);
             }
             catch (UserError e) when (args is ["job", ..])
             {
-                // A job's command always runs, but without the settings of an untrusted folder.
-                context.Complain(e.Message);
+                // A job's command must always run, so continue without the settings from the untrusted directory.
+                context.WriteError(e.Message);
                 return await AgentCommand.Build(context).RunAsync(args).ConfigureAwait(false);
             }
         }
 
-        context = context with { Environment = WithPlaces(context.Environment, folder) };
+        context = context with { Environment = AddDefaultPaths(context.Environment, dataDirectory) };
         if (isService)
         {
-            return AgentService.Run(context, folder, args[1..]);
+            return AgentService.Run(context, dataDirectory, args[1..]);
         }
 
-        if (!isMachines || !StartsService(args) || !AgentService.IsInstalled())
+        if (!isSystemWide || !ShouldStartService(args) || !AgentService.IsInstalled())
         {
             return await AgentCommand.Build(context).RunAsync(args).ConfigureAwait(false);
         }
 
-        var code = await AgentCommand.Build(context).RunAsync([.. args, "--no-run"]).ConfigureAwait(false);
-        if (code != ExitCodes.Done)
+        var exitCode = await AgentCommand.Build(context).RunAsync([.. args, "--no-run"]).ConfigureAwait(false);
+        if (exitCode != ExitCodes.Success)
         {
-            return code;
+            return exitCode;
         }
 
-        var problem = AgentService.Restart();
-        context.Complain(problem is null
-            ? $"the service {AgentService.Name} runs, now and after each start of Windows; its log is in {folder}"
-            : $"the service {AgentService.Name} does not start: {problem}; see the log in {folder}");
-        return problem is null ? ExitCodes.Done : ExitCodes.Failed;
+        var error = AgentService.Restart();
+        context.WriteError(error is null
+            ? $"the service {AgentService.Name} runs, now and after each start of Windows; its log is in {dataDirectory}"
+            : $"the service {AgentService.Name} does not start: {error}; see the log in {dataDirectory}");
+        return error is null ? ExitCodes.Success : ExitCodes.Failure;
     }
 
-    /// <summary>The data folder, and the settings in it if there are any; variables that are set go over that.</summary>
-    private static Dictionary<string, string> WithPlaces(IReadOnlyDictionary<string, string> environment, string folder)
+    /// <summary>
+    /// Adds defaults for the data directory and, if it exists, the configuration file. Existing environment variables take precedence.
+    /// </summary>
+    private static Dictionary<string, string> AddDefaultPaths(IReadOnlyDictionary<string, string> environment, string dataDirectory)
     {
-        var settings = Path.Combine(folder, "agent.conf");
-        var all = new Dictionary<string, string>(environment, StringComparer.OrdinalIgnoreCase);
-        all.TryAdd("MONITOR_DATA", folder);
-        if (File.Exists(settings))
+        var configPath = Path.Combine(dataDirectory, "agent.conf");
+        var variables = new Dictionary<string, string>(environment, StringComparer.OrdinalIgnoreCase);
+        variables.TryAdd("MONITOR_DATA", dataDirectory);
+        if (File.Exists(configPath))
         {
-            all.TryAdd("MONITOR_CONFIG", settings);
+            variables.TryAdd("MONITOR_CONFIG", configPath);
         }
 
-        return all;
+        return variables;
     }
 }
 
-/// <summary>The agent as a service of Windows.</summary>
+/// <summary>Hosts the agent as a Windows service.</summary>
 [SupportedOSPlatform("windows")]
 internal sealed class AgentService : ServiceBase
 {
     public const string Name = "ClusterMonitorAgent";
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_serviceTimeout = TimeSpan.FromSeconds(20);
 
-    // At shutdown Windows ends services after WaitToKillServiceTimeout, which is 5 s by default.
+    // During shutdown, Windows terminates services after WaitToKillServiceTimeout, which defaults to 5 seconds.
     private static readonly TimeSpan s_shutdownTimeout = TimeSpan.FromSeconds(4);
 
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stopSource = new();
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ProgramContext _context;
     private readonly string[] _args;
-    private Task<int> _running = Task.FromResult(ExitCodes.Done);
+    private Task<int> _runTask = Task.FromResult(ExitCodes.Success);
 
     private AgentService(ProgramContext context, string[] args)
     {
-        _context = context with { Stop = _stop.Token, Ready = _ready.SetResult };
+        _context = context with { StopToken = _stopSource.Token, OnReady = _ready.SetResult };
         _args = args;
         ServiceName = Name;
         CanShutdown = true;
         AutoLog = false;
     }
 
-    /// <summary>Runs until the service is stopped. A service has no console: the program's messages and its log go into a file.</summary>
-    public static int Run(ProgramContext context, string folder, string[] args)
+    /// <summary>Runs until the service is stopped. Services have no console, so all messages are written to a log file.</summary>
+    public static int Run(ProgramContext context, string dataDirectory, string[] args)
     {
-        FileModes.CreateFolder(folder, FileModes.GroupFolder);
-        using var log = new RotatingFile(Path.Combine(folder, "agent.log"), size: 10 << 20, kept: 5);
+        FileModes.CreateFolder(dataDirectory, FileModes.GroupFolder);
+        using var log = new RotatingFile(Path.Combine(dataDirectory, "agent.log"), maxSize: 10 << 20, maxBackups: 5);
         using var service = new AgentService(context with { Error = log }, args);
         try
         {
             Run(service);
-            return ExitCodes.Done;
+            return ExitCodes.Success;
         }
         catch (UsageError)
         {
@@ -135,8 +137,8 @@ internal sealed class AgentService : ServiceBase
 
     public static bool IsInstalled() => Array.Exists(ServiceController.GetServices(), s => s.ServiceName == Name);
 
-    /// <summary>Starts the service, or starts it again: it has joined meanwhile.</summary>
-    /// <returns>The reason why it does not run; null: it does.</returns>
+    /// <summary>Starts or restarts the service so that it picks up a completed join.</summary>
+    /// <returns>An error message, or null if the service is running.</returns>
     public static string? Restart()
     {
         using var service = new ServiceController(Name);
@@ -145,11 +147,11 @@ internal sealed class AgentService : ServiceBase
             if (service.Status != ServiceControllerStatus.Stopped)
             {
                 service.Stop();
-                service.WaitForStatus(ServiceControllerStatus.Stopped, s_patience);
+                service.WaitForStatus(ServiceControllerStatus.Stopped, s_serviceTimeout);
             }
 
             service.Start();
-            service.WaitForStatus(ServiceControllerStatus.Running, s_patience);
+            service.WaitForStatus(ServiceControllerStatus.Running, s_serviceTimeout);
             return null;
         }
         catch (Exception e) when (e is InvalidOperationException or System.ServiceProcess.TimeoutException)
@@ -159,24 +161,25 @@ internal sealed class AgentService : ServiceBase
     }
 
     /// <summary>
-    /// Windows starts a service again that ends without a word. One that has not joined, or whose settings are wrong, says that it stops.
+    /// Starts the agent. Windows restarts a service that exits unexpectedly, so a missing join or invalid settings are reported as a
+    /// startup failure instead.
     /// </summary>
     protected override void OnStart(string[] args)
     {
-        RequestAdditionalTime(s_patience);
-        _running = Task.Run(() => AgentCommand.Build(_context).RunAsync(_args));
-        if (Task.WaitAny(_ready.Task, _running) == 1 && _running.Result == ExitCodes.Usage)
+        RequestAdditionalTime(s_serviceTimeout);
+        _runTask = Task.Run(() => AgentCommand.Build(_context).RunAsync(_args));
+        if (Task.WaitAny(_ready.Task, _runTask) == 1 && _runTask.Result == ExitCodes.Usage)
         {
             ExitCode = ExitCodes.Usage;
             throw new UsageError("its log has the reason");
         }
 
-        _ = _running.ContinueWith(
-            ended =>
+        _ = _runTask.ContinueWith(
+            task =>
             {
-                if (!_stop.IsCancellationRequested)
+                if (!_stopSource.IsCancellationRequested)
                 {
-                    Environment.Exit(ended.Result);
+                    Environment.Exit(task.Result);
                 }
             },
             TaskScheduler.Default);
@@ -184,21 +187,21 @@ internal sealed class AgentService : ServiceBase
 
     protected override void OnStop()
     {
-        RequestAdditionalTime(s_patience);
-        _stop.Cancel();
-        _running.Wait(s_patience);
+        RequestAdditionalTime(s_serviceTimeout);
+        _stopSource.Cancel();
+        _runTask.Wait(s_serviceTimeout);
     }
 
-    // The service is still in the state "running" here, in which RequestAdditionalTime throws.
+    // RequestAdditionalTime would throw here because the service is still in the Running state.
     protected override void OnShutdown()
     {
-        _stop.Cancel();
-        _running.Wait(s_shutdownTimeout);
+        _stopSource.Cancel();
+        _runTask.Wait(s_shutdownTimeout);
     }
 
     protected override void Dispose(bool disposing)
     {
-        _stop.Dispose();
+        _stopSource.Dispose();
         base.Dispose(disposing);
     }
 }

@@ -9,39 +9,39 @@ namespace ClusterMonitor.Seed;
 
 internal static class AlertsModule
 {
-    /// <summary>Starts both. Messages that one missed before the other was there are repeated.</summary>
-    /// <param name="isAlone">No other seed may speak to people now.</param>
+    /// <summary>Starts the notification sender and the alerts actor. Messages missed because of the startup order are resent.</summary>
+    /// <param name="isSoleNotifier">True if no other seed can send notifications concurrently.</param>
     public static IActorRef Start(
-        IActorRefFactory place,
+        IActorRefFactory actorFactory,
         SeedOptions options,
         ulong incarnation,
         INodeHistory history,
         IActorRef fleet,
-        SeedActorRefs later,
+        SeedActorRefs actorRefs,
         JournalHealth journal,
-        bool isAlone)
+        bool isSoleNotifier)
     {
-        var channels = new ChannelDependencies(options.Time, options.Variable).With(options.Settings);
+        var channels = new ChannelDependencies(options.Time, options.GetEnvironmentVariable).WithSettings(options.Settings);
         var queue = new NotificationQueue(RetryPolicy.Default);
-        var needs = new NotificationSenderDependencies(later.Alerts, channels, new Random(options.Dice.Next()));
-        var pages = place.ActorOf(Props.Create(() => new NotificationSender(queue, needs)), SeedPaths.Notifications);
+        var senderDependencies = new NotificationSenderDependencies(actorRefs.Alerts, channels, new Random(options.Random.Next()));
+        var notificationSender = actorFactory.ActorOf(Props.Create(() => new NotificationSender(queue, senderDependencies)), SeedPaths.Notifications);
 
-        var file = new RulesFile(options.RulesFile, options.Variable, channels);
-        var alerts = new AlertDependencies(
-            later.Membership, later.Nodes, fleet, pages, history, file, options.DiskUsed, options.Time)
+        var rulesFile = new RulesFile(options.RulesFile, options.GetEnvironmentVariable, channels);
+        var alertDependencies = new AlertDependencies(
+            actorRefs.Membership, actorRefs.Nodes, fleet, notificationSender, history, rulesFile, options.GetDiskUsage, options.Time)
         {
-            Peers = later.Peers,
+            Peers = actorRefs.Peers,
             Journal = journal,
-            Checks = later.Checks,
-            Reports = later.Reports,
-            Actions = later.Door,
+            Checks = actorRefs.Checks,
+            Reports = actorRefs.Reports,
+            Actions = actorRefs.RequestRouter,
         };
         var settings = new AlertSettings(incarnation)
         {
-            MayBeSecond = !isAlone && options.Seeds.Now.Seeds.Any(s => s.Name != options.Name),
-            Pages = AlertSettings.PagesOf(options.Settings),
+            RequiresLeaderElection = !isSoleNotifier && options.Seeds.Current.Seeds.Any(s => s.Name != options.Name),
+            ExternalUrl = AlertSettings.GetExternalUrl(options.Settings),
         };
-        var unwritten = new PendingEvents(settings.Pace.MostUnwritten);
-        return place.ActorOf(Props.Create(() => new AlertsActor(settings, alerts, unwritten)), SeedPaths.Alerts);
+        var pendingEvents = new PendingEvents(settings.Persistence.MaxPendingEvents);
+        return actorFactory.ActorOf(Props.Create(() => new AlertsActor(settings, alertDependencies, pendingEvents)), SeedPaths.Alerts);
     }
 }

@@ -4,60 +4,62 @@ using System.IO.Pipes;
 namespace ClusterMonitor.Seed;
 
 /// <summary>
-/// The dashboard of a seed that was started on a terminal. It runs in its own process, so that trouble with the terminal never harms the
-/// seed. <see cref="SeedsDashboard"/> is the other side.
+/// Runs the dashboard of an interactive seed in a child process, so that terminal failures cannot affect the seed.
+/// <see cref="EmbeddedDashboard"/> implements the child side.
 /// </summary>
-/// <remarks>It receives the seed's address when the seed listens. Before the seed is stopped it sends a line with the viewer's name, and a
-/// line with the question to ask comes back.</remarks>
+/// <remarks>
+/// The child receives the seed address once the seed is listening. Before stopping the seed, the child sends the viewer name and receives
+/// the confirmation prompt, each as one line.
+/// </remarks>
 internal sealed class DashboardProcess : IDisposable
 {
-    public const string Variable = "CLUSTERMONITOR_DASHBOARD_PIPES";
+    public const string PipesEnvironmentVariable = "CLUSTERMONITOR_DASHBOARD_PIPES";
 
-    private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly AnonymousPipeServerStream _answers = new(PipeDirection.Out, HandleInheritability.Inheritable);
-    private readonly AnonymousPipeServerStream _questions = new(PipeDirection.In, HandleInheritability.Inheritable);
+    private readonly AnonymousPipeServerStream _responsePipe = new(PipeDirection.Out, HandleInheritability.Inheritable);
+    private readonly AnonymousPipeServerStream _requestPipe = new(PipeDirection.In, HandleInheritability.Inheritable);
     private readonly Process _process;
     private readonly StreamWriter _writer;
 
-    /// <summary>Starts it at once, in parallel with the seed: it draws when <see cref="ShowAsync"/> gives it the address.</summary>
+    /// <summary>Starts the process in parallel with the seed. Rendering begins when <see cref="ShowAsync"/> sends the address.</summary>
     public DashboardProcess(MonitorSettings settings)
     {
-        _process = Process.Start(Command(settings, $"{_answers.GetClientHandleAsString()},{_questions.GetClientHandleAsString()}"))!;
-        _answers.DisposeLocalCopyOfClientHandle();
-        _questions.DisposeLocalCopyOfClientHandle();
-        _writer = new StreamWriter(_answers) { AutoFlush = true };
+        _process = Process.Start(CreateStartInfo(settings, $"{_responsePipe.GetClientHandleAsString()},{_requestPipe.GetClientHandleAsString()}"))!;
+        _responsePipe.DisposeLocalCopyOfClientHandle();
+        _requestPipe.DisposeLocalCopyOfClientHandle();
+        _writer = new StreamWriter(_responsePipe) { AutoFlush = true };
     }
 
-    /// <summary>Draws this seed until the person quits, or the terminal goes away.</summary>
-    /// <param name="question">What to ask somebody of this name before the seed is stopped; null: nothing.</param>
-    /// <returns>True if the person wants the seed to stop.</returns>
-    public async Task<bool> ShowAsync(HostPort seed, Func<string, Task<string?>> question)
+    /// <summary>Shows the dashboard until the user quits or the terminal is closed.</summary>
+    /// <param name="getQuitPrompt">Returns the confirmation prompt for the given user, or null if no confirmation is needed.</param>
+    /// <returns>True if the user requested that the seed stop.</returns>
+    public async Task<bool> ShowAsync(HostPort seed, Func<string, Task<string?>> getQuitPrompt)
     {
         try
         {
             await _writer.WriteLineAsync(seed.ToString()).ConfigureAwait(false);
-            using var reader = new StreamReader(_questions);
-            while (await reader.ReadLineAsync().ConfigureAwait(false) is { } who)
+            using var reader = new StreamReader(_requestPipe);
+            while (await reader.ReadLineAsync().ConfigureAwait(false) is { } userName)
             {
-                await _writer.WriteLineAsync(await question(who).ConfigureAwait(false) ?? "").ConfigureAwait(false);
+                await _writer.WriteLineAsync(await getQuitPrompt(userName).ConfigureAwait(false) ?? "").ConfigureAwait(false);
             }
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException)
         {
-            // It has ended, or is to end.
+            // The dashboard process has exited or is being stopped.
         }
 
         await _process.WaitForExitAsync().ConfigureAwait(false);
-        return _process.ExitCode == ExitCodes.Done;
+        return _process.ExitCode == ExitCodes.Success;
     }
 
-    /// <summary>Ends it, and waits until the terminal is in order.</summary>
-    public void End()
+    /// <summary>Stops the process and waits for it to restore the terminal.</summary>
+    public void Stop()
     {
-        // The end of this pipe tells the dashboard that the seed has ended, however that happened.
-        _answers.Dispose();
-        if (!_process.WaitForExit(Farewell))
+        // The dashboard exits when this pipe closes, which also covers a seed crash.
+        _responsePipe.Dispose();
+        if (!_process.WaitForExit(ExitTimeout))
         {
             _process.Kill();
         }
@@ -65,27 +67,27 @@ internal sealed class DashboardProcess : IDisposable
 
     public void Dispose()
     {
-        End();
-        _questions.Dispose();
+        Stop();
+        _requestPipe.Dispose();
         _process.Dispose();
     }
 
-    /// <summary>This program once more, with the settings that count for a dashboard.</summary>
-    private static ProcessStartInfo Command(MonitorSettings settings, string pipes)
+    /// <summary>Creates the start info that relaunches the current executable with the settings required by the dashboard.</summary>
+    private static ProcessStartInfo CreateStartInfo(MonitorSettings settings, string pipes)
     {
-        var start = new ProcessStartInfo(Environment.ProcessPath!);
-        if (Path.GetFileNameWithoutExtension(start.FileName) == "dotnet")
+        var startInfo = new ProcessStartInfo(Environment.ProcessPath!);
+        if (Path.GetFileNameWithoutExtension(startInfo.FileName) == "dotnet")
         {
-            start.ArgumentList.Add(Environment.GetCommandLineArgs()[0]);
+            startInfo.ArgumentList.Add(Environment.GetCommandLineArgs()[0]);
         }
 
-        start.Environment[Variable] = pipes;
-        start.Environment["MONITOR_DATA"] = Path.GetFullPath(settings.Text("monitor.data"));
-        if (settings.Text(SettingsLoader.ConfigKey) is { Length: > 0 } file)
+        startInfo.Environment[PipesEnvironmentVariable] = pipes;
+        startInfo.Environment["MONITOR_DATA"] = Path.GetFullPath(settings.GetString("monitor.data"));
+        if (settings.GetString(SettingsLoader.ConfigKey) is { Length: > 0 } file)
         {
-            start.Environment["MONITOR_CONFIG"] = file;
+            startInfo.Environment["MONITOR_CONFIG"] = file;
         }
 
-        return start;
+        return startInfo;
     }
 }

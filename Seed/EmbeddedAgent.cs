@@ -3,49 +3,48 @@ using ClusterMonitor.Seed.Trust;
 
 namespace ClusterMonitor.Seed;
 
-/// <summary>The agent of the seed's own machine: in the seed's own actor system, and with other seeds like any agent.</summary>
+/// <summary>
+/// The agent that monitors the seed's host. It runs in the seed's actor system and connects to other seeds as a regular agent.
+/// </summary>
 internal sealed class EmbeddedAgent(SeedOptions options, AgentOptions agent, AgentIdentity identity, AgentState state) : IDisposable
 {
-    /// <exception cref="UserError">An agent of this name runs on this data folder already.</exception>
-    public static EmbeddedAgent Prepare(SeedOptions options, ProgramLog log)
+    /// <exception cref="UserError">An agent with the same name is already running with this data directory.</exception>
+    public static EmbeddedAgent Create(SeedOptions options, ProgramLog log)
     {
-        var labels = AgentOptions.LabelsOf(options.Settings);
+        var labels = AgentOptions.GetLabels(options.Settings);
         var agent = new AgentOptions([], options.Name, labels, options.Folder, options.Settings);
-        var identity = AgentIdentity.Open(options.Folder, options.Name, options.Dice);
+        var identity = AgentIdentity.Open(options.Folder, options.Name, options.Random);
         return new EmbeddedAgent(
-            options, agent, identity, AgentCommand.NewState(agent, identity, options.Time, text => log.Info("agent", text)));
+            options, agent, identity, AgentCommand.CreateState(agent, identity, options.Time, text => log.Info("agent", text)));
     }
 
-    /// <summary>Samples before there is an actor system: a large journal takes its time to read.</summary>
-    public Task SampleDuring(Task start) => state.SampleDuring(start, options.Time);
+    /// <summary>Collects samples while the actor system starts, because replaying a large journal can be slow.</summary>
+    public Task SampleWhileWaitingAsync(Task startupTask) => state.SampleWhileWaitingAsync(startupTask, options.Time);
 
     public void Start(ActorSystem system)
     {
         var address = Cluster.Get(system).SelfAddress.ToString();
-        var dice = new Random(options.Dice.Next());
-        AgentActors.Start(system, state, new UplinkSettings([AgentActors.LocalRegistry], address), options.Time, dice, _ => { });
+        var random = new Random(options.Random.Next());
+        AgentActors.Start(system, state, new UplinkSettings([AgentActors.LocalRegistryPath], address), options.Time, random, _ => { });
     }
 
-    /// <summary>
-    /// Reports to the other seeds too, as soon as there are any, until it is asked to leave. It learns of them from the seed, as every
-    /// agent does.
-    /// </summary>
-    public async Task ReportElsewhereAsync(SeedTrust trust, ProgramLog log, CancellationToken leave)
+    /// <summary>Waits until the local seed announces peer seeds, then reports to those peers until canceled.</summary>
+    public async Task ReportToPeerSeedsAsync(SeedTrust trust, ProgramLog log, CancellationToken cancellationToken)
     {
         try
         {
-            while (state.Seeds.Now.Seeds.IsEmpty)
+            while (state.Seeds.Current.Seeds.IsEmpty)
             {
-                await state.Seeds.Changed.WaitAsync(leave).ConfigureAwait(false);
+                await state.Seeds.Changed.WaitAsync(cancellationToken).ConfigureAwait(false);
             }
 
-            await trust.CertifyAgentAsync(identity.Name, identity.NodeId, leave).ConfigureAwait(false);
-            var around = new AgentEnvironment(options.Time, new Random(options.Dice.Next()), log) { Own = options.Name };
-            await new AgentHost(agent, state, around).RunAsync(leave).ConfigureAwait(false);
+            await trust.EnsureAgentCertificateAsync(identity.Name, identity.NodeId, cancellationToken).ConfigureAwait(false);
+            var environment = new AgentEnvironment(options.Time, new Random(options.Random.Next()), log) { LocalSeedName = options.Name };
+            await new AgentHost(agent, state, environment).RunAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (leave.IsCancellationRequested)
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // The seed stops before there was another one.
+            // The seed stopped before any peer was discovered.
         }
         catch (UserError e)
         {

@@ -1,8 +1,8 @@
 namespace ClusterMonitor.Seed;
 
-/// <summary>Evidence from the links of a seed's system.</summary>
+/// <summary>Derives peer liveness from the links of the seed's actor system.</summary>
 internal sealed class LinkEvidence(ActorSystem system) : IPeerEvidence
 {
     /// <inheritdoc/>
-    public long? SilentMs(Address address) => address.Equals(Cluster.Get(system).SelfAddress) ? 0 : PeerLinks.Of(system).SilentMs(address);
+    public long? GetIdleMs(Address address) => address.Equals(Cluster.Get(system).SelfAddress) ? 0 : PeerLinks.Get(system).GetIdleMs(address);
 }

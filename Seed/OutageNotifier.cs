@@ -6,57 +6,65 @@ using ClusterMonitor.Seed.Alerts.Rules;
 namespace ClusterMonitor.Seed;
 
 /// <summary>
-/// Notifies receivers that alerts are not evaluated because the shared database is unavailable. It needs no journal and no actors. Its
-/// state is in a file, so that a seed that fails to start repeatedly notifies once. Not thread-safe.
+/// Notifies receivers that alerts are not being evaluated because the shared database is unavailable. Does not depend on the journal or on
+/// actors. State is stored in a file, so that a seed in a restart loop notifies only once. This type is not thread-safe.
 /// </summary>
-internal sealed class OutageNotifier(SeedOptions options, Action<string> warn)
+internal sealed class OutageNotifier(SeedOptions options, Action<string> logWarning)
 {
-    /// <summary>The default rule that supplies the delay, severity, labels and routes. Disabling it disables these notifications.</summary>
+    /// <summary>
+    /// The default rule that supplies the delay, severity, labels and routes. Disabling the rule disables these notifications.
+    /// </summary>
     private const string RuleName = "seed-database";
 
-    private const long RetryMs = 30_000;
+    private const long RetryIntervalMs = 30_000;
 
-    private readonly string _file = Path.Combine(options.Folder.Seed, "outage");
+    private readonly string _file = Path.Combine(options.Folder.SeedDirectory, "outage");
     private OutageState? _outage;
     private bool _isLoaded;
 
     private long NowMs => options.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Call repeatedly during an outage. Notifies once it has lasted for the rule's <c>for</c>, and retries failures.</summary>
-    /// <param name="isLastCall">The process exits and may not be restarted, so the delay is skipped.</param>
-    public async Task ReportAsync(bool isLastCall = false)
+    /// <summary>
+    /// Sends a notification once the outage has lasted for the rule's <c>for</c> duration, and retries failed deliveries. Must be called
+    /// periodically during an outage.
+    /// </summary>
+    /// <param name="isShuttingDown">True to skip the delay because the process is exiting and may not be restarted.</param>
+    public async Task ReportAsync(bool isShuttingDown = false)
     {
-        if (Load() is not { IsOver: false } outage)
+        if (Load() is not { IsResolved: false } outage)
         {
-            Save(outage = new OutageState(NowMs, 0, IsOver: false, []));
+            Save(outage = new OutageState(NowMs, 0, IsResolved: false, []));
         }
 
-        if ((IsWaiting(outage) && !isLastCall) || ReadRules(outage) is not { } rules || rules.Find(RuleName) is not { } rule
-            || (NowMs - outage.SinceMs < rule.ForMs && !isLastCall))
+        if ((IsRetryPending(outage) && !isShuttingDown) || ReadRules(outage) is not { } rules || rules.Find(RuleName) is not { } rule
+            || (NowMs - outage.SinceMs < rule.ForMs && !isShuttingDown))
         {
             return;
         }
 
         var text = $"seed {options.Name} cannot use the database and evaluates no alerts: "
             + "the monitor is blind unless another seed does";
-        var alert = Alert(outage, rule, AlertState.Firing, text);
-        var receivers = Router.Of(alert, rules)
+        var alert = CreateAlert(outage, rule, AlertState.Firing, text);
+        var receivers = AlertRouter.GetDestinations(alert, rules)
             .SelectMany(destination => destination.Steps[0].Receivers)
             .Except(outage.Notified)
-            .Where(name => rules.Quiet.GetValueOrDefault(name)?.Hold(alert.Severity, NowMs) != true);
-        var done = await SendAsync(NotificationKind.Firing, alert, receivers, rules).ConfigureAwait(false);
-        Save(outage with { RetryAtMs = NowMs + RetryMs, Notified = [.. outage.Notified, .. done] });
+            .Where(name => rules.Quiet.GetValueOrDefault(name)?.ShouldHold(alert.Severity, NowMs) != true);
+        var completed = await SendAsync(NotificationKind.Firing, alert, receivers, rules).ConfigureAwait(false);
+        Save(outage with { RetryAtMs = NowMs + RetryIntervalMs, Notified = [.. outage.Notified, .. completed] });
     }
 
-    /// <summary>Call repeatedly while alerts are evaluated. Tells the receivers that were notified that the outage is over.</summary>
+    /// <summary>
+    /// Sends a resolved notification to the receivers that were notified of the outage. Must be called periodically while alerts are being
+    /// evaluated.
+    /// </summary>
     public async Task ResolveAsync()
     {
-        if (Load() is not { } outage || (outage.IsOver && IsWaiting(outage)))
+        if (Load() is not { } outage || (outage.IsResolved && IsRetryPending(outage)))
         {
             return;
         }
 
-        outage = outage with { IsOver = true };
+        outage = outage with { IsResolved = true };
         if (!outage.Notified.IsEmpty)
         {
             if (ReadRules(outage) is not { } rules)
@@ -65,35 +73,35 @@ internal sealed class OutageNotifier(SeedOptions options, Action<string> warn)
             }
 
             var text = $"seed {options.Name} can use the database again, and alerts are evaluated";
-            var alert = Alert(outage, rules.Find(RuleName), AlertState.Resolved, text);
-            var done = await SendAsync(NotificationKind.Resolved, alert, outage.Notified, rules).ConfigureAwait(false);
-            outage = outage with { RetryAtMs = NowMs + RetryMs, Notified = outage.Notified.RemoveRange(done) };
+            var alert = CreateAlert(outage, rules.Find(RuleName), AlertState.Resolved, text);
+            var completed = await SendAsync(NotificationKind.Resolved, alert, outage.Notified, rules).ConfigureAwait(false);
+            outage = outage with { RetryAtMs = NowMs + RetryIntervalMs, Notified = outage.Notified.RemoveRange(completed) };
         }
 
         Save(outage.Notified.IsEmpty ? null : outage);
     }
 
-    private ChannelDependencies Channels() => new ChannelDependencies(options.Time, options.Variable).With(options.Settings);
+    private ChannelDependencies CreateChannelDependencies() => new ChannelDependencies(options.Time, options.GetEnvironmentVariable).WithSettings(options.Settings);
 
-    // The upper bound covers a clock that was set back.
-    private bool IsWaiting(OutageState outage) => outage.RetryAtMs - NowMs is > 0 and <= RetryMs;
+    // The upper bound guards against the clock moving backward.
+    private bool IsRetryPending(OutageState outage) => outage.RetryAtMs - NowMs is > 0 and <= RetryIntervalMs;
 
     private RuleSet? ReadRules(OutageState outage)
     {
         try
         {
-            var file = new RulesFile(options.RulesFile, options.Variable, Channels());
+            var file = new RulesFile(options.RulesFile, options.GetEnvironmentVariable, CreateChannelDependencies());
             return File.Exists(options.RulesFile) ? file.Read() : file.Default;
         }
         catch (HoconException e)
         {
-            warn($"Cannot send notifications about the database outage: {e.Message}");
-            Save(outage with { RetryAtMs = NowMs + RetryMs });
+            logWarning($"Cannot send notifications about the database outage: {e.Message}");
+            Save(outage with { RetryAtMs = NowMs + RetryIntervalMs });
             return null;
         }
     }
 
-    private AlertInfo Alert(OutageState outage, Rule? rule, AlertState state, string text) => new()
+    private AlertInfo CreateAlert(OutageState outage, Rule? rule, AlertState state, string text) => new()
     {
         Id = $"outage-{outage.SinceMs:x}",
         Rule = RuleName,
@@ -109,10 +117,10 @@ internal sealed class OutageNotifier(SeedOptions options, Action<string> warn)
         ResolvedMs = state == AlertState.Resolved ? NowMs : 0,
     };
 
-    /// <returns>The receivers for which a retry is not needed.</returns>
+    /// <returns>The receivers that do not need a retry.</returns>
     private async Task<IEnumerable<string>> SendAsync(NotificationKind kind, AlertInfo alert, IEnumerable<string> receivers, RuleSet rules)
     {
-        var title = NotificationBuilder.Title(kind, alert.Severity, [alert]);
+        var title = NotificationBuilder.FormatTitle(kind, alert.Severity, [alert]);
         var results = await Task.WhenAll(receivers.Select(async name =>
         {
             if (!rules.Channels.ByName.TryGetValue(name, out var receiver))
@@ -122,11 +130,11 @@ internal sealed class OutageNotifier(SeedOptions options, Action<string> warn)
 
             var key = $"{alert.Id}/{name}/{(int)kind}";
             var notification = new Notification(key, name, kind, alert.Severity, title, [alert], options.Time.GetUtcNow());
-            var delivery = await receiver.TryAsync(notification, Channels()).ConfigureAwait(false);
-            await receiver.Channel.LeaveAsync().ConfigureAwait(false);
+            var delivery = await receiver.TrySendAsync(notification, CreateChannelDependencies()).ConfigureAwait(false);
+            await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
             if (delivery.Outcome != DeliveryOutcome.Delivered)
             {
-                warn($"Failed to notify {name} about the database outage: {delivery.Why}");
+                logWarning($"Failed to notify {name} about the database outage: {delivery.Reason}");
             }
 
             return delivery.Outcome == DeliveryOutcome.Retry ? null : name;
@@ -139,7 +147,7 @@ internal sealed class OutageNotifier(SeedOptions options, Action<string> warn)
         if (!_isLoaded)
         {
             _isLoaded = true;
-            UseFile(() => _outage = File.Exists(_file) ? OutageState.Parse(File.ReadAllText(_file)) : null);
+            TryAccessFile(() => _outage = File.Exists(_file) ? OutageState.Parse(File.ReadAllText(_file)) : null);
         }
 
         return _outage;
@@ -148,12 +156,12 @@ internal sealed class OutageNotifier(SeedOptions options, Action<string> warn)
     private void Save(OutageState? outage)
     {
         _outage = outage;
-        UseFile(outage is null
+        TryAccessFile(outage is null
             ? () => File.Delete(_file)
             : () => FileModes.WriteAtomically(_file, Encoding.UTF8.GetBytes(outage.Format()), FileModes.OwnerFile));
     }
 
-    private void UseFile(Action access)
+    private void TryAccessFile(Action access)
     {
         try
         {
@@ -161,12 +169,12 @@ internal sealed class OutageNotifier(SeedOptions options, Action<string> warn)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            warn(DataFolder.Unusable(_file, "use", e).Message);
+            logWarning(DataFolder.CreateIOError(_file, "use", e).Message);
         }
     }
 
-    /// <param name="Notified">The receivers that know of the outage, and not yet of its end.</param>
-    private sealed record OutageState(long SinceMs, long RetryAtMs, bool IsOver, ImmutableArray<string> Notified)
+    /// <param name="Notified">The receivers that were notified of the outage but not yet of its resolution.</param>
+    private sealed record OutageState(long SinceMs, long RetryAtMs, bool IsResolved, ImmutableArray<string> Notified)
     {
         public static OutageState? Parse(string text) =>
             text.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries) is [var since, var retry, var state, .. var notified]
@@ -176,6 +184,6 @@ internal sealed class OutageNotifier(SeedOptions options, Action<string> warn)
                 : null;
 
         public string Format() => string.Create(
-            CultureInfo.InvariantCulture, $"{SinceMs} {RetryAtMs} {(IsOver ? "resolved" : "firing")} {string.Join(' ', Notified)}\n");
+            CultureInfo.InvariantCulture, $"{SinceMs} {RetryAtMs} {(IsResolved ? "resolved" : "firing")} {string.Join(' ', Notified)}\n");
     }
 }

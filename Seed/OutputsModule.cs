@@ -3,21 +3,23 @@ using ClusterMonitor.Seed.Outputs;
 
 namespace ClusterMonitor.Seed;
 
-/// <summary>Starts the outputs, and copies messages between the seed's actors to them. Without outputs it does nothing.</summary>
-/// <param name="book">Where their progress is stored.</param>
-internal sealed class OutputsModule(ActorSystem system, SeedOptions options, IDocumentStore<OutputCheckpoints> book)
+/// <summary>
+/// Runs the configured outputs and mirrors messages between the seed's actors to them. Does nothing if no outputs are configured.
+/// </summary>
+/// <param name="checkpointStore">The store for output checkpoints.</param>
+internal sealed class OutputsModule(ActorSystem system, SeedOptions options, IDocumentStore<OutputCheckpoints> checkpointStore)
 {
-    private static readonly TimeSpan Again = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
     private readonly OutputSource _source = new();
-    private readonly CancellationTokenSource _stop = new();
-    private Task _running = Task.CompletedTask;
+    private readonly CancellationTokenSource _stoppingSource = new();
+    private Task _runTask = Task.CompletedTask;
 
-    /// <summary>Sends to this receiver and to the outputs.</summary>
-    public ICanTell With(ICanTell receiver) => options.Outputs.IsEmpty ? receiver : new Broadcast(receiver, _source);
+    /// <summary>Returns a target that forwards messages to both the given receiver and the outputs.</summary>
+    public ICanTell Tee(ICanTell receiver) => options.Outputs.IsEmpty ? receiver : new Broadcast(receiver, _source);
 
-    /// <summary>Starts them; they run until they are stopped.</summary>
-    public void Run(IActorRef door, ICanTell membership, ICanTell checks, ICanTell alerts, ICanTell fleet)
+    /// <summary>Starts the outputs in the background.</summary>
+    public void Start(IActorRef requestRouter, ICanTell membership, ICanTell checks, ICanTell alerts, ICanTell fleet)
     {
         if (options.Outputs.IsEmpty)
         {
@@ -25,50 +27,50 @@ internal sealed class OutputsModule(ActorSystem system, SeedOptions options, IDo
         }
 
         var log = Logging.GetLogger(system, "output");
-        var needs = new OutputDependencies(
+        var dependencies = new OutputDependencies(
             _source,
             new OutputEventSources(membership, checks, alerts),
-            door,
+            requestRouter,
             fleet,
-            book,
-            new ChannelDependencies(options.Time, options.Variable))
+            checkpointStore,
+            new ChannelDependencies(options.Time, options.GetEnvironmentVariable))
         {
             Log = (isWarning, text) => log.Log(isWarning ? LogLevel.WarningLevel : LogLevel.InfoLevel, null, "{Text}", text),
         };
-        _running = Task.Run(() => RunAsync(needs, _stop.Token));
+        _runTask = Task.Run(() => RunAsync(dependencies, _stoppingSource.Token));
     }
 
-    /// <summary>Ends them; from then on another seed may run them.</summary>
+    /// <summary>Stops the outputs, after which another seed can safely run them.</summary>
     public async Task StopAsync()
     {
-        await _stop.CancelAsync().ConfigureAwait(false);
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _stoppingSource.CancelAsync().ConfigureAwait(false);
+        await _runTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task RunAsync(OutputDependencies needs, CancellationToken stop)
+    private async Task RunAsync(OutputDependencies dependencies, CancellationToken cancellationToken)
     {
-        for (var said = ""; ;)
+        for (var lastWarning = ""; ;)
         {
             try
             {
-                List<OutputRunner> runners = [.. options.Outputs.Select(output => new OutputRunner(output, needs))];
-                needs.Fleet.Tell(new WarningRaised("outputs", ""), ActorRefs.NoSender);
-                await Task.WhenAll(runners.Select(runner => runner.RunAsync(stop))).ConfigureAwait(false);
+                List<OutputRunner> runners = [.. options.Outputs.Select(output => new OutputRunner(output, dependencies))];
+                dependencies.Fleet.Tell(new WarningRaised("outputs", ""), ActorRefs.NoSender);
+                await Task.WhenAll(runners.Select(runner => runner.RunAsync(cancellationToken))).ConfigureAwait(false);
                 return;
             }
             catch (UserError e)
             {
-                // Their progress can't be read. The seed watches all the same.
+                // The checkpoints are unreadable. Monitoring continues without outputs until a retry succeeds.
                 var text = $"no output runs: {e.Message}";
-                if (text != said)
+                if (text != lastWarning)
                 {
-                    said = text;
-                    needs.Log(true, text);
-                    needs.Fleet.Tell(new WarningRaised("outputs", text), ActorRefs.NoSender);
+                    lastWarning = text;
+                    dependencies.Log(true, text);
+                    dependencies.Fleet.Tell(new WarningRaised("outputs", text), ActorRefs.NoSender);
                 }
             }
 
-            await Task.Delay(Again, options.Time, stop).ConfigureAwait(false);
+            await Task.Delay(RetryDelay, options.Time, cancellationToken).ConfigureAwait(false);
         }
     }
 }

@@ -1,3 +1,3 @@
 using ClusterMonitor.Seed;
 
-return await SeedCommand.Build(ProgramContext.OfThisProcess("Seed", TimeProvider.System, new Random())).RunAsync(args);
+return await SeedCommand.Build(ProgramContext.FromCurrentProcess("Seed", TimeProvider.System, new Random())).RunAsync(args);

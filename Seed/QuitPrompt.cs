@@ -2,26 +2,26 @@ using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed;
 
-/// <summary>The question before a seed that others are connected to is stopped.</summary>
+/// <summary>Builds the confirmation prompt shown before stopping a seed that has connected peers.</summary>
 internal static class QuitPrompt
 {
-    private const int Named = 3;
+    private const int MaxListedNames = 3;
 
-    /// <summary>Names who would notice; null when nobody would.</summary>
-    public static string? Question(ConnectedPeers peers)
+    /// <summary>Returns a prompt that lists the connected peers, or null if there are none.</summary>
+    public static string? Create(ConnectedPeers peers)
     {
         var parts = new List<string>();
-        Add(parts, peers.Agents, "agent", "agents");
-        Add(parts, peers.Viewers, "viewer", "viewers");
+        AddPeerList(parts, peers.Agents, "agent", "agents");
+        AddPeerList(parts, peers.Viewers, "viewer", "viewers");
         return parts.Count == 0 ? null : $"Stop the seed? Connected: {string.Join("; ", parts)}";
     }
 
-    private static void Add(List<string> parts, IReadOnlyList<string> names, string one, string many)
+    private static void AddPeerList(List<string> parts, IReadOnlyList<string> names, string singular, string plural)
     {
         if (names.Count > 0)
         {
-            var more = names.Count > Named ? $" and {names.Count - Named} more" : "";
-            parts.Add($"{(names.Count == 1 ? one : many)} {string.Join(", ", names.Take(Named))}{more}");
+            var suffix = names.Count > MaxListedNames ? $" and {names.Count - MaxListedNames} more" : "";
+            parts.Add($"{(names.Count == 1 ? singular : plural)} {string.Join(", ", names.Take(MaxListedNames))}{suffix}");
         }
     }
 }

@@ -14,113 +14,113 @@ using ClusterMonitor.Seed.Web;
 namespace ClusterMonitor.Seed;
 
 /// <summary>
-/// The actors of a seed. Each gets references to those that were started before it, and finds later ones by name. Nothing in here waits, or
-/// knows of files and certificates.
+/// Composes the actors of a seed without blocking or accessing files and certificates. Actors receive direct references to those started
+/// earlier and resolve later ones by path.
 /// </summary>
-/// <param name="Membership">Judges which nodes are available.</param>
-/// <param name="Fleet">Rows and warnings, as lists show them.</param>
-/// <param name="Door">Takes the requests of dashboards.</param>
-internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorRef Door)
+/// <param name="Membership">The actor that evaluates node availability.</param>
+/// <param name="Fleet">The projection of node rows and warnings for list views.</param>
+/// <param name="RequestRouter">The actor that routes dashboard requests.</param>
+internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorRef RequestRouter)
 {
-    /// <summary>Takes the hellos of agents.</summary>
+    /// <summary>The node registry, which handles agent handshakes.</summary>
     public required IActorRef Nodes { get; init; }
 
     public required OutputsModule Outputs { get; init; }
 
     public required JournalHealth Journal { get; init; }
 
-    /// <summary>Starts them all.</summary>
-    /// <param name="system">The seed's actor system; it has joined its cluster, or is about to.</param>
-    /// <param name="options">The seed's start options.</param>
-    /// <param name="database">Stored blocks, for history reads and the archive.</param>
-    /// <param name="outcome">Called after each start of membership: with null, or the fault of its journal.</param>
-    /// <param name="setup">Writes what operators set up.</param>
-    /// <param name="trust">Admits peers and informs other seeds.</param>
-    /// <param name="singleton">For those of the singleton of several seeds with one database; null: this seed has its own.</param>
+    /// <summary>Starts the seed's actors.</summary>
+    /// <param name="system">The seed's actor system, which has joined or is joining its cluster.</param>
+    /// <param name="options">The startup options.</param>
+    /// <param name="database">The block store used for history queries and archiving.</param>
+    /// <param name="onRecoveryCompleted">Invoked after each start of the membership actor with the journal error, or null on success.</param>
+    /// <param name="configHandler">The actor that applies configuration changes.</param>
+    /// <param name="trust">Admits peers and notifies other seeds.</param>
+    /// <param name="singleton">The cluster singleton context for a shared database, or null if the database is not shared.</param>
     public static SeedActors Start(
         ActorSystem system,
         SeedOptions options,
         HostPort address,
         SqlHistory database,
-        Action<string?> outcome,
-        IActorRef setup,
+        Action<string?> onRecoveryCompleted,
+        IActorRef configHandler,
         ICanTell trust,
         SingletonDependencies? singleton = null)
     {
-        var place = singleton?.Place ?? system;
+        var actorFactory = singleton?.ActorFactory ?? system;
         var clock = options.Time;
-        var incarnation = unchecked((ulong)options.Dice.NextInt64(1, long.MaxValue));
-        var facts = new SeedIdentity(
+        var incarnation = unchecked((ulong)options.Random.NextInt64(1, long.MaxValue));
+        var identity = new SeedIdentity(
             singleton?.Name ?? options.Name,
             address.ToString(),
             ProgramContext.Version,
             clock.GetUtcNow().ToUnixTimeMilliseconds(),
             incarnation)
         {
-            Pages = WebCommand.Address(options.Settings) ?? "",
+            WebUrl = WebCommand.GetBaseUrl(options.Settings) ?? "",
         };
-        var later = new SeedActorRefs(place, singleton?.Path ?? SeedActorRefs.User);
-        INodeHistory history = new NodeHistory(later.Nodes, database, text => system.Log.Warning("{Text}", text));
+        var actorRefs = new SeedActorRefs(actorFactory, singleton?.Path ?? SeedActorRefs.UserGuardianPath);
+        INodeHistory history = new NodeHistory(actorRefs.Nodes, database, text => system.Log.Warning("{Text}", text));
         history = singleton is null ? history : new ShardedHistory(history, system);
         var outputs = new OutputsModule(
-            system, options, singleton is null ? OutputCheckpoints.In(options.Folder) : OutputCheckpoints.In(database.Database.Open));
+            system, options, singleton is null ? OutputCheckpoints.CreateStore(options.Folder) : OutputCheckpoints.CreateStore(database.Database.Open));
         Func<IEnumerable<ClusterMember>>? members =
-            singleton is null ? null : () => ClusterMembers.Of(Cluster.Get(system).State, singleton.Sight.Members);
-        var fleet = place.ActorOf(
-            Props.Create(() => new FleetProjection(facts, later.Membership, clock, history, members)), SeedPaths.Fleet);
+            singleton is null ? null : () => ClusterMembers.From(Cluster.Get(system).State, singleton.LinkEvidence.Members);
+        var fleet = actorFactory.ActorOf(
+            Props.Create(() => new FleetProjection(identity, actorRefs.Membership, clock, history, members)), SeedPaths.Fleet);
         var journal = new JournalHealth();
-        var alerts = AlertsModule.Start(place, options, incarnation, history, fleet, later, journal, isAlone: singleton is not null);
+        var alerts = AlertsModule.Start(actorFactory, options, incarnation, history, fleet, actorRefs, journal, isSoleNotifier: singleton is not null);
 
-        // The registry first: membership sends it the known nodes as soon as it has recovered.
-        var nodesNeeds = new NodesDependencies(later.Membership, fleet, database, clock)
+        // Start the registry first, because the membership actor sends it the known nodes immediately after recovery.
+        var nodesDependencies = new NodesDependencies(actorRefs.Membership, fleet, database, clock)
         {
-            Archive = later.Archive,
-            Alerts = outputs.With(alerts),
-            Checks = later.Checks,
-            StandIn = singleton?.StandIns(new SampleReaders(fleet, later.Membership, outputs.With(alerts), later.Checks)),
+            Archive = actorRefs.Archive,
+            Alerts = outputs.Tee(alerts),
+            Checks = actorRefs.Checks,
+            ProxyFactory = singleton?.CreateNodeProxyFactory(new SampleConsumers(fleet, actorRefs.Membership, outputs.Tee(alerts), actorRefs.Checks)),
         };
-        var nodesSettings = new NodesSettings(options.Name, incarnation) { KeepRaw = options.KeepRaw, ArchiveLag = TimeSpan.FromHours(6) };
-        var nodes = place.ActorOf(Props.Create(() => new NodeRegistry(nodesSettings, nodesNeeds)), SeedPaths.Nodes);
+        var nodesSettings = new NodesSettings(options.Name, incarnation) { RawRetention = options.RawRetention, MaxArchiveLag = TimeSpan.FromHours(6) };
+        var nodes = actorFactory.ActorOf(Props.Create(() => new NodeRegistry(nodesSettings, nodesDependencies)), SeedPaths.Nodes);
 
         var listener = singleton is null ? Props.Create(() => new ClusterListener(AkkaConfig.SeedRole)) : null;
-        var standings = outputs.With(new Broadcast(fleet, new Broadcast(alerts, later.Checks)));
-        var needs = new MembershipDependencies(
+        var statusSubscribers = outputs.Tee(new Broadcast(fleet, new Broadcast(alerts, actorRefs.Checks)));
+        var membershipDependencies = new MembershipDependencies(
             nodes,
-            standings,
+            statusSubscribers,
             singleton?.Evidence ?? new LinkEvidence(system),
-            singleton is null ? address => AgentClusters.Of(system).Down(address) : singleton.Down,
+            singleton is null ? address => AgentClusters.Get(system).Down(address) : singleton.DownAgent,
             listener,
             clock)
         {
-            Peers = later.Peers,
+            Peers = actorRefs.Peers,
         };
-        var settings = new MembershipSettings(options.Name, incarnation, options.Timing) { SharesSinceMs = singleton?.SinceMs };
-        var report = journal.Report + outcome;
-        var membership = place.ActorOf(Props.Create(() => new MembershipActor(settings, needs, report)), SeedPaths.Membership);
+        var settings = new MembershipSettings(options.Name, incarnation, options.Timing) { SharedDatabaseSinceMs = singleton?.JoinedAtMs };
+        var report = journal.Report + onRecoveryCompleted;
+        var membership = actorFactory.ActorOf(Props.Create(() => new MembershipActor(settings, membershipDependencies, report)), SeedPaths.Membership);
 
-        // Membership may have published all standings before this one was there: it asks for them.
-        var ownNode = options.OwnAgent ? options.Name : "";
-        var checksSettings = new ChecksSettings(options.Name, incarnation, ownNode) { Mesh = options.Mesh };
-        var checksFile = new ChecksFile(options.Folder.Checks, options.Variable);
-        var checksNeeds = new ChecksDependencies(membership, nodes, outputs.With(alerts), fleet, checksFile, clock) { Peers = later.Peers };
-        var checks = place.ActorOf(Props.Create(() => new ChecksActor(checksSettings, checksNeeds)), SeedPaths.Checks);
+        // The checks actor requests node statuses on startup because they may already have been published.
+        var localNodeName = options.IsEmbeddedAgentEnabled ? options.Name : "";
+        var checksSettings = new ChecksSettings(options.Name, incarnation, localNodeName) { IsMeshEnabled = options.IsMeshEnabled };
+        var checksFile = new ChecksFile(options.Folder.ChecksFile, options.GetEnvironmentVariable);
+        var checksDependencies = new ChecksDependencies(membership, nodes, outputs.Tee(alerts), fleet, checksFile, clock) { Peers = actorRefs.Peers };
+        var checks = actorFactory.ActorOf(Props.Create(() => new ChecksActor(checksSettings, checksDependencies)), SeedPaths.Checks);
 
         var sources = new ReportSources(membership, checks, alerts, history, clock);
-        var reports = place.ActorOf(Props.Create(() => new ReportGenerator(sources)), SeedPaths.Reports);
-        var doorNeeds = new RequestRouterDependencies(nodes, membership, fleet, facts, ownNode, clock)
+        var reports = actorFactory.ActorOf(Props.Create(() => new ReportGenerator(sources)), SeedPaths.Reports);
+        var routerDependencies = new RequestRouterDependencies(nodes, membership, fleet, identity, localNodeName, clock)
         {
             Alerts = alerts,
             Checks = checks,
             History = history,
-            Setup = setup,
+            Setup = configHandler,
             Reports = reports,
         };
-        var door = place.ActorOf(Props.Create(() => new RequestRouter(doorNeeds)), SeedPaths.Dashboards);
-        var actors = new SeedActors(membership, fleet, door) { Nodes = nodes, Outputs = outputs, Journal = journal };
-        outputs.Run(door, membership, checks, alerts, fleet);
+        var requestRouter = actorFactory.ActorOf(Props.Create(() => new RequestRouter(routerDependencies)), SeedPaths.Dashboards);
+        var actors = new SeedActors(membership, fleet, requestRouter) { Nodes = nodes, Outputs = outputs, Journal = journal };
+        outputs.Start(requestRouter, membership, checks, alerts, fleet);
         if (singleton is not null)
         {
-            // Each seed has its own of what follows.
+            // The remaining components run per seed and are not part of the singleton.
             return actors;
         }
 
@@ -129,53 +129,52 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
             await outputs.StopAsync().ConfigureAwait(false);
             return Done.Instance;
         });
-        var archiving = options.Archive;
-        system.ActorOf(Props.Create(() => new Compactor(archiving, nodes, fleet, database, clock)), SeedPaths.Archive);
-        var (seeds, peers) = (options.Seeds, new PeersDependencies(membership, nodes, door)
+        var archiveSettings = options.Archive;
+        system.ActorOf(Props.Create(() => new Compactor(archiveSettings, nodes, fleet, database, clock)), SeedPaths.Archive);
+        var (seeds, peers) = (options.Seeds, new PeersDependencies(membership, nodes, requestRouter)
         {
             Alerts = alerts,
             Checks = checks,
             Trust = trust,
-            Setup = setup,
+            Setup = configHandler,
             Fleet = fleet,
-            HasAuthority = options.Folder.HasAuthority,
+            HasCaKey = options.Folder.HasCaKey,
         });
-        system.ActorOf(Props.Create(() => new SeedPeers(facts, seeds, peers, clock)), SeedPaths.Peers);
+        system.ActorOf(Props.Create(() => new SeedPeers(identity, seeds, peers, clock)), SeedPaths.Peers);
         return actors;
     }
 }
 
-/// <summary>Actors that others need before they are started: those find them by name whenever they send.</summary>
-/// <param name="place">Where they are looked for.</param>
-/// <param name="path">Of their parent.</param>
-internal sealed class SeedActorRefs(IActorRefFactory place, string path = SeedActorRefs.User)
+/// <summary>
+/// Actor selections for actors that are referenced before they are started. Each selection is resolved when a message is sent.
+/// </summary>
+/// <param name="actorFactory">The factory used to create the selections.</param>
+/// <param name="parentPath">The path of the parent actor.</param>
+internal sealed class SeedActorRefs(IActorRefFactory actorFactory, string parentPath = SeedActorRefs.UserGuardianPath)
 {
-    /// <summary>Parent of the actors of a seed that has its own.</summary>
-    public const string User = "/user";
+    /// <summary>The parent path of the actors when the database is not shared.</summary>
+    public const string UserGuardianPath = "/user";
 
-    /// <summary>The registry of nodes.</summary>
-    public ICanTell Nodes { get; } = Named(place, path, SeedPaths.Nodes);
+    public ICanTell Nodes { get; } = SelectActor(actorFactory, parentPath, SeedPaths.Nodes);
 
-    /// <summary>Availability.</summary>
-    public ICanTell Membership { get; } = Named(place, path, SeedPaths.Membership);
+    /// <summary>The actor that tracks node availability.</summary>
+    public ICanTell Membership { get; } = SelectActor(actorFactory, parentPath, SeedPaths.Membership);
 
-    /// <summary>Checks of services.</summary>
-    public ICanTell Checks { get; } = Named(place, path, SeedPaths.Checks);
+    public ICanTell Checks { get; } = SelectActor(actorFactory, parentPath, SeedPaths.Checks);
 
-    /// <summary>Moves history into the archive.</summary>
-    public ICanTell Archive { get; } = Named(place, path, SeedPaths.Archive);
+    /// <summary>The actor that compacts history into the archive.</summary>
+    public ICanTell Archive { get; } = SelectActor(actorFactory, parentPath, SeedPaths.Archive);
 
-    /// <summary>The other seeds.</summary>
-    public ICanTell Peers { get; } = Named(place, path, SeedPaths.Peers);
+    /// <summary>The actor that communicates with peer seeds.</summary>
+    public ICanTell Peers { get; } = SelectActor(actorFactory, parentPath, SeedPaths.Peers);
 
-    /// <summary>Reports about weeks and months.</summary>
-    public ICanTell Reports { get; } = Named(place, path, SeedPaths.Reports);
+    /// <summary>The actor that generates weekly and monthly reports.</summary>
+    public ICanTell Reports { get; } = SelectActor(actorFactory, parentPath, SeedPaths.Reports);
 
-    /// <summary>Takes what dashboards ask for, and so do rules.</summary>
-    public ICanTell Door { get; } = Named(place, path, SeedPaths.Dashboards);
+    /// <summary>The actor that routes requests from dashboards and alert rules.</summary>
+    public ICanTell RequestRouter { get; } = SelectActor(actorFactory, parentPath, SeedPaths.Dashboards);
 
-    /// <summary>Alerts.</summary>
-    public ICanTell Alerts { get; } = Named(place, path, SeedPaths.Alerts);
+    public ICanTell Alerts { get; } = SelectActor(actorFactory, parentPath, SeedPaths.Alerts);
 
-    private static ActorSelection Named(IActorRefFactory place, string path, string name) => place.ActorSelection($"{path}/{name}");
+    private static ActorSelection SelectActor(IActorRefFactory actorFactory, string parentPath, string name) => actorFactory.ActorSelection($"{parentPath}/{name}");
 }

@@ -16,39 +16,39 @@ internal static class SeedCommand
     {
         var runner = new ProgramRunner(context, "The seed of a cluster monitor: agents report to it, and it draws the dashboard");
         var root = runner.Root;
-        root.Option("--port", "monitor.seed.port", "PORT", "Port to listen on [default: 4053]", OptionChecks.Port, recursive: true);
+        root.AddOption("--port", "monitor.seed.port", "PORT", "Port to listen on [default: 4053]", OptionValidators.ValidatePort, recursive: true);
         AddRunOptions(root, "127.0.0.1");
-        root.OnRun(SeedRun.RunAsync);
-        JoinSeedCommand.AddTo(root, verb => AddRunOptions(verb, "0.0.0.0"), SeedRun.RunAsync);
+        root.SetHandler(SeedRun.RunAsync);
+        JoinSeedCommand.Register(root, command => AddRunOptions(command, "0.0.0.0"), SeedRun.RunAsync);
         MaintenanceCommand.AddTo(root);
-        TrustCommand.AddTo(root);
-        WebCommand.AddTo(root);
-        AddReceiver.AddTo(NotifyCommand.AddTo(root));
+        TrustCommand.Register(root);
+        WebCommand.Register(root);
+        AddReceiverCommand.Register(NotifyCommand.AddTo(root));
         RulesCommand.AddTo(root);
         ChecksFileCommand.AddTo(root);
         ReportCommand.AddTo(root);
-        DatabaseCommands.AddTo(root, JoinSeedCommand.Remembered);
+        DatabaseCommands.AddTo(root, JoinSeedCommand.ApplySavedSettings);
         DrainCommand.AddTo(root);
         OutputCommand.AddTo(root);
 
-        runner.Example("Seed", "Watches this machine, and draws the dashboard");
-        runner.Example("Seed --host 0.0.0.0", "Lets other machines report too");
-        runner.Example("Seed token create", "Prints the line by which another machine joins");
-        runner.Example("Seed token create --uses 50 --ttl 1d --name 'web-*'", "One line for many machines");
-        runner.Example("Seed maintenance web-3 --for 2h --why 'new disk'", "Calls nobody while the machine is off");
-        runner.Example("Seed maintenance 'web-*' --every 'first sunday' --at 02:00 --for 2h", "The same, each month");
-        runner.Example("Seed notify add telegram", "Sends alerts to a chat of Telegram");
-        runner.Example("Seed report --month 2026-11", "Availability, outages, alerts, disks and traffic of a month");
-        runner.Example("Seed web invite ann", "Prints a link for a browser");
-        runner.Example("Seed backup /srv/monitor.backup", "History, keys and rules in one file, while the seed runs");
+        runner.AddExample("Seed", "Watches this machine, and draws the dashboard");
+        runner.AddExample("Seed --host 0.0.0.0", "Lets other machines report too");
+        runner.AddExample("Seed token create", "Prints the line by which another machine joins");
+        runner.AddExample("Seed token create --uses 50 --ttl 1d --name 'web-*'", "One line for many machines");
+        runner.AddExample("Seed maintenance web-3 --for 2h --why 'new disk'", "Calls nobody while the machine is off");
+        runner.AddExample("Seed maintenance 'web-*' --every 'first sunday' --at 02:00 --for 2h", "The same, each month");
+        runner.AddExample("Seed notify add telegram", "Sends alerts to a chat of Telegram");
+        runner.AddExample("Seed report --month 2026-11", "Availability, outages, alerts, disks and traffic of a month");
+        runner.AddExample("Seed web invite ann", "Prints a link for a browser");
+        runner.AddExample("Seed backup /srv/monitor.backup", "History, keys and rules in one file, while the seed runs");
         return runner;
     }
 
-    private static void AddRunOptions(ProgramCommand command, string host)
+    private static void AddRunOptions(ProgramCommand command, string defaultHost)
     {
-        command.Option("--host", "monitor.seed.host", "ADDR", $"Address to listen on; 0.0.0.0 = all [default: {host}]", OptionChecks.Host);
-        command.Option("--name", "monitor.name", "NODE", "Name of this node [default: the machine's]", OptionChecks.Name);
-        command.Flag("--headless", "monitor.seed.headless", value: true, "Draw no dashboard, log to stderr");
-        command.Flag("--no-agent", "monitor.seed.agent", value: false, "Do not monitor the seed's own machine");
+        command.AddOption("--host", "monitor.seed.host", "ADDR", $"Address to listen on; 0.0.0.0 = all [default: {defaultHost}]", OptionValidators.ValidateHost);
+        command.AddOption("--name", "monitor.name", "NODE", "Name of this node [default: the machine's]", OptionValidators.ValidateNodeName);
+        command.AddFlag("--headless", "monitor.seed.headless", value: true, "Draw no dashboard, log to stderr");
+        command.AddFlag("--no-agent", "monitor.seed.agent", value: false, "Do not monitor the seed's own machine");
     }
 }

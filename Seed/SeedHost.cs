@@ -10,76 +10,73 @@ using Microsoft.Data.Sqlite;
 
 namespace ClusterMonitor.Seed;
 
-/// <summary>A running seed: its actor system with registry, membership, fleet and door, and its own machine's agent.</summary>
+/// <summary>Hosts a running seed: the actor system with its node registry, membership, fleet projection and request router.</summary>
 internal sealed class SeedHost
 {
-    private static readonly TimeSpan TellEvery = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Courtesy = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ProgressLogInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly ICanTell _watching;
+    private readonly ICanTell _shutdownListener;
     private readonly ProgramLog _log;
 
-    /// <param name="watching">Is told before the seed stops.</param>
-    private SeedHost(ActorSystem system, HostPort address, ICanTell watching, IActorRef door, SeedTrust trust, ProgramLog log)
+    /// <param name="shutdownListener">The actor to notify before the seed stops.</param>
+    private SeedHost(ActorSystem system, HostPort address, ICanTell shutdownListener, IActorRef requestRouter, SeedTrust trust, ProgramLog log)
     {
         _log = log;
         Trust = trust;
         System = system;
         Address = address;
-        _watching = watching;
-        Door = door;
+        _shutdownListener = shutdownListener;
+        RequestRouter = requestRouter;
     }
 
-    /// <summary>The seed's actor system.</summary>
     public ActorSystem System { get; }
 
-    /// <summary>Decides which peers may connect.</summary>
+    /// <summary>Controls which peers may connect.</summary>
     public SeedTrust Trust { get; }
 
-    /// <summary>The address on which it listens.</summary>
+    /// <summary>The address the seed is listening on.</summary>
     public HostPort Address { get; }
 
-    /// <summary>The door for dashboards.</summary>
-    public IActorRef Door { get; }
+    /// <summary>The actor that routes dashboard requests.</summary>
+    public IActorRef RequestRouter { get; }
 
-    /// <summary>Whether all seeds with its database are one monitor.</summary>
+    /// <summary>Whether this seed forms a single monitoring cluster with other seeds through a shared database.</summary>
     public bool IsShared { get; private init; }
 
-    /// <summary>Ends after the shutdown, when the last notification about a database outage is sent.</summary>
-    private Task Outages { get; init; } = Task.CompletedTask;
+    /// <summary>Completes after shutdown, once the final database outage notification has been sent.</summary>
+    private Task OutageMonitorTask { get; init; } = Task.CompletedTask;
 
-    /// <summary>Null with a database on a server.</summary>
-    private DeletedDatabaseRecovery? Database { get; init; }
+    /// <summary>Recovers a deleted SQLite file. Null when a database server is used.</summary>
+    private DeletedDatabaseRecovery? DatabaseRecovery { get; init; }
 
-    /// <summary>Starts everything; when this returns, agents and dashboards are served.</summary>
-    /// <param name="options">What it is started with.</param>
-    /// <param name="log">Takes what is logged.</param>
-    /// <exception cref="UserError">A port in use, a damaged database, …: one line with the remedy.</exception>
+    /// <summary>Starts the seed. Agents and dashboards can connect when the task completes.</summary>
+    /// <exception cref="UserError">Startup failed, for example because the port is in use or the database is corrupt.</exception>
     public static async Task<SeedHost> StartAsync(SeedOptions options, ProgramLog log)
     {
         try
         {
-            await Task.Run(() => new StoreGuard(options.Settings, options.Folder, options.Time).Check(options.Name)).ConfigureAwait(false);
+            await Task.Run(() => new StoreGuard(options.Settings, options.Folder, options.Time).Validate(options.Name)).ConfigureAwait(false);
             return await StartSystemAsync(options, log).ConfigureAwait(false);
         }
         catch (UserError e)
         {
-            await OutageWatch.StartFailedAsync(options, e, text => log.Warning("seed", text)).ConfigureAwait(false);
+            await OutageMonitor.OnStartupFailedAsync(options, e, text => log.Warning("seed", text)).ConfigureAwait(false);
             throw;
         }
     }
 
     private static async Task<SeedHost> StartSystemAsync(SeedOptions options, ProgramLog log)
     {
-        void Note(string text) => log.Info("seed", text);
+        void LogInfo(string text) => log.Info("seed", text);
 
-        var reserve = new DiskReserve(options.Folder.Seed);
+        var reserve = new DiskReserve(options.Folder.SeedDirectory);
         reserve.Refill();
-        reserve.MakeRoom();
-        await SeedTrust.PrepareAsync(options.Folder, options.Name, options.Time, Note).ConfigureAwait(false);
+        reserve.ReleaseIfNeeded();
+        await SeedTrust.PrepareAsync(options.Folder, options.Name, options.Time, LogInfo).ConfigureAwait(false);
         var config = AkkaConfig.ForSeed(options.Settings, options.Folder);
-        var isShared = SeedStorage.Of(options.Settings).IsShared;
-        var system = MonitorSystem.Start(isShared ? ShardingConfig.Over(config, options.Settings.AkkaOverrides) : config, log);
+        var isShared = SeedStorage.FromSettings(options.Settings).IsShared;
+        var system = MonitorSystem.Start(isShared ? ShardingConfig.Create(config, options.Settings.AkkaOverrides) : config, log);
         try
         {
             var membership = isShared ? new SeedActorRefs(system).Nodes : new SeedActorRefs(system).Membership;
@@ -90,12 +87,12 @@ internal sealed class SeedHost
                 options.Time,
                 membership,
                 text => log.Info("trust", text),
-                store: options.Settings.Text(SeedStorage.StoreKey));
+                store: options.Settings.GetString(SeedStorage.StoreKey));
             system.RegisterOnTermination(trust.Dispose);
             var cluster = Cluster.Get(system);
             if (isShared)
             {
-                AgentClusters.Of(system).KeepOwnForSeeds(config);
+                AgentClusters.Get(system).ReservePrimaryClusterForSeeds(config);
             }
             else
             {
@@ -103,7 +100,7 @@ internal sealed class SeedHost
             }
 
             var host = await ComposeAsync(system, cluster, options, trust, isShared, log).ConfigureAwait(false);
-            _ = RememberAsync(options, Note);
+            _ = PersistSeedListAsync(options, LogInfo);
             return host;
         }
         catch
@@ -113,123 +110,127 @@ internal sealed class SeedHost
         }
     }
 
-    /// <summary>Leaves in good order: the ledger knows until when it watched, then the cluster, then the links.</summary>
-    /// <returns>The backup that it left, because somebody had deleted the database; else null.</returns>
-    /// <exception cref="UserError">The database was deleted, and can't be saved.</exception>
+    /// <summary>
+    /// Shuts down gracefully: records the stop time in the availability history, leaves the cluster and closes the links.
+    /// </summary>
+    /// <returns>The path of the backup created if the database was deleted while running; otherwise null.</returns>
+    /// <exception cref="UserError">The database was deleted and could not be saved.</exception>
     public async Task<string?> StopAsync()
     {
         try
         {
-            await _watching.Ask<Done>(new SeedStopping(), Courtesy).ConfigureAwait(false);
+            await _shutdownListener.Ask<Done>(new SeedStopping(), AskTimeout).ConfigureAwait(false);
         }
         catch (Exception e) when (e is AskTimeoutException or ArgumentException)
         {
-            // The journal can't be written now; what is lost is up to 5 s of what is known of the seed's own presence.
+            // The journal is not writable, so up to 5 s of the seed's recorded uptime is lost.
             System.Log.Warning("The end of the watch could not be written down: {Why}", e.Message);
         }
 
         if (IsShared)
         {
-            // Agents go to another seed at once, and dashboards too.
-            await PeerLinks.Of(System).SendAwayAsync().ConfigureAwait(false);
+            // Make agents and dashboards fail over to another seed immediately.
+            await PeerLinks.Get(System).DisconnectNonSeedPeersAsync().ConfigureAwait(false);
         }
 
         await ProgramShutdown.Get(System).RunAsync(CoordinatedShutdown.ClrExitReason.Instance).ConfigureAwait(false);
-        await Outages.ConfigureAwait(false);
-        using var database = Database;
-        if (database is { IsLost: false } && database.Checkpoint() is { } error)
+        await OutageMonitorTask.ConfigureAwait(false);
+        using var database = DatabaseRecovery;
+        if (database is { IsDeletedOrMoved: false } && database.Checkpoint() is { } error)
         {
             _log.Warning("seed", $"The newest data is still in {database.File}-wal, so copy that file together with the database: {error}");
         }
 
-        return database?.SaveIfLost();
+        return database?.SaveBackupIfDeleted();
     }
 
-    /// <summary>The peers that would lose their connection if it stopped.</summary>
-    public Task<ConnectedPeers> ConnectedAsync() => Door.Ask<ConnectedPeers>(new GetConnectedPeers(), Courtesy);
+    /// <summary>Returns the peers that would be disconnected if the seed stopped.</summary>
+    public Task<ConnectedPeers> GetConnectedPeersAsync() => RequestRouter.Ask<ConnectedPeers>(new GetConnectedPeers(), AskTimeout);
 
     private static async Task<SeedHost> ComposeAsync(
         ActorSystem system, Cluster cluster, SeedOptions options, SeedTrust trust, bool isShared, ProgramLog log)
     {
         var self = cluster.SelfAddress;
-        var address = new HostPort(self.Host ?? options.Listen.Host, self.Port ?? options.Listen.Port);
+        var address = new HostPort(self.Host ?? options.ListenAddress.Host, self.Port ?? options.ListenAddress.Port);
         var started = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var history = new SqlHistory(HistoryDatabase.Of(system.Settings.Config), text => system.Log.Warning("{Text}", text));
-        using var tables = isShared ? null : ClaimDatabase(history.Database, text => system.Log.Info("{Text}", text));
+        var history = new SqlHistory(HistoryDatabase.FromConfig(system.Settings.Config), text => system.Log.Warning("{Text}", text));
+        using var tableLock = isShared ? null : ClaimDatabase(history.Database, text => system.Log.Info("{Text}", text));
         var setup = new SetupDependencies(
-            options.Folder, options.Settings, options.RulesFile, options.Variable, options.Time, new Random(options.Dice.Next()))
+            options.Folder, options.Settings, options.RulesFile, options.GetEnvironmentVariable, options.Time, new Random(options.Random.Next()))
         {
             Peers = new SeedActorRefs(system).Peers,
         };
-        var desk = system.ActorOf(Props.Create(() => new ConfigCommandHandler(setup)), SeedPaths.Setup);
+        var configHandler = system.ActorOf(Props.Create(() => new ConfigCommandHandler(setup)), SeedPaths.Setup);
         if (isShared)
         {
-            var (door, outages) = await ShardedTopology.StartAsync(system, address, options, history, desk, trust).ConfigureAwait(false);
-            return new SeedHost(system, address, new SeedActorRefs(system).Nodes, door, trust, log) { IsShared = true, Outages = outages };
+            var (requestRouter, outageMonitorTask) = await ShardedTopology.StartAsync(system, address, options, history, configHandler, trust).ConfigureAwait(false);
+            return new SeedHost(system, address, new SeedActorRefs(system).Nodes, requestRouter, trust, log) { IsShared = true, OutageMonitorTask = outageMonitorTask };
         }
 
-        var actors = SeedActors.Start(system, options, address, history, error => started.TrySetResult(error), desk, trust);
-        var why = await AwaitStartAsync(started.Task, options.Time, text => system.Log.Info("{Text}", text)).ConfigureAwait(false);
+        var actors = SeedActors.Start(system, options, address, history, error => started.TrySetResult(error), configHandler, trust);
+        var startupError = await WaitForStartupAsync(started.Task, options.Time, text => system.Log.Info("{Text}", text)).ConfigureAwait(false);
 
-        // With a journal that can be read, the seed evaluates and sends alerts while it waits for disk space.
-        if (why is not null && !(why == DatabaseErrors.DiskFull && IsReadable(history.Database)))
+        // A full disk is not fatal if the journal is readable, because the seed can still evaluate and send alerts.
+        if (startupError is not null && !(startupError == DatabaseErrors.DiskFull && IsReadable(history.Database)))
         {
-            var hint = why == DatabaseErrors.SecondWriter ? "; to share it, set monitor.seed.store on every seed" : "";
-            throw new UserError($"can't use the journal {Place(history.Database)}: {why}{hint}");
+            var hint = startupError == DatabaseErrors.ConcurrentWriter ? "; to share it, set monitor.seed.store on every seed" : "";
+            throw new UserError($"can't use the journal {DescribeLocation(history.Database)}: {startupError}{hint}");
         }
 
-        return new SeedHost(system, address, actors.Membership, actors.Door, trust, log)
+        return new SeedHost(system, address, actors.Membership, actors.RequestRouter, trust, log)
         {
-            Database = history.Database.File is { } file ? Watch(system, options, actors.Fleet, file) : null,
+            DatabaseRecovery = history.Database.FilePath is { } file ? StartDatabaseWatcher(system, options, actors.Fleet, file) : null,
         };
     }
 
-    /// <summary>Waits without a limit: a busy machine needs minutes for a long journal. The log shows progress.</summary>
-    internal static async Task<string?> AwaitStartAsync(Task<string?> started, TimeProvider time, Action<string> note)
+    /// <summary>
+    /// Waits for startup and logs progress periodically. There is no timeout because replaying a large journal can take minutes on a busy
+    /// host.
+    /// </summary>
+    internal static async Task<string?> WaitForStartupAsync(Task<string?> started, TimeProvider time, Action<string> logInfo)
     {
-        var began = time.GetTimestamp();
+        var startTimestamp = time.GetTimestamp();
         while (true)
         {
             try
             {
-                return await started.WaitAsync(TellEvery, time).ConfigureAwait(false);
+                return await started.WaitAsync(ProgressLogInterval, time).ConfigureAwait(false);
             }
             catch (TimeoutException)
             {
-                note($"still starting: reads which nodes the journal knows, for {time.GetElapsedTime(began).TotalSeconds:0} s so far");
+                logInfo($"still starting: reads which nodes the journal knows, for {time.GetElapsedTime(startTimestamp).TotalSeconds:0} s so far");
             }
         }
     }
 
-    /// <summary>Somebody may delete the database while it is in use.</summary>
-    private static DeletedDatabaseRecovery Watch(ActorSystem system, SeedOptions options, IActorRef fleet, string file)
+    /// <summary>Detects deletion of the database file while the seed is running.</summary>
+    private static DeletedDatabaseRecovery StartDatabaseWatcher(ActorSystem system, SeedOptions options, IActorRef fleet, string file)
     {
         var database = new DeletedDatabaseRecovery(options.Folder, file, options.Time);
         var folder = options.Folder;
-        system.ActorOf(Props.Create(() => new DatabaseWatch(database, folder, fleet, DatabaseWatch.Every)), "database");
+        system.ActorOf(Props.Create(() => new DatabaseWatch(database, folder, fleet, DatabaseWatch.PollInterval)), "database");
         return database;
     }
 
     /// <summary>
-    /// Writes down which seeds there are whenever that changes, for the next start and for the dashboards of this folder. One that is alone
-    /// writes nothing.
+    /// Saves the seed list on every change, for use by the next start and by local dashboards. Nothing is written for a standalone seed.
     /// </summary>
-    private static async Task RememberAsync(SeedOptions options, Action<string> note)
+    private static async Task PersistSeedListAsync(SeedOptions options, Action<string> logInfo)
     {
         while (true)
         {
             var changed = options.Seeds.Changed;
-            var now = options.Seeds.Now;
-            if (now.Seeds.Length > 1 || now.Gone.Length > 0)
+            var roster = options.Seeds.Current;
+            if (roster.Seeds.Length > 1 || roster.Removed.Length > 0)
             {
                 try
                 {
-                    SeedList.Write(options.Folder.Seeds, now, FileModes.OwnerFile);
-                    SeedList.Write(options.Folder.DashboardSeeds, now, FileModes.GroupFile);
+                    SeedList.Write(options.Folder.SeedListFile, roster, FileModes.OwnerFile);
+                    SeedList.Write(options.Folder.DashboardSeedListFile, roster, FileModes.GroupFile);
                 }
                 catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                 {
-                    note($"which seeds there are is not written down: {e.Message}");
+                    logInfo($"which seeds there are is not written down: {e.Message}");
                 }
             }
 
@@ -249,19 +250,20 @@ internal sealed class SeedHost
         }
     }
 
-    private static string Place(HistoryDatabase database) => database.File ?? "on the PostgreSQL server";
+    private static string DescribeLocation(HistoryDatabase database) => database.FilePath ?? "on the PostgreSQL server";
 
     /// <summary>
-    /// A database that a newer program has written is left as it is, and so is another program's, a damaged one and a file that is none.
+    /// Claims the database for this seed. Files that are corrupt, are not databases, or belong to a newer version or another application
+    /// are left unmodified.
     /// </summary>
-    /// <returns>See <see cref="HistoryDatabase.HoldTables"/>.</returns>
-    private static IDisposable? ClaimDatabase(HistoryDatabase database, Action<string> note)
+    /// <returns>The result of <see cref="HistoryDatabase.AcquireSchemaLock"/>.</returns>
+    private static IDisposable? ClaimDatabase(HistoryDatabase database, Action<string> logInfo)
     {
         try
         {
-            database.Claim(note);
+            database.ValidateAndInitialize(logInfo);
             return database.IsSqlite || !new SeedTable(database).IsInUse()
-                ? database.HoldTables()
+                ? database.AcquireSchemaLock()
                 : throw new UserError(
                     "other seeds share this PostgreSQL database: name it by monitor.seed.store, "
                         + "not by monitor.seed.storage, to be one of them");
@@ -269,11 +271,11 @@ internal sealed class SeedHost
         catch (Exception e) when (e is InvalidDataException
             or SqliteException { SqliteErrorCode: SQLitePCL.raw.SQLITE_NOTADB or SQLitePCL.raw.SQLITE_CORRUPT })
         {
-            throw new UserError($"can't use the journal {Place(database)}: {DatabaseErrors.Explain(e)}", e);
+            throw new UserError($"can't use the journal {DescribeLocation(database)}: {DatabaseErrors.Describe(e)}", e);
         }
         catch (DbException)
         {
-            // Membership's journal, which is opened next, fails in the same way and reports it.
+            // The membership journal is opened next and reports the same error.
             return null;
         }
     }

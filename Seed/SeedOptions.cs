@@ -5,31 +5,31 @@ using ClusterMonitor.Seed.Sharding;
 
 namespace ClusterMonitor.Seed;
 
-/// <param name="Dice">Random numbers: for the seed's incarnation, and to seed other generators.</param>
-internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, string Name, TimeProvider Time, Random Dice)
+/// <param name="Random">Generates the seed's incarnation and initializes other random number generators.</param>
+internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, string Name, TimeProvider Time, Random Random)
 {
-    public Func<string, string?> Variable { get; init; } = _ => null;
+    public Func<string, string?> GetEnvironmentVariable { get; init; } = _ => null;
 
-    /// <summary>How full the disk of the data folder is, 0 to 1; NaN = not known.</summary>
-    public Func<double> DiskUsed { get; init; } = () => double.NaN;
+    /// <summary>Returns the used fraction of the data directory's disk, from 0 to 1, or NaN if unknown.</summary>
+    public Func<double> GetDiskUsage { get; init; } = () => double.NaN;
 
     public SeedList Seeds { get; init; } = new(SeedRoster.Empty);
 
     public ImmutableArray<Output> Outputs { get; init; } = [];
 
-    public string RulesFile => Settings.OptionalText("monitor.seed.alerts.file") ?? Folder.Rules;
+    public string RulesFile => Settings.GetOptionalString("monitor.seed.alerts.file") ?? Folder.RulesFile;
 
-    public bool OwnAgent => Settings.Flag("monitor.seed.agent");
+    public bool IsEmbeddedAgentEnabled => Settings.GetBoolean("monitor.seed.agent");
 
-    /// <summary>Whether agents measure how far they are from each other.</summary>
-    public bool Mesh => Settings.Flag("monitor.seed.mesh");
+    /// <summary>Whether agents measure the latency between each other.</summary>
+    public bool IsMeshEnabled => Settings.GetBoolean("monitor.seed.mesh");
 
-    public HostPort Listen => new(Settings.Host("monitor.seed.host"), Settings.Port("monitor.seed.port"));
+    public HostPort ListenAddress => new(Settings.GetHost("monitor.seed.host"), Settings.GetPort("monitor.seed.port"));
 
-    public TimeSpan KeepRaw => Settings.Duration("monitor.seed.history.keep-raw", TimeSpan.FromMinutes(10));
+    public TimeSpan RawRetention => Settings.GetDuration("monitor.seed.history.keep-raw", TimeSpan.FromMinutes(10));
 
     public RetentionConfig Retention => new(
-        Settings.IsDefault("monitor.seed.history.keep-raw") ? null : KeepRaw,
+        Settings.IsDefault("monitor.seed.history.keep-raw") ? null : RawRetention,
         Settings.IsDefault("monitor.seed.history.keep-minutes") ? null : Archive.Retention.Minutes,
         Settings.IsDefault("monitor.seed.history.keep-hours") ? null : Archive.Retention.Hours);
 
@@ -38,23 +38,23 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
         get
         {
             var retention = new ArchiveRetention(
-                KeepRaw,
-                Settings.Duration("monitor.seed.history.keep-minutes", TimeSpan.FromHours(1)),
-                Settings.Duration("monitor.seed.history.keep-hours", TimeSpan.FromHours(1)));
-            var every = Settings.Duration("monitor.seed.history.compact-every", TimeSpan.FromSeconds(1));
+                RawRetention,
+                Settings.GetDuration("monitor.seed.history.keep-minutes", TimeSpan.FromHours(1)),
+                Settings.GetDuration("monitor.seed.history.keep-hours", TimeSpan.FromHours(1)));
+            var compactionInterval = Settings.GetDuration("monitor.seed.history.compact-every", TimeSpan.FromSeconds(1));
             var settings = new ArchiveSettings(retention)
             {
-                Every = every,
-                Grace = Settings.Duration("monitor.seed.history.compact-after", TimeSpan.Zero),
+                CompactionInterval = compactionInterval,
+                GracePeriod = Settings.GetDuration("monitor.seed.history.compact-after", TimeSpan.Zero),
             };
             return settings with
             {
-                Round = every < settings.Round ? every : settings.Round,
-                AgainAfter = every < settings.AgainAfter ? every : settings.AgainAfter,
+                PollInterval = compactionInterval < settings.PollInterval ? compactionInterval : settings.PollInterval,
+                MinRecompactionInterval = compactionInterval < settings.MinRecompactionInterval ? compactionInterval : settings.MinRecompactionInterval,
             };
         }
     }
 
     public AvailabilityTiming Timing =>
-        AvailabilityTiming.Usual((long)Settings.Duration("monitor.cluster.down-after", TimeSpan.FromSeconds(1)).TotalMilliseconds);
+        AvailabilityTiming.CreateDefault((long)Settings.GetDuration("monitor.cluster.down-after", TimeSpan.FromSeconds(1)).TotalMilliseconds);
 }

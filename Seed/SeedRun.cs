@@ -10,154 +10,156 @@ using ClusterMonitor.Seed.Web.Public;
 
 namespace ClusterMonitor.Seed;
 
-/// <summary><c>Seed</c> without a verb: a service, and on a terminal the dashboard with it.</summary>
+/// <summary>
+/// Implements the default <c>Seed</c> command, which runs the service and shows the dashboard when attached to a terminal.
+/// </summary>
 internal static class SeedRun
 {
-    private const string Source = "seed";
+    private const string LogSource = "seed";
 
-    /// <summary>Until the seed tries again to open the pages.</summary>
-    private static readonly TimeSpan PagesPause = TimeSpan.FromSeconds(10);
+    /// <summary>The delay before retrying a failed web server start.</summary>
+    private static readonly TimeSpan WebServerRetryDelay = TimeSpan.FromSeconds(10);
 
-    /// <summary>Runs until somebody stops it.</summary>
+    /// <summary>Runs the seed until it is stopped and returns the exit code.</summary>
     public static async Task<int> RunAsync(ProgramRun run)
     {
-        if (SeedsDashboard.IsWanted(run.Context))
+        if (EmbeddedDashboard.IsRequested(run.Context))
         {
-            return await SeedsDashboard.RunAsync(run).ConfigureAwait(false);
+            return await EmbeddedDashboard.RunAsync(run).ConfigureAwait(false);
         }
 
         var context = run.Context;
-        var folder = new DataFolder(run.Settings.Text("monitor.data"));
-        var settings = JoinSeedCommand.Remembered(folder, run.Settings);
-        var draws = context.Terminals.CanDraw && !settings.Flag("monitor.seed.headless");
-        folder.Create(folder.Seed);
-        using var alone = SeedLock.TryTake(folder, out var running);
-        if (alone is null)
+        var folder = new DataFolder(run.Settings.GetString("monitor.data"));
+        var settings = JoinSeedCommand.ApplySavedSettings(folder, run.Settings);
+        var showDashboard = context.Terminals.IsInteractive && !settings.GetBoolean("monitor.seed.headless");
+        folder.Create(folder.SeedDirectory);
+        using var seedLock = SeedLock.TryAcquire(folder, out var runningAddress);
+        if (seedLock is null)
         {
-            return draws && running is { } other
-                ? await SeedsDashboard.WatchAsync(run, other).ConfigureAwait(false)
-                : throw Taken(folder, running);
+            return showDashboard && runningAddress is { } other
+                ? await EmbeddedDashboard.AttachAsync(run, other).ConfigureAwait(false)
+                : throw CreateAlreadyRunningError(folder, runningAddress);
         }
 
-        using var log = draws ? ProgramLog.ToFile(context, settings, folder.SeedLog) : ProgramLog.ToStandardError(context, settings);
-        var machine = AgentIdentity.NameOfContainer(folder, Environment.MachineName);
-        var options = new SeedOptions(settings, folder, settings.Name("monitor.name", machine), context.Time, context.Dice)
+        using var log = showDashboard ? ProgramLog.ToFile(context, settings, folder.SeedLogFile) : ProgramLog.ToStandardError(context, settings);
+        var hostName = AgentIdentity.ResolveContainerName(folder, Environment.MachineName);
+        var options = new SeedOptions(settings, folder, settings.GetNodeName("monitor.name", hostName), context.Time, context.Random)
         {
-            Variable = context.Environment.GetValueOrDefault,
-            DiskUsed = SeedDisk.Of(folder),
-            Seeds = new SeedList(SeedList.Read(folder.Seeds)),
-            Outputs = Output.ReadAll(settings, new ChannelDependencies(context.Time, context.Environment.GetValueOrDefault)),
+            GetEnvironmentVariable = context.Environment.GetValueOrDefault,
+            GetDiskUsage = SeedDisk.CreateUsageProvider(folder),
+            Seeds = new SeedList(SeedList.Read(folder.SeedListFile)),
+            Outputs = Output.LoadAll(settings, new ChannelDependencies(context.Time, context.Environment.GetValueOrDefault)),
         };
-        var pages = WebSettings.From(settings);
-        var status = PublicSettings.From(settings);
-        var stop = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var webSettings = WebSettings.From(settings);
+        var statusPageSettings = StatusPageSettings.From(settings);
+        var stopRequested = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        // A terminal that goes away is the dashboard's business.
-        var signalled = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        void Stop(string signal)
+        // Terminal hangups are handled by the dashboard process.
+        var signalReceived = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        void OnSignal(string signal)
         {
-            signalled.TrySetResult(signal);
-            stop.TrySetResult(signal);
+            signalReceived.TrySetResult(signal);
+            stopRequested.TrySetResult(signal);
         }
 
-        using var signals = new ProgramSignals(Stop, draws ? () => { } : null);
-        using var dashboard = draws ? new DashboardProcess(settings) : null;
-        using var service = new SystemdNotifier(context.Environment, context.Time);
-        service.Starting();
-        using var agent = options.OwnAgent ? EmbeddedAgent.Prepare(options, log) : null;
-        var starting = SeedHost.StartAsync(options, log);
-        await (agent?.SampleDuring(starting) ?? starting).ConfigureAwait(false);
-        var host = await starting.ConfigureAwait(false);
-        using var ended = ProgramShutdown.Get(host.System).Begun.Register(() => stop.TrySetResult("Akka has shut its actor system down"));
-        alone.Tell(host.Address);
-        log.Info(Source, $"Listens on {host.Address}, data in {folder.Path}");
+        using var signals = new ProgramSignals(OnSignal, showDashboard ? () => { } : null);
+        using var dashboard = showDashboard ? new DashboardProcess(settings) : null;
+        using var systemd = new SystemdNotifier(context.Environment, context.Time);
+        systemd.NotifyStarting();
+        using var agent = options.IsEmbeddedAgentEnabled ? EmbeddedAgent.Create(options, log) : null;
+        var startTask = SeedHost.StartAsync(options, log);
+        await (agent?.SampleWhileWaitingAsync(startTask) ?? startTask).ConfigureAwait(false);
+        var host = await startTask.ConfigureAwait(false);
+        using var shutdownRegistration = ProgramShutdown.Get(host.System).ShutdownStarted.Register(() => stopRequested.TrySetResult("Akka has shut its actor system down"));
+        seedLock.WriteAddress(host.Address);
+        log.Info(LogSource, $"Listens on {host.Address}, data in {folder.Path}");
         agent?.Start(host.System);
-        using var leave = new CancellationTokenSource();
-        var elsewhere = host.IsShared ? null : agent?.ReportElsewhereAsync(host.Trust, log, leave.Token);
-        service.Ready($"listens on {host.Address}");
-        await using var everybody = pages is not null && status is not null
-            ? new PublicPage(status, host.Door, folder, context.Time, text => log.Warning(Source, text))
+        using var peerReportingSource = new CancellationTokenSource();
+        var peerReportingTask = host.IsShared ? null : agent?.ReportToPeerSeedsAsync(host.Trust, log, peerReportingSource.Token);
+        systemd.NotifyReady($"listens on {host.Address}");
+        await using var statusPage = webSettings is not null && statusPageSettings is not null
+            ? new StatusPageService(statusPageSettings, host.RequestRouter, folder, context.Time, text => log.Warning(LogSource, text))
             : null;
-        await using var web = pages is null ? null : OpenPages(pages, run, host, folder, log, everybody);
-        var drawing = dashboard is null ? Task.CompletedTask : DrawAsync(dashboard, host, log, stop);
+        await using var web = webSettings is null ? null : StartWebServer(webSettings, run, host, folder, log, statusPage);
+        var dashboardTask = dashboard is null ? Task.CompletedTask : RunDashboardAsync(dashboard, host, log, stopRequested);
 
-        var why = await stop.Task.ConfigureAwait(false);
+        var message = await stopRequested.Task.ConfigureAwait(false);
 
         var reason = ProgramShutdown.Get(host.System).Reason;
 
-        // A service manager would start it again at once.
-        var staysEmpty = !draws && reason is SeedDrained;
-        if (!staysEmpty)
+        // A drained seed must not exit, because a service manager would restart it immediately.
+        var idleAfterDrain = !showDashboard && reason is SeedDrained;
+        if (!idleAfterDrain)
         {
-            service.Stopping();
+            systemd.NotifyStopping();
         }
 
-        log.Info(Source, $"Stops: {why}");
-        dashboard?.End();
-        await drawing.ConfigureAwait(false);
-        await leave.CancelAsync().ConfigureAwait(false);
-        await (elsewhere ?? Task.CompletedTask).ConfigureAwait(false);
-        if (await host.StopAsync().ConfigureAwait(false) is { } saved)
+        log.Info(LogSource, $"Stops: {message}");
+        dashboard?.Stop();
+        await dashboardTask.ConfigureAwait(false);
+        await peerReportingSource.CancelAsync().ConfigureAwait(false);
+        await (peerReportingTask ?? Task.CompletedTask).ConfigureAwait(false);
+        if (await host.StopAsync().ConfigureAwait(false) is { } backupPath)
         {
             log.Error(
-                Source,
-                $"The database {folder.SeedDatabase} was deleted or moved while the seed ran; all of it is saved in {saved}: "
-                    + $"{DatabaseWatch.Remedy(folder, saved)}");
+                LogSource,
+                $"The database {folder.SeedDatabaseFile} was deleted or moved while the seed ran; all of it is saved in {backupPath}: "
+                    + $"{DatabaseWatch.FormatRestoreHint(folder, backupPath)}");
         }
 
-        if (staysEmpty)
+        if (idleAfterDrain)
         {
-            const string Now = "other seeds do the work of this one: stop or upgrade it";
-            service.Ready(Now);
-            log.Info(Source, Now);
-            log.Info(Source, $"Ends: {await signalled.Task.ConfigureAwait(false)}");
+            const string DrainedStatus = "other seeds do the work of this one: stop or upgrade it";
+            systemd.NotifyReady(DrainedStatus);
+            log.Info(LogSource, DrainedStatus);
+            log.Info(LogSource, $"Ends: {await signalReceived.Task.ConfigureAwait(false)}");
         }
 
         return reason switch
         {
             SeedRejected rejected => throw new UserError(rejected.Message) { ExitCode = rejected.ExitCode },
-            null or SeedDrained => ExitCodes.Done,
+            null or SeedDrained => ExitCodes.Success,
 
-            // Nobody asked for the stop, so Restart=on-failure has to start the seed again.
-            _ => signalled.Task.IsCompleted ? ExitCodes.Done : ExitCodes.Failed,
+            // An unrequested shutdown returns a failure code so that Restart=on-failure restarts the seed.
+            _ => signalReceived.Task.IsCompleted ? ExitCodes.Success : ExitCodes.Failure,
         };
     }
 
-    private static WebServerStarter OpenPages(
-        WebSettings settings, ProgramRun run, SeedHost host, DataFolder folder, ProgramLog log, PublicPage? everybody)
+    private static WebServerStarter StartWebServer(
+        WebSettings settings, ProgramRun run, SeedHost host, DataFolder folder, ProgramLog log, StatusPageService? statusPage)
     {
         var time = run.Context.Time;
         return new WebServerStarter(
-            () => WebServer.StartAsync(settings, host.Door, new WebUserStore(folder, time), time, everybody),
+            () => WebServer.StartAsync(settings, host.RequestRouter, new WebUserStore(folder, time), time, statusPage),
             time,
-            PagesPause,
+            WebServerRetryDelay,
             web => log.Info(
-                Source, $"Pages for browsers at {web.Address}: `Seed web invite NAME {folder.Option}` prints a link that opens them"),
-            why => log.Warning(Source, $"{why}; the seed tries again every {PagesPause.TotalSeconds} s"));
+                LogSource, $"Pages for browsers at {web.Address}: `Seed web invite NAME {folder.CommandLineOption}` prints a link that opens them"),
+            message => log.Warning(LogSource, $"{message}; the seed tries again every {WebServerRetryDelay.TotalSeconds} s"));
     }
 
-    /// <summary>A person who quits stops the seed; a terminal that goes away does not.</summary>
-    private static async Task DrawAsync(DashboardProcess dashboard, SeedHost host, ProgramLog log, TaskCompletionSource<string> stop)
+    /// <summary>Stops the seed when the user quits the dashboard, but not when the terminal is closed.</summary>
+    private static async Task RunDashboardAsync(DashboardProcess dashboard, SeedHost host, ProgramLog log, TaskCompletionSource<string> stopRequested)
     {
-        if (await dashboard.ShowAsync(host.Address, who => QuitQuestionAsync(host, who)).ConfigureAwait(false))
+        if (await dashboard.ShowAsync(host.Address, userName => GetQuitPromptAsync(host, userName)).ConfigureAwait(false))
         {
-            stop.TrySetResult("asked to at its dashboard");
+            stopRequested.TrySetResult("asked to at its dashboard");
         }
-        else if (!stop.Task.IsCompleted)
+        else if (!stopRequested.Task.IsCompleted)
         {
-            log.Info(Source, "The terminal is gone; goes on without it");
+            log.Info(LogSource, "The terminal is gone; goes on without it");
         }
     }
 
-    /// <summary>Null: nobody but the one who asks would notice.</summary>
-    private static async Task<string?> QuitQuestionAsync(SeedHost host, string who)
+    /// <summary>Returns the confirmation prompt, or null if the requesting user is the only connected peer.</summary>
+    private static async Task<string?> GetQuitPromptAsync(SeedHost host, string userName)
     {
         try
         {
-            var peers = await host.ConnectedAsync().ConfigureAwait(false);
-            var others = peers.Viewers.ToList();
-            others.Remove(who);
-            return QuitPrompt.Question(peers with { Viewers = others });
+            var peers = await host.GetConnectedPeersAsync().ConfigureAwait(false);
+            var otherViewers = peers.Viewers.ToList();
+            otherViewers.Remove(userName);
+            return QuitPrompt.Create(peers with { Viewers = otherViewers });
         }
         catch (AskTimeoutException)
         {
@@ -165,9 +167,9 @@ internal static class SeedRun
         }
     }
 
-    private static UserError Taken(DataFolder folder, HostPort? running)
+    private static UserError CreateAlreadyRunningError(DataFolder folder, HostPort? runningAddress)
     {
-        var where = running is { } at ? $", at {at}: watch it with `Tui --seed {at} {folder.Option}`, stop it" : ": stop it";
-        return new UserError($"a seed already runs on {folder.Path}{where}, or give --data another folder");
+        var hint = runningAddress is { } address ? $", at {address}: watch it with `Tui --seed {address} {folder.CommandLineOption}`, stop it" : ": stop it";
+        return new UserError($"a seed already runs on {folder.Path}{hint}, or give --data another folder");
     }
 }

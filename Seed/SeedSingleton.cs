@@ -5,82 +5,82 @@ using ClusterMonitor.Seed.Sharding;
 
 namespace ClusterMonitor.Seed;
 
-/// <summary>manager -> singleton: another seed takes over.</summary>
+/// <summary>Sent by the singleton manager before it hands over to another seed.</summary>
 internal sealed record SingletonStopping;
 
 /// <summary>
-/// Runs once for all seeds with one database: ledger, alerts and messages, checks, and the fleet as dashboards see it. Its children
-/// are the actors that a seed of its own has. Akka's cluster singleton runs it on the seed that has been there longest.
+/// Hosts the actors that run once per shared database: availability history, alerts, notifications, checks and the fleet projection. Akka
+/// runs this cluster singleton on the oldest seed.
 /// </summary>
 internal sealed class SeedSingleton : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan Courtesy = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Calm = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ConflictRestartDelay = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long requests wait for the journals to load. Dashboards give up after about this time.</summary>
+    /// <summary>How long requests are held while the journals load. Dashboard requests time out after about the same duration.</summary>
     private static readonly TimeSpan s_holdTimeout = TimeSpan.FromSeconds(4);
 
-    private readonly ClusterLinkEvidence _sight;
+    private readonly ClusterLinkEvidence _linkEvidence;
     private readonly SeedActors _actors;
     private readonly string _name;
     private readonly SeedList _seeds;
     private readonly StartupGate _gate;
-    private SeedsKnown _known = new();
-    private HistorySized _history = new(0, 0);
+    private SeedsKnown _knownSeeds = new();
+    private HistorySizeReport _history = new(0, 0);
     private string _warnings = "";
-    private string _unlike = "";
+    private string _fileMismatchWarning = "";
 
-    /// <param name="name">What agents call all seeds together.</param>
-    /// <param name="sinceMs">Since when this seed is one of them, wall clock.</param>
+    /// <param name="name">The name that identifies the group of seeds to agents.</param>
+    /// <param name="sinceMs">The time at which this seed joined the group, in Unix milliseconds.</param>
     public SeedSingleton(
-        SeedOptions options, string name, long sinceMs, HostPort address, SqlHistory database, IActorRef region, IActorRef setup)
+        SeedOptions options, string name, long sinceMs, HostPort address, SqlHistory database, IActorRef region, IActorRef configHandler)
     {
         var log = Context.GetLogger();
-        var incarnation = unchecked((ulong)options.Dice.NextInt64(1, long.MaxValue));
+        var incarnation = unchecked((ulong)options.Random.NextInt64(1, long.MaxValue));
         _name = name;
-        _sight = new ClusterLinkEvidence(options.Time);
-        var parts = new SingletonDependencies(Context, Self.Path.ToStringWithoutAddress(), name, region, _sight) { SinceMs = sinceMs };
+        _linkEvidence = new ClusterLinkEvidence(options.Time);
+        var dependencies = new SingletonDependencies(Context, Self.Path.ToStringWithoutAddress(), name, region, _linkEvidence) { JoinedAtMs = sinceMs };
         _seeds = options.Seeds;
 
-        // Before the actors that publish it are started.
+        // Subscribe before starting the actors that publish this event.
         Context.System.EventStream.Subscribe(Self, typeof(JournalLoaded));
-        _actors = SeedActors.Start(Context.System, options, address, database, _ => { }, setup, ActorRefs.Nobody, parts);
-        _gate = new StartupGate(_actors.Door, [SeedPaths.Membership, SeedPaths.Alerts]);
+        _actors = SeedActors.Start(Context.System, options, address, database, _ => { }, configHandler, ActorRefs.Nobody, dependencies);
+        _gate = new StartupGate(_actors.RequestRouter, [SeedPaths.Membership, SeedPaths.Alerts]);
         log.Info("This seed judges, shows and notifies for all seeds of the database");
 
         Receive<NodeHello>(hello =>
         {
-            _sight.Linked(hello.NodeId, Address.Parse(hello.Address), Sender.Path.Address);
+            _linkEvidence.RecordLink(hello.NodeId, Address.Parse(hello.Address), Sender.Path.Address);
             _actors.Nodes.Forward(hello);
         });
-        Receive<SeedSight>(sight =>
+        Receive<SeedSight>(report =>
         {
-            _sight.Hear(Sender, sight);
+            _linkEvidence.RecordReport(Sender, report);
             Sender.Tell(
                 new SingletonHere { Incarnation = incarnation, Loading = _gate.IsLoading, JournalFailing = _actors.Journal.IsFailing },
                 Self);
-            TellSeeds();
-            CompareFiles(address.ToString());
-            ShowReports();
+            PublishSeedList();
+            CheckConfigConsistency(address.ToString());
+            PublishSeedReports();
         });
-        Receive<JournalLoaded>(loaded => _gate.Loaded(loaded.PersistenceId));
-        Receive<HoldTimeout>(_ => _gate.StopHolding());
-        Receive<SampleBatch>(batch => Context.Child(SingletonDependencies.Samples).Forward(batch));
-        Receive<AgentNews>(news =>
+        Receive<JournalLoaded>(loaded => _gate.MarkLoaded(loaded.PersistenceId));
+        Receive<HoldTimeout>(_ => _gate.StopBuffering());
+        Receive<SampleBatch>(batch => Context.Child(SingletonDependencies.SampleReceiverName).Forward(batch));
+        Receive<AgentNews>(agentEvent =>
         {
-            var read = Read(news);
-            _sight.Track(read, Sender.Path.Address);
-            if (read is not LinkStateChanged { Open: false, Left: false } broken || _sight.Broke(broken.Address))
+            var membershipEvent = ToMembershipEvent(agentEvent);
+            _linkEvidence.RecordMemberEvent(membershipEvent, Sender.Path.Address);
+            if (membershipEvent is not LinkStateChanged { IsOpen: false, IsGraceful: false } disconnect || _linkEvidence.RecordLinkFailure(disconnect.Address))
             {
-                _actors.Membership.Tell(read, Self);
+                _actors.Membership.Tell(membershipEvent, Self);
             }
         });
-        Receive<SingletonStopping>(_ => EndAsync().PipeTo(Self, Self, () => new Stopped(), _ => new Stopped()));
+        Receive<SingletonStopping>(_ => ShutdownAsync().PipeTo(Self, Self, () => new Stopped(), _ => new Stopped()));
         Receive<Stopped>(_ => Context.Stop(Self));
 
-        // Seeds that don't reach each other have two for a moment. The one that must end hears so within a second; the other one reads then
-        // what was written.
-        Receive<JournalWriteConflict>(taken =>
+        // A network partition can briefly produce two singletons. The losing one is notified within a second, and the surviving one then
+        // reloads the journal.
+        Receive<JournalWriteConflict>(conflict =>
         {
             _ = _actors.Outputs.StopAsync();
             foreach (var child in Context.GetChildren())
@@ -88,14 +88,15 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
                 Context.Stop(child);
             }
 
-            Timers.StartSingleTimer(nameof(StartAgain), new StartAgain(taken.PersistenceId), Calm);
+            Timers.StartSingleTimer(nameof(RestartAfterConflict), new RestartAfterConflict(conflict.PersistenceId), ConflictRestartDelay);
         });
-        Receive<StartAgain>(again =>
+        Receive<RestartAfterConflict>(restart =>
         {
-            // A seed takes some seconds to end. It must not take the journal back meanwhile, and judge nodes that it no longer hears.
+            // Shutdown takes several seconds. Restarting during that time would reclaim the journal and evaluate nodes that are no longer
+            // connected to this seed.
             if (ProgramShutdown.Get(Context.System).Reason is null)
             {
-                throw new InvalidOperationException($"another seed wrote the journal of {again.PersistenceId}");
+                throw new InvalidOperationException($"another seed wrote the journal of {restart.PersistenceId}");
             }
 
             Context.Stop(Self);
@@ -120,76 +121,77 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         _ = _actors.Outputs.StopAsync();
     }
 
-    private async Task EndAsync()
+    private async Task ShutdownAsync()
     {
-        await _actors.Outputs.StopAsync().WaitAsync(Courtesy).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _actors.Membership.Ask<object>(new SeedStopping(), Courtesy).ConfigureAwait(false);
+        await _actors.Outputs.StopAsync().WaitAsync(ShutdownTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _actors.Membership.Ask<object>(new SeedStopping(), ShutdownTimeout).ConfigureAwait(false);
     }
 
-    /// <summary>An agent reports to one of the seeds, and knows the others as further addresses of the same one.</summary>
-    private void TellSeeds()
+    /// <summary>Advertises all seeds to agents as alternative addresses of a single logical seed.</summary>
+    private void PublishSeedList()
     {
-        var roster = _seeds.Now;
+        var roster = _seeds.Current;
         var inUse = roster.Seeds.Select(s => s.Addresses[^1]);
-        var revoked = roster.Gone
+        var revoked = roster.Removed
             .SelectMany(s => s.Addresses.Except(inUse).Select(a => new SeedPlace { Name = s.Name, Address = a.ToString() }))
             .ToList();
-        var places = _sight.Places.Except(revoked.Select(r => r.Address)).ToList();
-        var known = new SeedsKnown
+        var addresses = _linkEvidence.SeedAddresses.Except(revoked.Select(r => r.Address)).ToList();
+        var knownSeeds = new SeedsKnown
         {
-            Together = places.Count > 1,
-            Others = { places.Select(p => new SeedPlace { Name = _name, Address = p }) },
+            Together = addresses.Count > 1,
+            Others = { addresses.Select(p => new SeedPlace { Name = _name, Address = p }) },
             Revoked = { revoked },
 
-            // For agents that still know a standby seed from before the move. The monitor keeps its name when that seed is revoked.
-            Gone = { roster.Gone.Select(s => s.Name).Where(name => name != _name) },
+            // Agents may still list a standby seed from before the database migration. The group name is excluded because it stays in use
+            // after that seed is revoked.
+            Gone = { roster.Removed.Select(s => s.Name).Where(name => name != _name) },
         };
-        if (!known.Equals(_known))
+        if (!knownSeeds.Equals(_knownSeeds))
         {
-            _known = known;
-            _actors.Nodes.Tell(known, Self);
-            _actors.Door.Tell(known, Self);
+            _knownSeeds = knownSeeds;
+            _actors.Nodes.Tell(knownSeeds, Self);
+            _actors.RequestRouter.Tell(knownSeeds, Self);
         }
     }
 
-    private void ShowReports()
+    private void PublishSeedReports()
     {
-        if (_sight.Warnings is var warnings && warnings != _warnings)
+        if (_linkEvidence.Warnings is var warnings && warnings != _warnings)
         {
             _warnings = warnings;
             _actors.Fleet.Tell(new WarningRaised("seeds", warnings), Self);
         }
 
-        if (_sight.History is var history && history != _history)
+        if (_linkEvidence.History is var history && history != _history)
         {
             _history = history;
             _actors.Fleet.Tell(history, Self);
         }
     }
 
-    /// <summary>Each seed has files of its own, and people forget to copy them.</summary>
-    private void CompareFiles(string own)
+    /// <summary>Warns when configuration files differ between seeds, because each seed has its own copy.</summary>
+    private void CheckConfigConsistency(string localAddress)
     {
-        var unlike = _sight.FilesUnlike(own);
-        var text = unlike.Count == 0 ? ""
-            : string.Join("; ", unlike.Select(u => $"seed {u.Place} has another {u.File}"))
-                + $": copy that of {own}, which counts now, or another one may count when a seed ends";
-        if (text != _unlike)
+        var mismatches = _linkEvidence.GetConfigMismatches(localAddress);
+        var text = mismatches.Count == 0 ? ""
+            : string.Join("; ", mismatches.Select(u => $"seed {u.Place} has another {u.File}"))
+                + $": copy that of {localAddress}, which counts now, or another one may count when a seed ends";
+        if (text != _fileMismatchWarning)
         {
-            _unlike = text;
+            _fileMismatchWarning = text;
             _actors.Fleet.Tell(new WarningRaised("files of seeds", text), Self);
         }
     }
 
-    private static object Read(AgentNews news)
+    private static object ToMembershipEvent(AgentNews agentEvent)
     {
-        var address = Address.Parse(news.Address);
-        return news.NewsCase switch
+        var address = Address.Parse(agentEvent.Address);
+        return agentEvent.NewsCase switch
         {
-            AgentNews.NewsOneofCase.Status => new MemberStatusChanged(address, (MemberStatus)news.Status, IsSeed: false),
-            AgentNews.NewsOneofCase.Reachable => new ReachabilityChanged(address, news.Reachable),
-            AgentNews.NewsOneofCase.Linked => new LinkStateChanged(address, Open: true, ""),
-            _ => new LinkStateChanged(address, Open: false, news.Unlinked, news.Left),
+            AgentNews.NewsOneofCase.Status => new MemberStatusChanged(address, (MemberStatus)agentEvent.Status, IsSeed: false),
+            AgentNews.NewsOneofCase.Reachable => new ReachabilityChanged(address, agentEvent.Reachable),
+            AgentNews.NewsOneofCase.Linked => new LinkStateChanged(address, IsOpen: true, ""),
+            _ => new LinkStateChanged(address, IsOpen: false, agentEvent.Unlinked, agentEvent.Left),
         };
     }
 
@@ -197,5 +199,5 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
 
     private sealed record HoldTimeout;
 
-    private sealed record StartAgain(string PersistenceId);
+    private sealed record RestartAfterConflict(string PersistenceId);
 }

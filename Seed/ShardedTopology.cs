@@ -15,97 +15,99 @@ using ClusterMonitor.Seed.Trust;
 namespace ClusterMonitor.Seed;
 
 /// <summary>
-/// A seed that shares its database with others: joins their cluster, and starts what each of them has. <see cref="SeedSingleton"/> is what
-/// only one has.
+/// Joins the cluster of seeds that share a database and starts the per-seed actors. Cluster-wide actors are hosted by
+/// <see cref="SeedSingleton"/>.
 /// </summary>
 internal static class ShardedTopology
 {
-    /// <summary>Shards of nodes. All seeds must have the same number.</summary>
-    private const int Shards = 100;
+    /// <summary>The number of node shards, which must be the same on all seeds.</summary>
+    private const int ShardCount = 100;
 
-    /// <summary>The singleton's work for a node is a seventh of that of the node's own seed: bench/seeds-cost.py.</summary>
-    private const int SingletonShards = 15;
+    /// <summary>
+    /// Per node, the singleton does about one seventh of the work of the hosting seed, as measured by bench/seeds-cost.py.
+    /// </summary>
+    private const int SingletonShardWeight = 15;
 
     private const string SingletonPath = "/user/singleton";
 
-    /// <summary>Starts everything; when this returns, agents and dashboards are served.</summary>
-    /// <returns>The door for dashboards, and the outage watch, which must be awaited after the shutdown.</returns>
-    /// <exception cref="UserError">The database can't be used.</exception>
+    /// <summary>Starts the seed's actors. Agents and dashboards can connect when the task completes.</summary>
+    /// <returns>The request router, and the outage monitor task, which must be awaited after shutdown.</returns>
+    /// <exception cref="UserError">The database is unusable.</exception>
     public static async Task<(IActorRef Door, Task OutageWatch)> StartAsync(
-        ActorSystem system, HostPort address, SeedOptions options, SqlHistory database, IActorRef setup, SeedTrust trust)
+        ActorSystem system, HostPort address, SeedOptions options, SqlHistory database, IActorRef configHandler, SeedTrust trust)
     {
         var clock = options.Time;
         var health = new SeedHealth(clock);
         var retention = new SharedRetention(database.Database, options.Archive.Retention);
-        var finderNeeds = new SeedFinderDependencies(
-            options.Seeds, retention, health, () => trust.RevokedSeeds().Select(c => (c.Name, c.Serial)), new SeedActorRefs(system).Nodes);
-        var name = await EnterAsync(system, options, database.Database, finderNeeds).ConfigureAwait(false);
-        SeedFailureDetector.Listen(system);
-        var up = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Cluster.Get(system).RegisterOnMemberUp(() => up.TrySetResult());
-        using (ProgramShutdown.Get(system).Begun.Register(
-            () => up.TrySetException(new UserError("this seed was removed before it joined the other seeds; its log has the reason"))))
+        var discoveryDependencies = new SeedDiscoveryDependencies(
+            options.Seeds, retention, health, () => trust.GetRevokedSeedCertificates().Select(c => (c.Name, c.Serial)), new SeedActorRefs(system).Nodes);
+        var name = await RegisterSeedAsync(system, options, database.Database, discoveryDependencies).ConfigureAwait(false);
+        SeedFailureDetector.SubscribeToConnectionErrors(system);
+        var memberUp = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Cluster.Get(system).RegisterOnMemberUp(() => memberUp.TrySetResult());
+        using (ProgramShutdown.Get(system).ShutdownStarted.Register(
+            () => memberUp.TrySetException(new UserError("this seed was removed before it joined the other seeds; its log has the reason"))))
         {
-            await up.Task.ConfigureAwait(false);
+            await memberUp.Task.ConfigureAwait(false);
         }
 
-        // As agents know this process: they join its clusters.
-        var incarnation = unchecked((ulong)options.Dice.NextInt64(1, long.MaxValue));
+        // Identifies this seed process to the agents that join its clusters.
+        var incarnation = unchecked((ulong)options.Random.NextInt64(1, long.MaxValue));
         var now = clock.GetUtcNow().ToUnixTimeMilliseconds();
-        var facts = new SeedIdentity(name, address.ToString(), ProgramContext.Version, now, incarnation);
+        var identity = new SeedIdentity(name, address.ToString(), ProgramContext.Version, now, incarnation);
         var singleton = system.ActorOf(
             ClusterSingletonProxy.Props(SingletonPath, ClusterSingletonProxySettings.Create(system)), "singleton-proxy");
-        var region = await StartNodesAsync(system, options, database, retention, singleton, incarnation).ConfigureAwait(false);
+        var region = await StartNodeShardingAsync(system, options, database, retention, singleton, incarnation).ConfigureAwait(false);
 
         system.ActorOf(
             ClusterSingletonManager.Props(
-                Props.Create(() => new SeedSingleton(options, name, now, address, database, region, setup)),
+                Props.Create(() => new SeedSingleton(options, name, now, address, database, region, configHandler)),
                 new SingletonStopping(),
                 ClusterSingletonManagerSettings.Create(system)),
             SingletonPath[6..]);
 
         var listener = Props.Create(() => new ClusterListener(AkkaConfig.SeedRole));
-        var own = options.Name;
-        var files = new SeedFiles(new Dictionary<string, string>
+        var localName = options.Name;
+        var files = new SeedConfigHashes(new Dictionary<string, string>
         {
             ["rules.conf"] = options.RulesFile,
-            ["checks.conf"] = options.Folder.Checks,
+            ["checks.conf"] = options.Folder.ChecksFile,
         });
-        var (links, down) = (new LinkEvidence(system), new Func<Address, bool>(AgentClusters.Of(system).Down));
+        var (links, down) = (new LinkEvidence(system), new Func<Address, bool>(AgentClusters.Get(system).Down));
         var agents = system.ActorOf(
-            Props.Create(() => new AgentProxies(facts, singleton, region, listener, down, links, files, own, health, clock)),
+            Props.Create(() => new AgentProxyManager(identity, singleton, region, listener, down, links, files, localName, health, clock)),
             SeedPaths.Nodes);
-        var jobNode = options.OwnAgent ? own : name;
-        var door = system.ActorOf(Props.Create(() => new RequestRouterProxy(singleton, agents, setup, jobNode)), SeedPaths.Dashboards);
+        var jobNode = options.IsEmbeddedAgentEnabled ? localName : name;
+        var requestRouter = system.ActorOf(Props.Create(() => new RequestRouterProxy(singleton, agents, configHandler, jobNode)), SeedPaths.Dashboards);
 
-        // Certificates, rules and receivers are in files of each seed.
-        var itself = facts with { Name = own };
+        // Certificates, rules and receivers are stored in per-seed files, so peers need the seed's own name.
+        var localIdentity = identity with { Name = localName };
         var peers = new PeersDependencies(ActorRefs.Nobody, ActorRefs.Nobody, ActorRefs.Nobody)
         {
             Trust = trust,
-            Setup = setup,
+            Setup = configHandler,
             Fleet = agents,
             SharesDatabase = true,
-            HasAuthority = options.Folder.HasAuthority,
+            HasCaKey = options.Folder.HasCaKey,
         };
-        system.ActorOf(Props.Create(() => new SeedPeers(itself, options.Seeds, peers, clock)), SeedPaths.Peers);
-        return (door, Task.Run(() => OutageWatch.RunAsync(system, options, health, database.Database)));
+        system.ActorOf(Props.Create(() => new SeedPeers(localIdentity, options.Seeds, peers, clock)), SeedPaths.Peers);
+        return (requestRouter, Task.Run(() => OutageMonitor.RunAsync(system, options, health, database.Database)));
     }
 
-    /// <summary>Enters the table of seeds and starts to join their cluster.</summary>
-    /// <returns>What agents call all seeds together.</returns>
-    private static async Task<string> EnterAsync(
-        ActorSystem system, SeedOptions options, HistoryDatabase database, SeedFinderDependencies needs)
+    /// <summary>Registers this seed in the seed table and starts cluster discovery.</summary>
+    /// <returns>The name that identifies the group of seeds to agents.</returns>
+    private static async Task<string> RegisterSeedAsync(
+        ActorSystem system, SeedOptions options, HistoryDatabase database, SeedDiscoveryDependencies dependencies)
     {
         var table = new SeedTable(database);
         var folder = options.Folder;
         var clock = options.Time;
-        var self = StoredSeed.Of(options.Name, Cluster.Get(system).SelfUniqueAddress);
-        var file = folder.SeedDatabase;
+        var self = StoredSeed.FromMember(options.Name, Cluster.Get(system).SelfUniqueAddress);
+        var file = folder.SeedDatabaseFile;
         try
         {
-            database.Claim(text => system.Log.Info("{Text}", text));
-            await JournalTables.MakeAsync(system, database, clock).ConfigureAwait(false);
+            database.ValidateAndInitialize(text => system.Log.Info("{Text}", text));
+            await JournalTables.EnsureCreatedAsync(system, database, clock).ConfigureAwait(false);
             if (File.Exists(file) && database.IsEmpty())
             {
                 throw new UserError(
@@ -113,7 +115,7 @@ internal static class ShardedTopology
                         + "with Seed move, or rename the file to start without history");
             }
 
-            new StoreGuard(options.Settings, folder, clock).Claim(database, text => system.Log.Warning("{Text}", text));
+            new StoreGuard(options.Settings, folder, clock).Register(database, text => system.Log.Warning("{Text}", text));
             var metadata = new StoreMetadata(database);
             var name = metadata.GetOrAdd(StoreMetadata.MonitorName, self.Name);
             if (File.Exists(file))
@@ -122,20 +124,20 @@ internal static class ShardedTopology
             }
 
             using var certificate = KeyFiles.ReadPfx(folder.SeedCertificate.Certificate, "restore it from a backup");
-            table.Enter(self, certificate.SerialNumber);
-            needs.Retention.Publish(self.Name, options.Retention);
-            if (folder.HasAuthority)
+            table.Register(self, certificate.SerialNumber);
+            dependencies.Retention.Publish(self.Name, options.Retention);
+            if (folder.HasCaKey)
             {
-                // Only after the retention is stored: from now on other seeds apply the default where none is set.
+                // The retention must be stored first, because other seeds apply the defaults to unset values once the issuer is recorded.
                 metadata.Set(StoreMetadata.Issuer, self.Name);
             }
 
-            _ = new SeedDiscovery(system, table, self, needs, clock).RunAsync();
+            _ = new SeedDiscovery(system, table, self, dependencies, clock).RunAsync();
             CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterShutdown, "leave-table", () => Task.Run(() =>
             {
                 try
                 {
-                    table.Leave(self);
+                    table.Unregister(self);
                 }
                 catch (DbException e)
                 {
@@ -148,39 +150,39 @@ internal static class ShardedTopology
         }
         catch (Exception e) when (e is DbException or InvalidDataException)
         {
-            throw StoreGuard.Unusable(options.Settings, e);
+            throw StoreGuard.CreateDatabaseError(options.Settings, e);
         }
     }
 
-    private static async Task<IActorRef> StartNodesAsync(
+    private static async Task<IActorRef> StartNodeShardingAsync(
         ActorSystem system, SeedOptions options, SqlHistory database, SharedRetention retention, IActorRef singleton, ulong incarnation)
     {
         var clock = options.Time;
         var log = system.Log;
-        var archiving = options.Archive with { SharedRetention = () => retention.Current };
-        var instants = new NodeHistory(system.ActorSelection(LocalNodes.Path), database, text => log.Warning("{Text}", text));
-        var archivist = new SeedActorRefs(system).Archive;
+        var archiveSettings = options.Archive with { SharedRetention = () => retention.Current };
+        var nodeHistory = new NodeHistory(system.ActorSelection(LocalNodeRegistry.Path), database, text => log.Warning("{Text}", text));
+        var archiveActor = new SeedActorRefs(system).Archive;
         var reports = new SeedActorRefs(system).Nodes;
-        var local = system.ActorOf(Props.Create(() => new LocalNodes(archivist, instants)), LocalNodes.Name);
-        var mostBytes = FleetParts.MostBytes(system.Settings.Config);
-        var dice = options.Dice;
-        var samples = system.ActorOf(Props.Create(() => new SampleSender(singleton, mostBytes, dice)), "samples");
-        system.ActorOf(Props.Create(() => new Compactor(archiving, local, reports, database, clock)), SeedPaths.Archive);
+        var local = system.ActorOf(Props.Create(() => new LocalNodeRegistry(archiveActor, nodeHistory)), LocalNodeRegistry.Name);
+        var maxBytes = FleetParts.GetMaxPageBytes(system.Settings.Config);
+        var random = options.Random;
+        var samples = system.ActorOf(Props.Create(() => new SampleSender(singleton, maxBytes, random)), "samples");
+        system.ActorOf(Props.Create(() => new Compactor(archiveSettings, local, reports, database, clock)), SeedPaths.Archive);
         var settings = new NodesSettings(options.Name, incarnation)
         {
-            SharedKeepRaw = () => retention.Current.Raw,
-            ArchiveLag = TimeSpan.FromHours(6),
+            SharedRawRetention = () => retention.Current.Raw,
+            MaxArchiveLag = TimeSpan.FromHours(6),
         };
-        var around = new ShardedNodeDependencies(settings, database, local, samples, clock) { IsPing = r => Ping.PeerOf(r) is not null };
+        var nodeDependencies = new ShardedNodeDependencies(settings, database, local, samples, clock) { IsPing = r => Ping.GetPeerId(r) is not null };
         var history = new HistoryReader(database, text => log.Warning("{Text}", text));
         var sharding = ClusterSharding.Get(system);
-        var shards = ClusterShardingSettings.Create(system);
+        var shardingSettings = ClusterShardingSettings.Create(system);
         return await sharding.StartAsync(
             "nodes",
-            id => Props.Create(() => new ShardedNode(id, around, history)),
-            shards,
-            HashCodeMessageExtractor.Create(Shards, _ => null, message => message), // opens a ShardingEnvelope
-            new ShardAllocation(sharding.DefaultShardAllocationStrategy(shards), SingletonShards),
+            id => Props.Create(() => new ShardedNode(id, nodeDependencies, history)),
+            shardingSettings,
+            HashCodeMessageExtractor.Create(ShardCount, _ => null, message => message), // Unwraps ShardingEnvelope.
+            new SingletonAwareAllocationStrategy(sharding.DefaultShardAllocationStrategy(shardingSettings), SingletonShardWeight),
             PoisonPill.Instance).ConfigureAwait(false);
     }
 }

@@ -1,8 +1,8 @@
 using ClusterMonitor.Hosting.Links;
 using ClusterMonitor.Tui;
 
-// The thread that waits for the socket also reads it, instead of waking another. The runtime has no other switch.
+// Run socket completions inline to avoid a thread switch per read. The runtime only exposes this setting as an environment variable.
 Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
-SystemTrustStore.Hide();
-var context = ProgramContext.OfThisProcess("Tui", TimeProvider.System, new Random());
+SystemTrustStore.Disable();
+var context = ProgramContext.FromCurrentProcess("Tui", TimeProvider.System, new Random());
 return await TuiCommand.Build(context).RunAsync(args).ConfigureAwait(false);

@@ -3,26 +3,27 @@ using System.Text.RegularExpressions;
 namespace Hocon;
 
 /// <summary>
-/// Cuts logins out of addresses: <c>https://ann:secret@host</c> becomes <c>https://***@host</c>, so that an error can show what it is
-/// about.
+/// Redacts credentials in URLs and connection strings so that they can be included in error messages. For example,
+/// <c>https://ann:secret@host</c> becomes <c>https://***@host</c>.
 /// </summary>
 public static partial class HiddenLogin
 {
     public static string In(string text)
     {
-        text = text.Contains("password=", StringComparison.OrdinalIgnoreCase) ? PasswordParameter().Replace(text, "***") : text;
-        return text.Contains('@', StringComparison.Ordinal) ? Login().Replace(text, "***@") : text;
+        text = text.Contains("password=", StringComparison.OrdinalIgnoreCase) ? PasswordParameterRegex().Replace(text, "***") : text;
+        return text.Contains('@', StringComparison.Ordinal) ? UserInfoRegex().Replace(text, "***@") : text;
     }
 
     /// <summary>
-    /// After <c>//</c>, or at the start of a quoted value. A password may contain any character except blanks and double quotes. It ends
-    /// at the last @. A name alone is a token in web addresses, and no secret in those of actors: <c>akka.tcp://system@host</c>.
+    /// Matches user info after <c>//</c> or at the start of a quoted value, up to the last @. A password can contain any character except
+    /// whitespace and double quotes. A user name without a password is treated as a token in HTTP URLs, but not in actor addresses such as
+    /// <c>akka.tcp://system@host</c>.
     /// </summary>
     [GeneratedRegex(
         """(?<=//)[^\s"'/?#:@]*:[^\s"]*@|(?<=postgres(ql)?://)[^\s"/]*:[^\s"]*@|(?<=https?://)[^\s"'/?#]*@|(?<=")[^\s"/@:]+:(?!//)[^\s"]*@""")]
-    private static partial Regex Login();
+    private static partial Regex UserInfoRegex();
 
-    /// <summary>In a query string, in libpq's keyword form, or in a .NET connection string.</summary>
+    /// <summary>Matches a password in a query string, a libpq keyword/value string or a .NET connection string.</summary>
     [GeneratedRegex("""(?<=password=)('[^']*'|[^\s&;"]+)""", RegexOptions.IgnoreCase)]
-    private static partial Regex PasswordParameter();
+    private static partial Regex PasswordParameterRegex();
 }

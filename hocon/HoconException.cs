@@ -2,55 +2,59 @@ using System.Text.RegularExpressions;
 
 namespace Hocon;
 
-/// <summary>The position of a value or a mistake. Lines and columns count from 1; a column counts UTF-16 units, as editors do.</summary>
-/// <param name="Source">A file's name, or a word for another source (<c>MONITOR_SEED_PORT</c>).</param>
-/// <param name="Line">0 when the source has no lines.</param>
-/// <param name="Column">0 when the source has no lines.</param>
+/// <summary>The source location of a value or an error. Lines and columns are 1-based, and columns count UTF-16 code units.</summary>
+/// <param name="Source">The file name, or the name of another source such as <c>MONITOR_SEED_PORT</c>.</param>
+/// <param name="Line">The line number, or 0 if the source has no lines.</param>
+/// <param name="Column">The column number, or 0 if the source has no lines.</param>
 public readonly record struct HoconOrigin(string Source, int Line, int Column)
 {
-    /// <summary><c>file:line:column</c>, as compilers write it, so that editors and terminals can jump there.</summary>
+    /// <summary>Formats the location as <c>file:line:column</c>, which editors and terminals recognize as a link.</summary>
     public override string ToString() => Line == 0 ? Source : $"{Source}:{Line}:{Column}";
 }
 
 /// <summary>
-/// The text is not HOCON, or goes past a limit. The message names the place, what is wrong and what to write instead; one line.
+/// The exception that is thrown when text is not valid HOCON or exceeds a limit. The message is a single line with the location, the error
+/// and a suggested fix.
 /// </summary>
 public sealed partial class HoconException : Exception
 {
-    private static readonly char[] WordEnds = [' ', '\t', '\n', '"', '\''];
+    private static readonly char[] WordDelimiters = [' ', '\t', '\n', '"', '\''];
 
-    /// <param name="problem">What is wrong and the remedy, one line, without the place. Logins in addresses are cut out of it.</param>
+    /// <param name="problem">
+    /// A single-line description of the error and its fix, without the location. Credentials in URLs are redacted.
+    /// </param>
     public HoconException(HoconOrigin origin, string problem)
-        : this(HiddenLogin.In(Short(problem)), origin)
+        : this(HiddenLogin.In(Truncate(problem)), origin)
     {
     }
 
-    private HoconException(string shown, HoconOrigin origin)
-        : base($"{origin}: {shown}")
+    private HoconException(string redactedProblem, HoconOrigin origin)
+        : base($"{origin}: {redactedProblem}")
     {
         Origin = origin;
-        Problem = shown;
+        Problem = redactedProblem;
     }
 
     public HoconOrigin Origin { get; }
 
-    /// <summary>The message without the place.</summary>
+    /// <summary>The error message without the location prefix.</summary>
     public string Problem { get; }
 
-    // A file may hold a key or a value of megabytes. A word with a login in it is left out whole, never cut in the middle.
-    private static string Short(string problem)
+    // Keys and values can be megabytes long. A word that may contain credentials is removed entirely, because truncating it could defeat
+    // redaction.
+    private static string Truncate(string problem)
     {
-        const int Most = 1000;
-        if (problem.Length <= Most)
+        const int MaxLength = 1000;
+        if (problem.Length <= MaxLength)
         {
             return problem;
         }
 
-        var text = LongWord().Replace(problem, word => word.Value.Contains('@', StringComparison.Ordinal) ? "…" : $"{word.Value[..50]}…");
-        return text.Length <= Most ? text
-            : $"{text[..(text.LastIndexOfAny(WordEnds, Most / 2) + 1)]}…{text[text.IndexOfAny(WordEnds, text.Length - (Most / 2))..]}";
+        var text = LongWordRegex().Replace(problem, word => word.Value.Contains('@', StringComparison.Ordinal) ? "…" : $"{word.Value[..50]}…");
+        return text.Length <= MaxLength ? text
+            : $"{text[..(text.LastIndexOfAny(WordDelimiters, MaxLength / 2) + 1)]}…{text[text.IndexOfAny(WordDelimiters, text.Length - (MaxLength / 2))..]}";
     }
 
     [GeneratedRegex("""[^\s"']{200,}""")]
-    private static partial Regex LongWord();
+    private static partial Regex LongWordRegex();
 }

@@ -1,32 +1,40 @@
 namespace Hocon;
 
 /// <summary>
-/// Limits for a text. Far above any real configuration; low enough that a hostile one costs neither the stack nor the heap.
+/// Parser limits. They are far above the needs of any real configuration, but prevent malicious input from exhausting the stack or the
+/// heap.
 /// </summary>
 internal static class HoconLimits
 {
-    /// <summary>Objects and lists inside each other, elements of a path included.</summary>
-    public const int Depth = 100;
+    /// <summary>The maximum nesting depth of objects and lists, including path elements.</summary>
+    public const int MaxDepth = 100;
 
-    /// <summary>UTF-16 units of one text.</summary>
-    public const int TextLength = 4 << 20;
+    /// <summary>The maximum length of one source, in UTF-16 code units.</summary>
+    public const int MaxTextLength = 4 << 20;
 
-    public const int IncludeDepth = 20;
+    public const int MaxIncludeDepth = 20;
 
-    /// <summary>Includes in all; a diamond of includes counts each visit.</summary>
-    public const int Includes = 200;
-
-    /// <summary>UTF-16 units of all included texts; one that is included twice counts twice.</summary>
-    public const long IncludedLength = 16 << 20;
+    /// <summary>The maximum total number of includes. A file that is included several times is counted each time.</summary>
+    public const int MaxIncludes = 200;
 
     /// <summary>
-    /// Frames of resolution on the stack, each a few hundred bytes; a chain of substitutions takes two to three a link.
+    /// The maximum total length of included sources, in UTF-16 code units. A file that is included several times is counted each time.
     /// </summary>
-    public const int ResolveDepth = 500;
+    public const long MaxIncludedLength = 16 << 20;
 
-    /// <summary>Values visited and copied while substitutions are resolved: bounds the time of those that multiply.</summary>
-    public const long Work = 8 << 20;
+    /// <summary>
+    /// The maximum recursion depth during resolution. Each frame uses a few hundred bytes, and each link in a substitution chain uses two
+    /// or three frames.
+    /// </summary>
+    public const int MaxResolveDepth = 500;
 
-    /// <summary>Values plus characters of the result: bounds substitutions that double each other's size.</summary>
-    public const long Weight = 16 << 20;
+    /// <summary>
+    /// The maximum number of values visited or copied during resolution. Bounds the run time of substitutions that expand exponentially.
+    /// </summary>
+    public const long MaxResolveSteps = 8 << 20;
+
+    /// <summary>
+    /// The maximum number of values plus characters in the result. Bounds the size of substitutions that expand exponentially.
+    /// </summary>
+    public const long MaxResultSize = 16 << 20;
 }

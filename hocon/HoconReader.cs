@@ -2,27 +2,28 @@ using Hocon.Parsing;
 
 namespace Hocon;
 
-/// <param name="Name">The same text always has the same name: cycles of includes are recognised by it.</param>
+/// <param name="Name">The canonical name of the source, which is used to detect include cycles.</param>
 public sealed record HoconSource(string Name, string Text);
 
-/// <summary>Finds an included text; null when there is none.</summary>
-/// <param name="including">Name of the source that includes it: what is requested is relative to it.</param>
-/// <param name="requested">As written after <c>include</c>.</param>
+/// <summary>Returns the source for an include directive, or null if it does not exist.</summary>
+/// <param name="including">The name of the including source, against which relative names are resolved.</param>
+/// <param name="requested">The name as written after <c>include</c>.</param>
 public delegate HoconSource? HoconIncludeResolver(string including, string requested);
 
 /// <summary>
-/// Reads HOCON (https://github.com/lightbend/config/blob/main/HOCON.md) into an immutable, fully resolved tree.
-/// Pure: files and the environment are reached only through the functions handed in.
+/// Parses HOCON (https://github.com/lightbend/config/blob/main/HOCON.md) into an immutable, fully resolved tree. Files and environment
+/// variables are accessed only through the supplied callbacks.
 /// </summary>
 public static class HoconReader
 {
-    /// <param name="text">HOCON; at most 4 Mi characters.</param>
-    /// <param name="sourceName">What messages call it: a file's name.</param>
-    /// <param name="include">Finds included texts; null = includes are an error.</param>
-    /// <param name="environment">Looks up what a substitution does not find in the text; null = nothing is found.</param>
-    /// <param name="fallback">Settings underneath: the result is the text over them, and its substitutions see them.</param>
-    /// <exception cref="HoconException">The text is malformed, refers to something undefined, or goes past a limit. The only exception for
-    /// any text.</exception>
+    /// <param name="text">The HOCON text, at most 4 Mi characters long.</param>
+    /// <param name="sourceName">The name used in error messages, typically a file name.</param>
+    /// <param name="include">Resolves includes. If null, any include is an error.</param>
+    /// <param name="environment">Resolves substitutions that the text does not define. If null, no external values are available.</param>
+    /// <param name="fallback">The settings that the text overrides. Substitutions can refer to them.</param>
+    /// <exception cref="HoconException">
+    /// The text is malformed, contains an undefined substitution or exceeds a limit. Invalid text causes no other exception.
+    /// </exception>
     public static HoconObject Read(
         string text,
         string sourceName,
@@ -30,7 +31,7 @@ public static class HoconReader
         Func<string, string?>? environment = null,
         HoconObject? fallback = null)
     {
-        var root = fallback is null ? new ObjectNode(new HoconOrigin(sourceName, 1, 1)) : ObjectNode.Of(fallback);
+        var root = fallback is null ? new ObjectNode(new HoconOrigin(sourceName, 1, 1)) : ObjectNode.FromValue(fallback);
         var includes = new IncludeScope(include);
         HoconParser.ParseInto(root, new HoconSource(sourceName, text), [], 1, includes);
         return new HoconResolver(root, environment ?? (_ => null)).Resolve();

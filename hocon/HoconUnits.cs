@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace Hocon;
 
-/// <summary>Words and units of HOCON: truth values, durations, sizes. Units are case-sensitive, as in the specification.</summary>
+/// <summary>Parses HOCON booleans, durations and sizes. Units are case-sensitive, as required by the specification.</summary>
 public static class HoconUnits
 {
     public const string SizeHint = "a size such as 512B, 128KiB, 16MiB, 2GiB";
     public const string BooleanHint = "on or off (also true/false, yes/no)";
 
-    /// <summary><c>true/on/yes</c> and <c>false/off/no</c>.</summary>
+    /// <summary>Parses <c>true</c>, <c>on</c> or <c>yes</c> as true and <c>false</c>, <c>off</c> or <c>no</c> as false.</summary>
     public static bool TryBoolean(string text, out bool value)
     {
         value = text is "true" or "on" or "yes";
@@ -16,8 +16,8 @@ public static class HoconUnits
     }
 
     /// <summary>
-    /// A number and a unit, or <c>infinite</c> (<see cref="Timeout.InfiniteTimeSpan"/>). A bare number is milliseconds.
-    /// Negative durations are not taken.
+    /// Parses a number with a time unit, or <c>infinite</c> (<see cref="Timeout.InfiniteTimeSpan"/>). A number without a unit is in
+    /// milliseconds. Negative durations are rejected.
     /// </summary>
     public static bool TryDuration(string text, out TimeSpan value)
     {
@@ -33,7 +33,7 @@ public static class HoconUnits
             return false;
         }
 
-        decimal? ticks = unit switch
+        decimal? ticksPerUnit = unit switch
         {
             "ns" or "nano" or "nanos" or "nanosecond" or "nanoseconds" => 0.01m,
             "us" or "micro" or "micros" or "microsecond" or "microseconds" => TimeSpan.TicksPerMicrosecond,
@@ -44,18 +44,18 @@ public static class HoconUnits
             "d" or "day" or "days" => TimeSpan.TicksPerDay,
             _ => null,
         };
-        if (ticks is not { } per || number > long.MaxValue / per)
+        if (ticksPerUnit is not { } multiplier || number > long.MaxValue / multiplier)
         {
             return false;
         }
 
-        value = new TimeSpan((long)(number * per));
+        value = new TimeSpan((long)(number * multiplier));
         return true;
     }
 
     /// <summary>
-    /// A number and a unit, in bytes: powers of 1024 (<c>k K Ki KiB</c>, <c>m M Mi MiB</c>, …) or of 1000 (<c>kB</c>, <c>MB</c>, …).
-    /// A bare number is bytes.
+    /// Parses a size into bytes. Accepts binary units (<c>k K Ki KiB</c>, <c>m M Mi MiB</c> and so on) and decimal units (<c>kB</c>,
+    /// <c>MB</c> and so on). A number without a unit is in bytes.
     /// </summary>
     public static bool TrySize(string text, out long value)
     {
@@ -65,7 +65,7 @@ public static class HoconUnits
             return false;
         }
 
-        decimal? bytes = unit switch
+        decimal? bytesPerUnit = unit switch
         {
             "" or "B" or "b" or "byte" or "bytes" => 1m,
             "kB" or "kilobyte" or "kilobytes" => 1e3m,
@@ -82,12 +82,12 @@ public static class HoconUnits
             "E" or "e" or "Ei" or "EiB" or "exbibyte" or "exbibytes" => 1L << 60,
             _ => null,
         };
-        if (bytes is not { } per || number > long.MaxValue / per)
+        if (bytesPerUnit is not { } multiplier || number > long.MaxValue / multiplier)
         {
             return false;
         }
 
-        value = (long)(number * per);
+        value = (long)(number * multiplier);
         return true;
     }
 

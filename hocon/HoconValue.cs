@@ -2,38 +2,38 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Hocon;
 
-/// <summary>A resolved value: an object, a list, or a scalar. Immutable.</summary>
+/// <summary>An immutable, resolved HOCON value, which is an object, a list or a scalar.</summary>
 public abstract class HoconValue
 {
-    private protected HoconValue(HoconOrigin origin, int depth, long weight)
+    private protected HoconValue(HoconOrigin origin, int depth, long size)
     {
         Origin = origin;
         Depth = depth;
-        Weight = weight;
+        Size = size;
     }
 
     public HoconOrigin Origin { get; }
 
-    /// <summary>Levels of values below and including this one.</summary>
+    /// <summary>The nesting depth of this value, including the value itself.</summary>
     internal int Depth { get; }
 
-    /// <summary>Values and characters below and including this one, shared ones counted each time they appear.</summary>
-    internal long Weight { get; }
+    /// <summary>The total number of values and characters in this subtree. Shared values are counted at each occurrence.</summary>
+    internal long Size { get; }
 
-    /// <summary>The name of this kind of value, for messages.</summary>
+    /// <summary>A description of the value's type for use in error messages.</summary>
     public abstract string Kind { get; }
 
-    /// <summary>Plain HOCON without substitutions or includes, that any HOCON parser reads.</summary>
+    /// <summary>Renders the value as standard HOCON without substitutions or includes.</summary>
     public string ToHocon() => HoconRenderer.Render(this);
 
     public override string ToString() => ToHocon();
 }
 
-/// <summary>Text, a number, a truth value or null. HOCON converts between them on reading, so only the text is kept.</summary>
+/// <summary>A string, number, boolean or null. Only the text is stored, because HOCON converts between these types on access.</summary>
 public sealed class HoconScalar : HoconValue
 {
-    /// <param name="text">As written, without quotes and with escapes decoded.</param>
-    /// <param name="quoted">Whether it was quoted, or made of several parts: then it is text and never null.</param>
+    /// <param name="text">The text without quotes and with escape sequences decoded.</param>
+    /// <param name="quoted">True if the value was quoted or concatenated, in which case it is always a string and never null.</param>
     public HoconScalar(string text, bool quoted, HoconOrigin origin)
         : base(origin, 1, 1L + text.Length)
     {
@@ -43,7 +43,7 @@ public sealed class HoconScalar : HoconValue
 
     public string Text { get; }
 
-    /// <summary>An unquoted <c>null</c>: the key counts as not set.</summary>
+    /// <summary>Gets whether the value is an unquoted <c>null</c>, which marks the key as unset.</summary>
     public bool IsNull { get; }
 
     public override string Kind => IsNull ? "null" : "a plain value";
@@ -52,24 +52,24 @@ public sealed class HoconScalar : HoconValue
 public sealed class HoconArray : HoconValue
 {
     public HoconArray(IReadOnlyList<HoconValue> items, HoconOrigin origin)
-        : base(origin, 1 + MaxDepth(items), 1 + items.Sum(i => i.Weight)) => Items = items;
+        : base(origin, 1 + GetMaxDepth(items), 1 + items.Sum(i => i.Size)) => Items = items;
 
-    /// <summary>The values, in the order of the file.</summary>
+    /// <summary>The list items in source order.</summary>
     public IReadOnlyList<HoconValue> Items { get; }
 
     public override string Kind => "a list";
 
-    private static int MaxDepth(IReadOnlyList<HoconValue> items) => items.Count == 0 ? 0 : items.Max(i => i.Depth);
+    private static int GetMaxDepth(IReadOnlyList<HoconValue> items) => items.Count == 0 ? 0 : items.Max(i => i.Depth);
 }
 
-/// <summary>Keys and their values, in the order in which the keys were first written.</summary>
+/// <summary>A HOCON object whose fields are ordered by the first occurrence of each key.</summary>
 public sealed class HoconObject : HoconValue
 {
     private readonly Dictionary<string, HoconValue> _byKey;
 
-    /// <exception cref="ArgumentException">A key appears twice.</exception>
+    /// <exception cref="ArgumentException">The fields contain a duplicate key.</exception>
     public HoconObject(IReadOnlyList<KeyValuePair<string, HoconValue>> fields, HoconOrigin origin)
-        : base(origin, 1 + MaxDepth(fields), 1 + fields.Sum(f => f.Key.Length + f.Value.Weight))
+        : base(origin, 1 + GetMaxDepth(fields), 1 + fields.Sum(f => f.Key.Length + f.Value.Size))
     {
         Fields = fields;
         _byKey = fields.ToDictionary(StringComparer.Ordinal);
@@ -83,25 +83,29 @@ public sealed class HoconObject : HoconValue
 
     public bool TryGet(string key, [MaybeNullWhen(false)] out HoconValue value) => _byKey.TryGetValue(key, out value);
 
-    /// <summary>The value at a path, or null when there is none; an explicit <c>null</c> is returned as such.</summary>
+    /// <summary>
+    /// Returns the value at the given path, or null if the path does not exist. An explicit <c>null</c> is returned as a scalar.
+    /// </summary>
     public HoconValue? Find(IEnumerable<string> path)
     {
-        HoconValue? at = this;
+        HoconValue? current = this;
         foreach (var key in path)
         {
-            if (at is not HoconObject o || !o.TryGet(key, out at))
+            if (current is not HoconObject o || !o.TryGet(key, out current))
             {
                 return null;
             }
         }
 
-        return at;
+        return current;
     }
 
-    /// <summary>The value at a path expression such as <c>a.b."c.d"</c>, or null.</summary>
+    /// <summary>Returns the value at a path expression such as <c>a.b."c.d"</c>, or null if the path does not exist.</summary>
     public HoconValue? Find(string path) => Find(HoconPath.Parse(path));
 
-    /// <summary>This object over another: its fields win, objects under the same key merge.</summary>
+    /// <summary>
+    /// Merges this object with a fallback. Fields of this object take precedence, and objects with the same key are merged recursively.
+    /// </summary>
     public HoconObject Over(HoconObject fallback)
     {
         if (fallback.Fields.Count == 0 || ReferenceEquals(this, fallback))
@@ -112,70 +116,73 @@ public sealed class HoconObject : HoconValue
         return Merge([fallback, this], _ => { });
     }
 
-    /// <summary>Objects over each other: later fields win, objects under the same key merge unless another value came between.</summary>
-    /// <param name="objects">Oldest first; at least one.</param>
-    /// <param name="spend">Takes the number of fields that are copied, and ends what copies too many.</param>
-    internal static HoconObject Merge(IReadOnlyList<HoconObject> objects, Action<long> spend)
+    /// <summary>
+    /// Merges objects so that later fields take precedence. Objects with the same key are merged recursively unless a non-object value was
+    /// assigned between them.
+    /// </summary>
+    /// <param name="objects">One or more objects, oldest first.</param>
+    /// <param name="chargeWork">Called with the number of copied fields. Throws if the work limit is exceeded.</param>
+    internal static HoconObject Merge(IReadOnlyList<HoconObject> objects, Action<long> chargeWork)
     {
         if (objects.Count == 1)
         {
             return objects[0];
         }
 
-        spend(objects.Sum(o => (long)o.Fields.Count));
-        var places = new Dictionary<string, int>(StringComparer.Ordinal);
+        chargeWork(objects.Sum(o => (long)o.Fields.Count));
+        var indexByKey = new Dictionary<string, int>(StringComparer.Ordinal);
         var merged = new List<KeyValuePair<string, HoconValue>>();
-        var several = new Dictionary<int, List<HoconObject>>();
+        var pendingMerges = new Dictionary<int, List<HoconObject>>();
         foreach (var field in objects.SelectMany(o => o.Fields))
         {
-            if (!places.TryGetValue(field.Key, out var place))
+            if (!indexByKey.TryGetValue(field.Key, out var index))
             {
-                places.Add(field.Key, merged.Count);
+                indexByKey.Add(field.Key, merged.Count);
                 merged.Add(field);
                 continue;
             }
 
-            if (field.Value is not HoconObject over || merged[place].Value is not HoconObject under)
+            if (field.Value is not HoconObject newer || merged[index].Value is not HoconObject older)
             {
-                several.Remove(place);
+                pendingMerges.Remove(index);
             }
-            else if (several.TryGetValue(place, out var all))
+            else if (pendingMerges.TryGetValue(index, out var toMerge))
             {
-                all.Add(over);
+                toMerge.Add(newer);
             }
             else
             {
-                several.Add(place, [under, over]);
+                pendingMerges.Add(index, [older, newer]);
             }
 
-            merged[place] = field;
+            merged[index] = field;
         }
 
-        foreach (var (place, all) in several)
+        foreach (var (index, toMerge) in pendingMerges)
         {
-            merged[place] = KeyValuePair.Create(merged[place].Key, (HoconValue)Merge(all, spend));
+            merged[index] = KeyValuePair.Create(merged[index].Key, (HoconValue)Merge(toMerge, chargeWork));
         }
 
-        return Checked(new HoconObject(merged, objects[^1].Origin));
+        return EnsureWithinLimits(new HoconObject(merged, objects[^1].Origin));
     }
 
-    internal static T Checked<T>(T value)
+    internal static T EnsureWithinLimits<T>(T value)
         where T : HoconValue
     {
-        if (value.Depth > HoconLimits.Depth)
+        if (value.Depth > HoconLimits.MaxDepth)
         {
-            throw new HoconException(value.Origin, $"values are nested more than {HoconLimits.Depth} deep");
+            throw new HoconException(value.Origin, $"values are nested more than {HoconLimits.MaxDepth} deep");
         }
 
-        if (value.Weight > HoconLimits.Weight)
+        if (value.Size > HoconLimits.MaxResultSize)
         {
             throw new HoconException(
-                value.Origin, $"the configuration grows past {HoconLimits.Weight} characters here; are substitutions multiplying?");
+                value.Origin, $"the configuration grows past {HoconLimits.MaxResultSize} characters here; are substitutions multiplying?");
         }
 
         return value;
     }
 
-    private static int MaxDepth(IReadOnlyList<KeyValuePair<string, HoconValue>> fields) =>
+    private static int GetMaxDepth(IReadOnlyList<KeyValuePair<string, HoconValue>> fields) =>
         fields.Count == 0 ? 0 : fields.Max(f => f.Value.Depth);
 }

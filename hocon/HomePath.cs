@@ -1,13 +1,13 @@
 namespace Hocon;
 
 /// <summary>
-/// A path that starts with <c>~</c>. Shells expand it only at the start of a word, so <c>--data=~/x</c> and files pass it on
-/// unchanged.
+/// Expands a leading <c>~</c> in paths. Shells expand it only at the start of a word, so it arrives unexpanded from <c>--data=~/x</c> and
+/// from config files.
 /// </summary>
 public static class HomePath
 {
-    /// <summary>The path with the home folder in the place of <c>~</c>; any other path as it is.</summary>
-    /// <param name="problem">What is wrong with it, to follow "it"; null when nothing is.</param>
+    /// <summary>Replaces a leading <c>~</c> with the home directory. Other paths are returned unchanged.</summary>
+    /// <param name="problem">An error message fragment that follows the name of the path or setting, or null on success.</param>
     public static string Expand(string path, Func<string, string?> environment, out string? problem)
     {
         problem = null;
@@ -25,6 +25,6 @@ public static class HomePath
             return path;
         }
 
-        return home.TrimEnd('/') + path[1..] is { Length: > 0 } whole ? whole : "/";
+        return home.TrimEnd('/') + path[1..] is { Length: > 0 } expanded ? expanded : "/";
     }
 }

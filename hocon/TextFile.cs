@@ -3,23 +3,24 @@ using System.Text;
 namespace Hocon;
 
 /// <summary>
-/// Files as people save them: UTF-8, or the encoding of the byte-order mark. The bytes are counted while reading, as pipes and devices have
-/// no length.
+/// Reads text files as UTF-8 or in the encoding given by a byte order mark. The length limit is enforced while reading, because pipes and
+/// devices report no length.
 /// </summary>
 public static class TextFile
 {
     /// <summary>
-    /// Stands for bytes that are no letters in UTF-8. No text of people holds it: Unicode keeps it for uses such as this.
+    /// The character that replaces invalid UTF-8 sequences. U+FFFF is a Unicode noncharacter reserved for internal use, so it does not
+    /// occur in valid text.
     /// </summary>
     public const char Unreadable = '\uffff';
 
     private static readonly Encoding Utf8 = Encoding.GetEncoding(
         "utf-8", EncoderFallback.ExceptionFallback, new DecoderReplacementFallback(Unreadable.ToString()));
 
-    /// <summary>Time for somebody to open the other end of a named pipe.</summary>
-    private static readonly TimeSpan WriterPatience = TimeSpan.FromSeconds(5);
+    /// <summary>The maximum time to wait for a writer to open a named pipe.</summary>
+    private static readonly TimeSpan PipeOpenTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>In what a file is written, by its first bytes: who adds to it writes the same.</summary>
+    /// <summary>Detects the encoding of a file from its first bytes, so that appended text can use the same encoding.</summary>
     public static Encoding EncodingOf(ReadOnlySpan<byte> start) => start switch
     {
         [0xFF, 0xFE, 0, 0, ..] => Encoding.UTF32,
@@ -28,8 +29,8 @@ public static class TextFile
         _ => Encoding.UTF8,
     };
 
-    /// <param name="most">So many characters are read at most.</param>
-    /// <returns>Null when it is longer.</returns>
+    /// <param name="most">The maximum number of characters to read.</param>
+    /// <returns>The file contents, or null if the file exceeds the limit.</returns>
     public static string? Read(string path, int most)
     {
         using var reader = new StreamReader(Open(path), Utf8, detectEncodingFromByteOrderMarks: true);
@@ -47,7 +48,7 @@ public static class TextFile
         return text.ToString();
     }
 
-    /// <summary>Opening a named pipe takes until somebody writes to it, which may be never.</summary>
+    /// <summary>Opens the file with a timeout, because opening a named pipe blocks until a writer connects.</summary>
     private static FileStream Open(string path)
     {
         if (new FileInfo(path) is not { Exists: true, Length: 0 })
@@ -55,24 +56,24 @@ public static class TextFile
             return File.OpenRead(path);
         }
 
-        var opening = Task.Factory.StartNew(
+        var openTask = Task.Factory.StartNew(
             () => File.OpenRead(path), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        if (Task.WaitAny([opening], WriterPatience) == 0)
+        if (Task.WaitAny([openTask], PipeOpenTimeout) == 0)
         {
-            return opening.GetAwaiter().GetResult();
+            return openTask.GetAwaiter().GetResult();
         }
 
-        // The waiting thread is let in and closes the pipe, so that it takes nothing from a writer who comes later.
-        var closing = opening.ContinueWith(
-            late => late.Result.Dispose(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        // Unblock the waiting thread and close its handle, so that it cannot consume data from a later writer.
+        var closeTask = openTask.ContinueWith(
+            completed => completed.Result.Dispose(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         try
         {
             using var writer = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-            closing.Wait();
+            closeTask.Wait();
         }
         catch (UnauthorizedAccessException)
         {
-            // This user may only read it: the thread waits on.
+            // Without write access to the pipe, the waiting thread cannot be unblocked.
         }
 
         throw new IOException("it is a pipe to which nobody writes");

@@ -5,63 +5,66 @@ using System.Runtime.CompilerServices;
 
 namespace ClusterMonitor.Tests;
 
-/// <summary>A test that needs what a machine may lack. Where it is missing the test is skipped, and its name says why.</summary>
+/// <summary>
+/// Marks a test that has external requirements. If a requirement is missing, the test is skipped and the reason is appended to its display
+/// name.
+/// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class FactWithAttribute : FactAttribute
 {
-    private const string Overlay =
+    private const string OverlayMountScript =
         "mount --make-rprivate / && mount -t tmpfs tmpfs /mnt && mkdir /mnt/up /mnt/work && mount -t overlay overlay -o "
             + "lowerdir=/etc,upperdir=/mnt/up,workdir=/mnt/work /etc";
 
-    private static readonly ConcurrentDictionary<string, bool> s_known = [];
+    private static readonly ConcurrentDictionary<string, bool> s_availabilityCache = [];
 
-    /// <param name="needs">
-    /// Programs, separated by spaces; or <c>root</c>, <c>own-networks</c>, <c>own-mounts</c>: the rights to do as root, as
-    /// <c>ip netns add</c> and as <c>mount</c> does; or the variable by which <c>.ci/run</c> names a server, such as
+    /// <param name="requirements">
+    /// A space-separated list of requirements. Each is an executable name, a privilege (<c>root</c>, <c>own-networks</c> for <c>ip netns
+    /// add</c>, <c>own-mounts</c> for <c>mount</c>), or an environment variable that <c>.ci/run</c> sets for a test server, such as
     /// <c>MONITOR_TEST_SMTP</c>.
     /// </param>
-    /// <param name="test">Set by the compiler.</param>
-    public FactWithAttribute(string needs, [CallerMemberName] string test = "")
+    /// <param name="testName">The test method name, supplied by the compiler.</param>
+    public FactWithAttribute(string requirements, [CallerMemberName] string testName = "")
     {
-        var missing = needs.Split(' ').Where(n => !s_known.GetOrAdd(n, IsThere)).ToList();
+        var missing = requirements.Split(' ').Where(n => !s_availabilityCache.GetOrAdd(n, IsAvailable)).ToList();
         if (missing.Count > 0)
         {
             Skip = $"needs {string.Join(", ", missing)}";
-            DisplayName = $"{test} ({Skip})"; // `dotnet test` prints no reasons
+            DisplayName = $"{testName} ({Skip})"; // `dotnet test` does not print skip reasons.
         }
     }
 
-    /// <summary>Full path of a program; null where it is not installed.</summary>
-    public static string? PathOf(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "")
+    /// <summary>Returns the full path of an executable, or null if it is not installed.</summary>
+    public static string? FindExecutable(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "")
         .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
-        .SelectMany(folder => new[] { folder, Path.Combine(folder, "../sbin") }) // only root's PATH leads to servers such as sshd
-        .Select(folder => Path.GetFullPath(Path.Combine(folder, program)))
+        .SelectMany(directory => new[] { directory, Path.Combine(directory, "../sbin") }) // sbin is usually only on root's PATH.
+        .Select(directory => Path.GetFullPath(Path.Combine(directory, program)))
         .FirstOrDefault(File.Exists);
 
-    /// <summary>Value of such a variable: the address of the server, then what else its tests need.</summary>
-    public static string[] PartsOf(string variable) => Environment.GetEnvironmentVariable(variable)!.Split(';');
+    /// <summary>Splits a <c>MONITOR_TEST_*</c> variable into the server address followed by any server-specific settings.</summary>
+    public static string[] GetServerSettings(string variable) => Environment.GetEnvironmentVariable(variable)!.Split(';');
 
-    private static bool IsThere(string need) => need switch
+    private static bool IsAvailable(string requirement) => requirement switch
     {
         "root" => OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess,
-        "own-networks" => Succeeds("unshare", "--mount", "--net", "true"),
-        "own-mounts" => Succeeds("unshare", "--mount", "sh", "-c", Overlay),
-        _ when need.StartsWith("MONITOR_TEST_", StringComparison.Ordinal) => Environment.GetEnvironmentVariable(need) is not null,
-        _ => PathOf(need) is not null,
+        "own-networks" => TryRun("unshare", "--mount", "--net", "true"),
+        "own-mounts" => TryRun("unshare", "--mount", "sh", "-c", OverlayMountScript),
+        _ when requirement.StartsWith("MONITOR_TEST_", StringComparison.Ordinal) => Environment.GetEnvironmentVariable(requirement) is not null,
+        _ => FindExecutable(requirement) is not null,
     };
 
-    private static bool Succeeds(string program, params string[] arguments)
+    private static bool TryRun(string program, params string[] arguments)
     {
         try
         {
-            using var run = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
-            run.StandardError.ReadToEnd();
-            run.WaitForExit();
-            return run.ExitCode == 0;
+            using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
+            process.StandardError.ReadToEnd();
+            process.WaitForExit();
+            return process.ExitCode == 0;
         }
         catch (Win32Exception)
         {
-            return false; // not installed
+            return false; // The program is not installed.
         }
     }
 }

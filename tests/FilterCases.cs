@@ -1,9 +1,9 @@
 namespace ClusterMonitor;
 
-/// <summary>Filters of nodes. The dashboard and the pages in the browser have one language, and so the same cases.</summary>
+/// <summary>Node filter test cases shared by the dashboard and the web UI, which use the same filter syntax.</summary>
 internal static class FilterCases
 {
-    /// <summary>Each with how many of the dashboard's sample nodes it matches.</summary>
+    /// <summary>Filter expressions and the number of sample nodes that each is expected to match.</summary>
     public static TheoryData<string, int> All => new()
     {
         { "gpu-a00", 7 },

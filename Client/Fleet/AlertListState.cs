@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>The list that contains an alert.</summary>
+/// <summary>Identifies the list in which an alert is displayed.</summary>
 internal enum AlertCategory
 {
     Firing,
@@ -9,35 +9,35 @@ internal enum AlertCategory
     History,
 }
 
-/// <summary>The alerts, built from the seed's frames. Owned by one loop.</summary>
+/// <summary>Client-side alert state built from the frames that the seed sends. This type is not thread-safe.</summary>
 internal sealed class AlertListState
 {
     private const int MaxWaitMs = 10_000;
-    private readonly Dictionary<string, AlertInfo> _byKey = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, Severity> _marks = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, AlertInfo> _alertsByKey = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Severity> _severityByNode = new(StringComparer.Ordinal);
     private ulong _incarnation;
     private long _seedVersion;
 
-    public bool IsKnown { get; private set; }
+    public bool IsLoaded { get; private set; }
 
-    /// <summary>Open ones, and those that ended within the last hour.</summary>
-    public Dictionary<string, AlertInfo>.ValueCollection Alerts => _byKey.Values;
+    /// <summary>Gets the active alerts and the alerts that were resolved within the last hour.</summary>
+    public Dictionary<string, AlertInfo>.ValueCollection Alerts => _alertsByKey.Values;
     public AlertCounts Counts { get; private set; } = new();
     public IReadOnlyList<SilenceInfo> Silences { get; private set; } = [];
-    public IReadOnlyList<ReceiverTrouble> Troubles { get; private set; } = [];
-    public string RulesProblem { get; private set; } = "";
+    public IReadOnlyList<ReceiverTrouble> ReceiverErrors { get; private set; } = [];
+    public string RulesError { get; private set; } = "";
 
-    /// <summary>Ended alerts, newest first.</summary>
-    public List<AlertInfo> Past { get; } = [];
-    public bool PastLoaded { get; private set; }
+    /// <summary>Gets the resolved alerts, newest first.</summary>
+    public List<AlertInfo> History { get; } = [];
+    public bool IsHistoryLoaded { get; private set; }
 
-    /// <summary>Grows whenever something changes: lists are rebuilt then.</summary>
+    /// <summary>Gets a counter that is incremented on every change so that views can detect when to rebuild.</summary>
     public int Version { get; private set; }
 
-    /// <summary>By which the seed names an alert in <see cref="AlertsFrame.Removed"/>.</summary>
-    public static string KeyOf(AlertInfo alert) => alert.Id.Length > 0 ? alert.Id : $"{alert.Rule}/{alert.NodeId}/{alert.Instance}";
+    /// <summary>Returns the key that identifies an alert in <see cref="AlertsFrame.Removed"/>.</summary>
+    public static string GetKey(AlertInfo alert) => alert.Id.Length > 0 ? alert.Id : $"{alert.Rule}/{alert.NodeId}/{alert.Instance}";
 
-    public static AlertCategory ShelfOf(AlertInfo alert) => alert switch
+    public static AlertCategory GetCategory(AlertInfo alert) => alert switch
     {
         { State: AlertState.Resolved } => AlertCategory.History,
         { Acknowledged: not null } => AlertCategory.Acknowledged,
@@ -45,23 +45,26 @@ internal sealed class AlertListState
         _ => AlertCategory.Firing,
     };
 
-    /// <param name="maxWaitMs">How long the seed may wait for one; 0: it answers at once.</param>
-    public AlertsPull Pull(int maxWaitMs = 0) =>
+    /// <param name="maxWaitMs">The maximum time the seed waits for a change, or 0 to respond immediately.</param>
+    public AlertsPull CreatePull(int maxWaitMs = 0) =>
         new() { SeedIncarnation = _incarnation, KnownVersion = _seedVersion, MaxWaitMs = maxWaitMs };
 
-    public SeedRequest Question() => new("alerts", Pull(IsKnown ? MaxWaitMs : 0), answer =>
+    public SeedRequest CreateRequest() => new("alerts", CreatePull(IsLoaded ? MaxWaitMs : 0), response =>
     {
-        if (answer is AlertsFrame frame)
+        if (response is AlertsFrame frame)
         {
             Apply(frame);
         }
     })
     {
-        Every = TimeSpan.FromMilliseconds(200),
-        Patience = TimeSpan.FromMilliseconds(MaxWaitMs + 3_000),
+        Interval = TimeSpan.FromMilliseconds(200),
+        Timeout = TimeSpan.FromMilliseconds(MaxWaitMs + 3_000),
     };
 
-    /// <summary>A frame that is neither full nor follows the last one is refused: everything has to be requested again.</summary>
+    /// <summary>
+    /// Applies a frame. Returns false if the frame is a delta from a different seed incarnation, in which case the full state must be
+    /// requested again.
+    /// </summary>
     public bool Apply(AlertsFrame frame)
     {
         if (!frame.Full && frame.SeedIncarnation != _incarnation)
@@ -73,51 +76,53 @@ internal sealed class AlertListState
 
         if (frame.Full)
         {
-            _byKey.Clear();
+            _alertsByKey.Clear();
         }
 
         foreach (var key in frame.Removed)
         {
-            _byKey.Remove(key);
+            _alertsByKey.Remove(key);
         }
 
         foreach (var alert in frame.Alerts)
         {
-            _byKey[KeyOf(alert)] = alert;
+            _alertsByKey[GetKey(alert)] = alert;
         }
 
         _incarnation = frame.SeedIncarnation;
         _seedVersion = frame.Version;
         Counts = frame.Counts ?? new AlertCounts();
         Silences = frame.Silences;
-        Troubles = frame.Troubles;
-        RulesProblem = frame.RulesProblem;
-        IsKnown = true;
+        ReceiverErrors = frame.Troubles;
+        RulesError = frame.RulesProblem;
+        IsLoaded = true;
         Version++;
-        Mark();
+        UpdateNodeSeverities();
         return true;
     }
 
-    public void Take(AlertsAnswer answer)
+    public void ApplyHistory(AlertsAnswer response)
     {
-        PastLoaded = true;
-        Past.Clear();
-        Past.AddRange(answer.Alerts.OrderByDescending(a => a.FiredMs));
+        IsHistoryLoaded = true;
+        History.Clear();
+        History.AddRange(response.Alerts.OrderByDescending(a => a.FiredMs));
         Version++;
     }
 
-    /// <summary>The worst that fires for a node and that nobody has acknowledged; unspecified when there is nothing.</summary>
-    public Severity MarkOf(string nodeId) => _marks.GetValueOrDefault(nodeId);
+    /// <summary>
+    /// Returns the highest severity among a node's firing, unacknowledged alerts, or the unspecified severity if there are none.
+    /// </summary>
+    public Severity GetHighestSeverity(string nodeId) => _severityByNode.GetValueOrDefault(nodeId);
 
-    private void Mark()
+    private void UpdateNodeSeverities()
     {
-        _marks.Clear();
-        foreach (var alert in _byKey.Values)
+        _severityByNode.Clear();
+        foreach (var alert in _alertsByKey.Values)
         {
-            if (alert.State == AlertState.Firing && ShelfOf(alert) == AlertCategory.Firing
-                && alert.Severity > _marks.GetValueOrDefault(alert.NodeId))
+            if (alert.State == AlertState.Firing && GetCategory(alert) == AlertCategory.Firing
+                && alert.Severity > _severityByNode.GetValueOrDefault(alert.NodeId))
             {
-                _marks[alert.NodeId] = alert.Severity;
+                _severityByNode[alert.NodeId] = alert.Severity;
             }
         }
     }

@@ -1,88 +1,90 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>Changes of state, refused claims and actions on machines, newest first.</summary>
-internal sealed class EventLog(int most = 2000)
+/// <summary>Holds state transitions, rejected registrations and node actions, newest first.</summary>
+internal sealed class EventLog(int capacity = 2000)
 {
-    private readonly HashSet<(long TimeMs, string Node, int To)> _known = [];
+    private readonly HashSet<(long TimeMs, string Node, int To)> _seenEvents = [];
     private readonly Dictionary<ulong, MachineAction> _actions = [];
 
     public List<EventLine> Lines { get; } = [];
 
-    /// <summary>The newest change of state, Unix milliseconds: from there on there may be more. 0: none is known.</summary>
-    public long NewestMs { get; private set; }
+    /// <summary>
+    /// Gets the Unix time in milliseconds of the latest state transition, or 0 if there is none. Newer events are queried from this time.
+    /// </summary>
+    public long LatestTransitionMs { get; private set; }
 
-    public bool Loaded { get; private set; }
+    public bool IsLoaded { get; private set; }
 
-    /// <summary>Adds the events that are new.</summary>
-    /// <returns>These, oldest first.</returns>
-    public IReadOnlyList<EventLine> Take(EventsAnswer answer)
+    /// <summary>Adds the events that are not yet in the log.</summary>
+    /// <returns>The added entries, oldest first.</returns>
+    public IReadOnlyList<EventLine> Append(EventsAnswer response)
     {
-        Loaded = true;
-        var found = new List<EventLine>();
-        foreach (var (change, isService) in answer.Transitions.Select(t => (t, false)).Concat(answer.Services.Select(t => (t, true))))
+        IsLoaded = true;
+        var newLines = new List<EventLine>();
+        foreach (var (change, isCheck) in response.Transitions.Select(t => (t, false)).Concat(response.Services.Select(t => (t, true))))
         {
-            NewestMs = Math.Max(NewestMs, change.TimeMs);
-            if (_known.Add((change.TimeMs, change.NodeId, (int)change.To)))
+            LatestTransitionMs = Math.Max(LatestTransitionMs, change.TimeMs);
+            if (_seenEvents.Add((change.TimeMs, change.NodeId, (int)change.To)))
             {
                 var name = change.Name.Length > 0 ? change.Name : change.NodeId;
-                found.Add(new EventLine(change.TimeMs, change.NodeId, name, change.From, change.To, change.Reason, false, isService));
+                newLines.Add(new EventLine(change.TimeMs, change.NodeId, name, change.From, change.To, change.Reason, false, isCheck));
             }
         }
 
-        foreach (var refusal in answer.Refusals)
+        foreach (var rejection in response.Refusals)
         {
-            if (_known.Add((refusal.TimeMs, refusal.ClaimedBy, -1)))
+            if (_seenEvents.Add((rejection.TimeMs, rejection.ClaimedBy, -1)))
             {
-                found.Add(new EventLine(
-                    refusal.TimeMs, "", refusal.Name, 0, 0, $"refused {refusal.ClaimedBy}: {refusal.Reason}", Refused: true));
+                newLines.Add(new EventLine(
+                    rejection.TimeMs, "", rejection.Name, 0, 0, $"refused {rejection.ClaimedBy}: {rejection.Reason}", IsRejected: true));
             }
         }
 
-        return Add(found);
+        return Add(newLines);
     }
 
-    /// <summary>Asks for the actions that are new, or had not ended.</summary>
-    public AlertsQuery AskForActions(long fromMs, long toMs)
+    /// <summary>Creates a query for actions that are new or were still running at the last update.</summary>
+    public AlertsQuery CreateActionsQuery(long fromMs, long toMs)
     {
         var from = _actions.Values.Where(a => a.EndedMs == 0).MinBy(a => a.Word.TimeMs) ?? _actions.Values.MaxBy(a => a.Word.TimeMs);
         return new AlertsQuery { FromMs = Math.Min(from?.Word.TimeMs ?? fromMs, toMs), ToMs = toMs, Limit = 1 };
     }
 
-    /// <summary>Adds the actions that are new. The outcome of an action replaces its beginning.</summary>
-    /// <returns>The lines that are new, oldest first.</returns>
-    public IReadOnlyList<EventLine> Take(AlertsAnswer answer)
+    /// <summary>Adds new or updated actions. The entry for a completed action replaces the entry for its start.</summary>
+    /// <returns>The added entries, oldest first.</returns>
+    public IReadOnlyList<EventLine> Append(AlertsAnswer response)
     {
-        var found = new List<EventLine>();
-        foreach (var action in answer.Deeds.Select(d => d.Action).Where(a => a is not null && !a.Equals(_actions.GetValueOrDefault(a.Id))))
+        var newLines = new List<EventLine>();
+        foreach (var action in response.Deeds.Select(d => d.Action).Where(a => a is not null && !a.Equals(_actions.GetValueOrDefault(a.Id))))
         {
             _actions[action.Id] = action;
             Lines.RemoveAll(l => l.Action?.Id == action.Id);
-            found.Add(new EventLine(action.Word.TimeMs, action.NodeId, action.Node, 0, 0, ActionWords.Sentence(action), Refused: false)
+            newLines.Add(new EventLine(action.Word.TimeMs, action.NodeId, action.Node, 0, 0, ActionWords.Sentence(action), IsRejected: false)
             {
                 Action = action,
             });
         }
 
-        return Add(found);
+        return Add(newLines);
     }
 
-    private List<EventLine> Add(List<EventLine> found)
+    private List<EventLine> Add(List<EventLine> newLines)
     {
-        // Several steps of a node may share a millisecond: their order must survive each sort.
-        List<EventLine> news = [.. found.OrderBy(l => l.TimeMs)];
-        if (news.Count > 0)
+        // Several transitions of a node can share a timestamp, so each sort must be stable.
+        List<EventLine> sorted = [.. newLines.OrderBy(l => l.TimeMs)];
+        if (sorted.Count > 0)
         {
-            List<EventLine> all = [.. Enumerable.Reverse(news), .. Lines];
+            List<EventLine> all = [.. Enumerable.Reverse(sorted), .. Lines];
             Lines.Clear();
-            Lines.AddRange(all.OrderByDescending(l => l.TimeMs).Take(most));
+            Lines.AddRange(all.OrderByDescending(l => l.TimeMs).Take(capacity));
         }
 
-        return news;
+        return sorted;
     }
 }
 
-/// <param name="Refused">A node claimed a name that another one has.</param>
-/// <param name="IsService">It is about a service that is checked, not about a node.</param>
+/// <param name="IsRejected">Whether a node was rejected because its name is already in use.</param>
+/// <param name="IsCheck">Whether the event refers to a check rather than a node.</param>
 internal sealed record EventLine(
     long TimeMs,
     string NodeId,
@@ -90,16 +92,18 @@ internal sealed record EventLine(
     AvailabilityState From,
     AvailabilityState To,
     string Reason,
-    bool Refused,
-    bool IsService = false)
+    bool IsRejected,
+    bool IsCheck = false)
 {
-    /// <summary>Null: it is no action on a machine.</summary>
+    /// <summary>Gets the node action, or null if the event is not an action.</summary>
     public MachineAction? Action { get; init; }
 
-    public bool IsChange => !Refused && Action is null;
+    public bool IsStateChange => !IsRejected && Action is null;
 
-    public string ToWord => IsChange ? To.Word() : Refused ? "refused" : "action";
+    public string ToStateName => IsStateChange ? To.Word() : IsRejected ? "refused" : "action";
 
-    /// <summary>The state before a change; "none" before the first one, which differs from a time in which nobody watched.</summary>
-    public static string Before(AvailabilityState state) => state == AvailabilityState.AvailabilityUnspecified ? "none" : state.Word();
+    /// <summary>
+    /// Formats the state before a transition. Returns "none" for the first transition to distinguish it from an unmonitored period.
+    /// </summary>
+    public static string FormatPreviousState(AvailabilityState state) => state == AvailabilityState.AvailabilityUnspecified ? "none" : state.Word();
 }

@@ -1,6 +1,8 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>What takes a walk through all nodes to know. It holds until a node comes, goes, or changes its identity or state.</summary>
+/// <summary>
+/// Aggregates that require a scan of all nodes. An instance is valid until a node is added or removed, or changes its identity or state.
+/// </summary>
 internal sealed class FleetCounts
 {
     private readonly int[] _counts = new int[16];
@@ -11,51 +13,51 @@ internal sealed class FleetCounts
         foreach (var row in fleet.Rows)
         {
             _counts[(int)row.State & 15]++;
-            Strangers += Release.Differs(row.Identity.AgentVersion, fleet.Seed.Version) ? 1 : 0;
+            VersionMismatches += Release.Differs(row.Identity.AgentVersion, fleet.Seed.Version) ? 1 : 0;
             if (row.IsAway)
             {
-                Away++;
+                Unavailable++;
                 SinceMs = first is null ? row.Standing.SinceMs : Math.Min(SinceMs, row.Standing.SinceMs);
                 first ??= row;
             }
         }
 
-        One = Away == 1 ? first!.Name : "";
-        Where = Away > 1 ? Common(first!, fleet) : default;
+        UnavailableNodeName = Unavailable == 1 ? first!.Name : "";
+        CommonLabel = Unavailable > 1 ? FindCommonLabel(first!, fleet) : default;
     }
 
-    /// <summary>Nodes that are down or unreachable.</summary>
-    public int Away { get; }
+    /// <summary>Gets the number of nodes that are down or unreachable.</summary>
+    public int Unavailable { get; }
 
-    /// <summary>Nodes whose agent is of another release than the seed.</summary>
-    public int Strangers { get; }
+    /// <summary>Gets the number of nodes whose agent version differs from the seed version.</summary>
+    public int VersionMismatches { get; }
 
-    /// <summary>The name of the only node that is away.</summary>
-    public string One { get; }
+    /// <summary>Gets the name of the unavailable node if there is exactly one; otherwise, an empty string.</summary>
+    public string UnavailableNodeName { get; }
 
-    /// <summary>A label that all absent nodes share.</summary>
-    public (string? Key, string? Value) Where { get; }
+    /// <summary>Gets a label shared by all unavailable nodes.</summary>
+    public (string? Key, string? Value) CommonLabel { get; }
 
-    /// <summary>Time of the first absence, Unix milliseconds; 0: none is away.</summary>
+    /// <summary>Gets the Unix time in milliseconds at which the earliest current outage began, or 0 if all nodes are available.</summary>
     public long SinceMs { get; }
 
-    public int CountOf(AvailabilityState state) => _counts[(int)state & 15];
+    public int GetCount(AvailabilityState state) => _counts[(int)state & 15];
 
-    /// <summary>The first label that all nodes share that are away, and that a node that is there does not have.</summary>
-    private static (string? Key, string? Value) Common(FleetRow first, FleetState fleet)
+    /// <summary>Returns the first label that all unavailable nodes share and at least one available node does not have.</summary>
+    private static (string? Key, string? Value) FindCommonLabel(FleetRow first, FleetState fleet)
     {
         foreach (var (key, value) in first.Identity.Labels)
         {
-            var shared = true;
-            var telling = false;
+            var isShared = true;
+            var isDistinctive = false;
             foreach (var row in fleet.Rows)
             {
-                var same = row.Identity.Labels.TryGetValue(key, out var other) && other == value;
-                shared &= same || !row.IsAway;
-                telling |= !same;
+                var hasLabel = row.Identity.Labels.TryGetValue(key, out var other) && other == value;
+                isShared &= hasLabel || !row.IsAway;
+                isDistinctive |= !hasLabel;
             }
 
-            if (shared && telling)
+            if (isShared && isDistinctive)
             {
                 return (key, value);
             }

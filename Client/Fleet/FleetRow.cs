@@ -1,23 +1,29 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>A node as the lists show it: the newest of each part that the seed has sent.</summary>
+/// <summary>The latest identity, status and metrics that the seed has sent for a node.</summary>
 internal sealed class FleetRow(string id)
 {
-    private static readonly NodeIdentity NoIdentity = new();
-    private static readonly NodeStanding NoStanding = new();
+    private static readonly NodeIdentity EmptyIdentity = new();
+    private static readonly NodeStanding EmptyStatus = new();
 
     public string Id { get; } = id;
 
-    /// <summary>How many rows its fleet had made before it: an index for arrays.</summary>
+    /// <summary>Gets the zero-based creation order of the row within its fleet, for use as an array index.</summary>
     public int Number { get; init; }
 
-    public NodeIdentity Identity { get; private set; } = NoIdentity;
-    public NodeStanding Standing { get; private set; } = NoStanding;
+    public NodeIdentity Identity { get; private set; } = EmptyIdentity;
+    public NodeStanding Standing { get; private set; } = EmptyStatus;
 
-    /// <summary>Changed in place: in a large fleet each new object would live for seconds, and the collector would move it.</summary>
+    /// <summary>
+    /// Gets the latest metrics. The instance is updated in place because, in a large fleet, replacement objects would survive long enough
+    /// to be promoted by the GC.
+    /// </summary>
     public NodeVitals Vitals { get; } = SummaryColumn.NothingKnown();
 
-    /// <summary>More than a minute, as cells of a sparkline start at multiples of their seconds.</summary>
+    /// <summary>
+    /// Gets the recent CPU usage. The buffer holds slightly more than a minute because sparkline cells are aligned to multiples of their
+    /// duration.
+    /// </summary>
     public CpuTrail Trail { get; } = new(seconds: 64);
 
     public string Name => Identity.Name.Length > 0 ? Identity.Name : Id;
@@ -25,13 +31,13 @@ internal sealed class FleetRow(string id)
 
     public bool IsAway => State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
 
-    /// <summary>The numbers are of now; of a node that is neither up nor suspect nothing is known.</summary>
+    /// <summary>Gets a value indicating whether the metrics are current, which requires the node to be up or suspect.</summary>
     public bool HasNumbers => State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect && Vitals.TimeMs > 0;
 
-    /// <summary>Its number in a column of the summary; NaN when that is not known.</summary>
-    public double ValueOf(SummaryColumn column) => HasNumbers ? column.Get(Vitals) : double.NaN;
+    /// <summary>Returns the value of a summary column, or NaN if the value is unknown.</summary>
+    public double GetValue(SummaryColumn column) => HasNumbers ? column.Get(Vitals) : double.NaN;
 
-    public static FleetRow Of(FleetNode node)
+    public static FleetRow From(FleetNode node)
     {
         var row = new FleetRow(node.NodeId);
         row.Apply(node);
@@ -41,15 +47,15 @@ internal sealed class FleetRow(string id)
     public void Apply(FleetNode change)
     {
         Identity = change.Identity ?? Identity;
-        if (change.Standing is { } standing)
+        if (change.Standing is { } status)
         {
-            Standing = standing;
-            State = standing.State;
+            Standing = status;
+            State = status.State;
         }
 
         if (change.Vitals is not null)
         {
-            Copy(change.Vitals);
+            CopyVitals(change.Vitals);
         }
 
         if (change.CpuTrail.Length > 0)
@@ -63,7 +69,7 @@ internal sealed class FleetRow(string id)
         }
     }
 
-    private void Copy(NodeVitals vitals)
+    private void CopyVitals(NodeVitals vitals)
     {
         Vitals.TimeMs = vitals.TimeMs;
         Vitals.Cpu = vitals.Cpu;

@@ -1,121 +1,124 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>The fleet, built from the seed's frames. Owned by one loop.</summary>
+/// <summary>Client-side fleet state built from the frames that the seed sends. This type is not thread-safe.</summary>
 internal sealed class FleetState
 {
     private readonly Dictionary<string, FleetRow> _rows = new(StringComparer.Ordinal);
     private readonly List<FleetRow> _changed = [];
-    private FleetCounts? _tally;
-    private int _made;
+    private FleetCounts? _counts;
+    private int _nextRowIndex;
 
-    // While a frame comes in parts: the node id to go on after, the version of the first part, and the nodes of a full frame so far.
-    private string _after = "";
-    private long _partsVersion;
-    private HashSet<string>? _named;
+    // State of a multi-part frame: the node ID to continue after, the version of the first part, and the node IDs received so far for a
+    // full frame.
+    private string _continuationId = "";
+    private long _firstPartVersion;
+    private HashSet<string>? _receivedIds;
 
-    /// <summary>Version and incarnation of the last frame: what the next pull names.</summary>
+    /// <summary>Gets the version of the last frame, which is sent with the next pull request.</summary>
     public long Version { get; private set; }
     public ulong SeedIncarnation { get; private set; }
     public SeedInfo Seed { get; private set; } = new();
 
-    /// <summary>The seed's clock at the last frame, Unix milliseconds; 0 before the first.</summary>
+    /// <summary>Gets the seed's Unix time in milliseconds at the last frame, or 0 before the first frame.</summary>
     public long TimeMs { get; private set; }
 
-    /// <summary>Members of the seed's cluster; empty unless the last frame was requested with them.</summary>
+    /// <summary>Gets the members of the seed's cluster. The list is empty unless the last request included members.</summary>
     public IReadOnlyList<ClusterMember> Members { get; private set; } = [];
 
-    public static FleetState Of(FleetAt past) =>
-        Of(new FleetFrame { Full = true, TimeMs = past.TimeMs, Seed = past.Seed, Nodes = { past.Nodes } });
+    public static FleetState From(FleetAt snapshot) =>
+        From(new FleetFrame { Full = true, TimeMs = snapshot.TimeMs, Seed = snapshot.Seed, Nodes = { snapshot.Nodes } });
 
-    public static FleetState Of(FleetFrame frame)
+    public static FleetState From(FleetFrame frame)
     {
         var fleet = new FleetState();
         fleet.Apply(frame);
         return fleet;
     }
 
-    /// <summary>More parts of the last frame have to be requested.</summary>
-    public bool IsPartial => _after.Length > 0;
+    /// <summary>Gets a value indicating whether more parts of the last frame must be requested.</summary>
+    public bool IsPartial => _continuationId.Length > 0;
 
-    /// <summary>Asks for what has changed, or for the next part.</summary>
-    /// <param name="maxWaitMs">How long the seed may wait for a change; 0: it answers at once.</param>
-    /// <param name="sight">What is shown of a large fleet; null: everything.</param>
-    public FleetPull Pull(int maxWaitMs = 0, FleetSight? sight = null) => new()
+    /// <summary>Creates a request for the latest changes or for the next part of a frame.</summary>
+    /// <param name="maxWaitMs">The maximum time the seed waits for a change, or 0 to respond immediately.</param>
+    /// <param name="viewport">The visible subset of a large fleet, or null for all nodes.</param>
+    public FleetPull CreatePull(int maxWaitMs = 0, FleetSight? viewport = null) => new()
     {
         SeedIncarnation = SeedIncarnation,
         KnownVersion = Version,
         MaxWaitMs = maxWaitMs,
         Parts = true,
-        After = _after,
-        Sight = sight,
+        After = _continuationId,
+        Sight = viewport,
     };
 
-    public bool IsKnown => TimeMs > 0;
+    public bool IsLoaded => TimeMs > 0;
     public int Count => _rows.Count;
     public Dictionary<string, FleetRow>.ValueCollection Rows => _rows.Values;
 
-    /// <summary>Grows whenever a node comes, goes, or changes its name: lists are rebuilt then.</summary>
-    public int Shape { get; private set; }
+    /// <summary>
+    /// Gets a counter that is incremented when a node is added, removed or renamed, so that views can detect when to rebuild.
+    /// </summary>
+    public int StructureVersion { get; private set; }
 
-    /// <summary>Number of frames that were applied; each part counts.</summary>
-    public long Frames { get; private set; }
+    /// <summary>Gets the number of frames applied. Each part of a multi-part frame is counted separately.</summary>
+    public long FrameCount { get; private set; }
 
-    /// <summary>The rows that the last frame has changed.</summary>
-    public IReadOnlyList<FleetRow> Changed => _changed;
+    /// <summary>Gets the rows changed by the last frame.</summary>
+    public IReadOnlyList<FleetRow> ChangedRows => _changed;
 
     public FleetRow? Find(string? id) => id is not null && _rows.TryGetValue(id, out var row) ? row : null;
 
-    /// <summary>By name or by id. Letter case only matters where two names differ by nothing else.</summary>
+    /// <summary>Finds a node by ID or name. An exact match takes precedence over a case-insensitive match.</summary>
     public FleetRow? FindByName(string name) =>
         Find(name)
         ?? _rows.Values.FirstOrDefault(r => r.Name == name)
         ?? _rows.Values.FirstOrDefault(r => r.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>The same object as long as it holds.</summary>
-    public FleetCounts Tally => _tally ??= new FleetCounts(this);
+    /// <summary>Gets the aggregate counts. The same instance is returned until the counts are invalidated.</summary>
+    public FleetCounts Counts => _counts ??= new FleetCounts(this);
 
-    public int CountOf(AvailabilityState state) => Tally.CountOf(state);
+    public int GetCount(AvailabilityState state) => Counts.GetCount(state);
 
-    /// <returns>False: the frame is neither full nor follows the last one, and everything has to be requested again.</returns>
+    /// <returns>False if the frame is a delta from a different seed incarnation and the full state must be requested again.</returns>
     public bool Apply(FleetFrame frame)
     {
         if (!frame.Full && frame.SeedIncarnation != SeedIncarnation)
         {
             Version = 0;
             SeedIncarnation = 0;
-            _after = "";
+            _continuationId = "";
             return false;
         }
 
         if (!IsPartial || frame.SeedIncarnation != SeedIncarnation)
         {
-            _partsVersion = frame.Version;
-            _named = frame.Full ? new HashSet<string>(StringComparer.Ordinal) : null;
+            _firstPartVersion = frame.Version;
+            _receivedIds = frame.Full ? new HashSet<string>(StringComparer.Ordinal) : null;
             Members = frame.Members;
         }
 
-        Frames++;
+        FrameCount++;
         _changed.Clear();
-        var shape = Shape;
-        var release = Seed.Version;
+        var previousStructureVersion = StructureVersion;
+        var previousSeedVersion = Seed.Version;
         foreach (var change in frame.Nodes)
         {
-            _named?.Add(change.NodeId);
+            _receivedIds?.Add(change.NodeId);
             if (!_rows.TryGetValue(change.NodeId, out var row))
             {
-                row = new FleetRow(change.NodeId) { Number = _made++ };
+                row = new FleetRow(change.NodeId) { Number = _nextRowIndex++ };
                 _rows.Add(change.NodeId, row);
-                Shape++;
+                StructureVersion++;
             }
             else if (change.Identity is { } identity && identity.Name != row.Identity.Name)
             {
-                Shape++;
+                StructureVersion++;
             }
 
             if (change.Identity is not null
-                || (change.Standing is { } standing && (standing.State, standing.SinceMs) != (row.State, row.Standing.SinceMs)))
+                || (change.Standing is { } status && (status.State, status.SinceMs) != (row.State, row.Standing.SinceMs)))
             {
-                _tally = null;
+                _counts = null;
             }
 
             row.Apply(change);
@@ -124,36 +127,36 @@ internal sealed class FleetState
 
         foreach (var id in frame.Removed)
         {
-            Shape += _rows.Remove(id) ? 1 : 0;
+            StructureVersion += _rows.Remove(id) ? 1 : 0;
         }
 
         SeedIncarnation = frame.SeedIncarnation;
-        _after = frame.More;
+        _continuationId = frame.More;
         if (!IsPartial)
         {
-            ForgetOthers();
-            Version = _partsVersion;
+            RemoveStaleRows();
+            Version = _firstPartVersion;
             TimeMs = frame.TimeMs;
             Seed = frame.Seed ?? Seed;
         }
 
-        if (Shape != shape || Seed.Version != release)
+        if (StructureVersion != previousStructureVersion || Seed.Version != previousSeedVersion)
         {
-            _tally = null;
+            _counts = null;
         }
 
         return true;
     }
 
-    /// <summary>A full frame of the same seed keeps the trails of the nodes it still names: the picture does not jump.</summary>
-    private void ForgetOthers()
+    /// <summary>Removes the rows missing from a full frame. The remaining rows are reused so that their CPU history is preserved.</summary>
+    private void RemoveStaleRows()
     {
-        foreach (var id in _named is null ? [] : _rows.Keys.Except(_named).ToArray())
+        foreach (var id in _receivedIds is null ? [] : _rows.Keys.Except(_receivedIds).ToArray())
         {
             _rows.Remove(id);
-            Shape++;
+            StructureVersion++;
         }
 
-        _named = null;
+        _receivedIds = null;
     }
 }

@@ -1,17 +1,17 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>The questions to the seed's history that fill the tables of a node as of an instant. Pure.</summary>
+/// <summary>Builds the history queries that populate a node's tables for a point in time.</summary>
 internal static class HistoryRequests
 {
-    /// <summary>Series that a seed answers at once.</summary>
-    public const int MostSeries = 60;
+    /// <summary>The maximum number of series that the seed returns per query.</summary>
+    public const int MaxSeriesPerQuery = 60;
 
-    /// <summary>A sample this much older than the instant is no evidence for it.</summary>
-    private const long FreshMs = 10_000;
+    /// <summary>Samples older than this, relative to the requested time, are considered stale.</summary>
+    private const long MaxSampleAgeMs = 10_000;
 
-    private const string Cpu = "system.cpu.utilization";
+    private const string CpuMetricName = "system.cpu.utilization";
 
-    private static readonly string[] Shown =
+    private static readonly string[] DisplayedMetrics =
     [
         "system.filesystem.utilization", "system.filesystem.usage", "system.filesystem.limit", "system.network.io",
         "system.network.errors", "system.network.dropped",
@@ -19,32 +19,32 @@ internal static class HistoryRequests
         "hw.gpu.utilization", "hw.gpu.memory.usage", "hw.gpu.memory.limit", "hw.physical_disk.endurance_utilization",
     ];
 
-    /// <summary>The metrics that the tables show, of those that the node has; a core only by its total.</summary>
-    public static IReadOnlyList<MetricDescriptorProto> Metrics(IEnumerable<MetricDescriptorProto> all)
+    /// <summary>Selects the metrics that the tables display. Per-core CPU metrics are reduced to one total per core.</summary>
+    public static IReadOnlyList<MetricDescriptorProto> SelectMetrics(IEnumerable<MetricDescriptorProto> all)
     {
-        var shown = new List<MetricDescriptorProto>();
+        var selected = new List<MetricDescriptorProto>();
         var cores = new HashSet<string>(StringComparer.Ordinal);
         foreach (var metric in all)
         {
-            if (Shown.Contains(metric.Name))
+            if (DisplayedMetrics.Contains(metric.Name))
             {
-                shown.Add(metric);
+                selected.Add(metric);
             }
-            else if (metric.Name == Cpu && metric.Attributes.FirstOrDefault(a => a.Key == "cpu") is { } core && cores.Add(core.Value))
+            else if (metric.Name == CpuMetricName && metric.Attributes.FirstOrDefault(a => a.Key == "cpu") is { } core && cores.Add(core.Value))
             {
-                var whole = new MetricDescriptorProto { Name = Cpu };
-                whole.Attributes.Add(core.Clone());
-                shown.Add(whole);
+                var coreTotal = new MetricDescriptorProto { Name = CpuMetricName };
+                coreTotal.Attributes.Add(core.Clone());
+                selected.Add(coreTotal);
             }
         }
 
-        return shown;
+        return selected;
     }
 
-    /// <summary>A query for the values of some metrics at an instant.</summary>
-    public static HistoryQuery Values(string nodeId, IEnumerable<MetricDescriptorProto> metrics, long atMs)
+    /// <summary>Creates a query for the values of the given metrics at a point in time.</summary>
+    public static HistoryQuery CreateValuesQuery(string nodeId, IEnumerable<MetricDescriptorProto> metrics, long atMs)
     {
-        var query = new HistoryQuery { Node = nodeId, FromMs = atMs - FreshMs, ToMs = atMs + 1000, StepMs = 1000 };
+        var query = new HistoryQuery { Node = nodeId, FromMs = atMs - MaxSampleAgeMs, ToMs = atMs + 1000, StepMs = 1000 };
         foreach (var metric in metrics)
         {
             var selector = new MetricSelector { Metric = metric.Name };
@@ -59,15 +59,15 @@ internal static class HistoryRequests
         return query;
     }
 
-    /// <summary>The metrics with their last values out of the answers; NaN for a gap, and for what was refused.</summary>
-    public static NodeDetail Detail(IReadOnlyList<MetricDescriptorProto> metrics, IReadOnlyList<object> answers)
+    /// <summary>Combines the metrics with their last values. The value is NaN if there is no data or the query was rejected.</summary>
+    public static NodeDetail CreateNodeDetail(IReadOnlyList<MetricDescriptorProto> metrics, IReadOnlyList<object> responses)
     {
         var detail = new NodeDetail();
         detail.Metrics.Add(metrics);
-        for (var part = 0; part < answers.Count; part++)
+        for (var part = 0; part < responses.Count; part++)
         {
-            var series = (answers[part] as HistoryAnswer)?.Series;
-            var count = Math.Min(MostSeries, metrics.Count - (part * MostSeries));
+            var series = (responses[part] as HistoryAnswer)?.Series;
+            var count = Math.Min(MaxSeriesPerQuery, metrics.Count - (part * MaxSeriesPerQuery));
             for (var i = 0; i < count; i++)
             {
                 detail.Current.Add(series is not null && i < series.Count && series[i].Avg.Count > 0 ? series[i].Avg[^1] : double.NaN);

@@ -4,97 +4,96 @@ using Hocon;
 
 namespace ClusterMonitor.Client;
 
-/// <summary>Maintenance that comes back, as people enter it: on which days, from when, for how long.</summary>
-internal sealed record MaintenanceDraft(string Nodes, string Days, string At, string For, string Zone, string Why)
+/// <summary>Unvalidated user input for a recurring maintenance window.</summary>
+internal sealed record MaintenanceDraft(string Nodes, string Days, string StartTime, string Duration, string Zone, string Reason)
 {
-    /// <summary>How to write it in one line, behind the nodes.</summary>
-    public const string Hint = "every first sunday 02:00 2h new kernels";
+    /// <summary>An example of the single-line syntax that follows the node patterns.</summary>
+    public const string Example = "every first sunday 02:00 2h new kernels";
 
-    /// <summary>The longest recurring window.</summary>
-    public static readonly TimeSpan MaxLength = TimeSpan.FromDays(31);
+    public static readonly TimeSpan MaxDuration = TimeSpan.FromDays(31);
 
-    /// <summary>For the public page; empty: it is not shown there.</summary>
-    public string Public { get; init; } = "";
+    /// <summary>Gets the text shown on the status page. If empty, the window is not shown there.</summary>
+    public string Announcement { get; init; } = "";
 
-    /// <summary>Of <see cref="Hint"/>; null: a time of the day and a length are missing.</summary>
-    /// <param name="words">Behind <c>every</c>.</param>
-    public static MaintenanceDraft? Parse(string nodes, string words, string zone)
+    /// <summary>Parses the syntax shown in <see cref="Example"/>. Returns null if the start time or the duration is missing.</summary>
+    /// <param name="text">The text after <c>every</c>.</param>
+    public static MaintenanceDraft? Parse(string nodes, string text, string zone)
     {
-        var parts = words.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        var at = Array.FindIndex(parts, p => TryClock(p, out _));
-        return at < 0 || at + 1 >= parts.Length
+        var parts = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var timeIndex = Array.FindIndex(parts, p => TryParseTime(p, out _));
+        return timeIndex < 0 || timeIndex + 1 >= parts.Length
             ? null
             : new MaintenanceDraft(
-                nodes, string.Join(' ', parts[..at]), parts[at], parts[at + 1], zone, string.Join(' ', parts[(at + 2)..]));
+                nodes, string.Join(' ', parts[..timeIndex]), parts[timeIndex], parts[timeIndex + 1], zone, string.Join(' ', parts[(timeIndex + 2)..]));
     }
 
-    /// <summary>The command for the seed, which checks the days and the rest.</summary>
-    /// <param name="name">Of its block; empty: made of nodes and days.</param>
-    /// <param name="problem">Null: it is complete.</param>
-    public KeepMaintenance? ToCommand(string name, string who, out string? problem)
+    /// <summary>Creates the command to send to the seed, which validates the days and the remaining fields.</summary>
+    /// <param name="name">The name of the config block, or empty to derive a name from the nodes and days.</param>
+    /// <param name="error">The validation error, or null on success.</param>
+    public KeepMaintenance? ToCommand(string name, string user, out string? error)
     {
-        problem = !TryClock(At, out var from) ? $"\"{At}\" is no time of the day such as 02:00"
-            : !HoconUnits.TryDuration(For, out var length) || length <= TimeSpan.Zero || length > MaxLength
-                ? $"\"{For}\" is no length of up to {MaxLength.Days} days, such as 2h or 3d"
-            : length < TimeSpan.FromMinutes(1) ? $"\"{For}\" is shorter than a minute; write a unit, as in 2h"
+        error = !TryParseTime(StartTime, out var from) ? $"\"{StartTime}\" is no time of the day such as 02:00"
+            : !HoconUnits.TryDuration(Duration, out var duration) || duration <= TimeSpan.Zero || duration > MaxDuration
+                ? $"\"{Duration}\" is no length of up to {MaxDuration.Days} days, such as 2h or 3d"
+            : duration < TimeSpan.FromMinutes(1) ? $"\"{Duration}\" is shorter than a minute; write a unit, as in 2h"
             : null;
-        if (problem is not null)
+        if (error is not null)
         {
             return null;
         }
 
-        HoconUnits.TryDuration(For, out length);
+        HoconUnits.TryDuration(Duration, out duration);
 
-        // Seeds of earlier releases know only `to`, which reaches up to a day.
-        var end = length > TimeSpan.FromDays(1) ? ("for", For) : ("to", Text(from.Add(length)));
+        // Older seeds support only `to`, which is limited to one day.
+        var end = duration > TimeSpan.FromDays(1) ? ("for", Duration) : ("to", FormatTime(from.Add(duration)));
         (string Key, string Value)[] fields =
         [
-            ("from", Text(from)), end, ("zone", Zone), ("why", OperatorText.Truncate(Why)), ("public", OperatorText.Truncate(Public)),
+            ("from", FormatTime(from)), end, ("zone", Zone), ("why", OperatorText.Truncate(Reason)), ("public", OperatorText.Truncate(Announcement)),
         ];
-        var here = new HoconOrigin("", 0, 0);
+        var origin = new HoconOrigin("", 0, 0);
         var terms = Split(Nodes, ' ', ',').ToLookup(term => term.Contains('=', StringComparison.Ordinal));
-        List<KeyValuePair<string, HoconValue>> selector = [new("name", List(terms[false]))];
+        List<KeyValuePair<string, HoconValue>> selector = [new("name", CreateArray(terms[false]))];
         if (terms.Contains(true))
         {
-            // Seeds of earlier releases do not accept LABEL=PATTERN in `nodes`.
+            // Older seeds do not accept LABEL=PATTERN in `nodes`.
             var labels = terms[true]
                 .Select(term => term.Split('=', 2))
                 .GroupBy(parts => parts[0], parts => parts[1], StringComparer.Ordinal)
-                .Select(label => new KeyValuePair<string, HoconValue>(label.Key, List(label)));
-            selector.Add(new("labels", new HoconObject([.. labels], here)));
+                .Select(label => new KeyValuePair<string, HoconValue>(label.Key, CreateArray(label)));
+            selector.Add(new("labels", new HoconObject([.. labels], origin)));
         }
 
         var block = new HoconObject(
             [
-                new("nodes", new HoconObject([.. selector], here)),
-                .. Days is "" or "day" ? [] : new KeyValuePair<string, HoconValue>[] { new("days", List(Split(Days, ','))) },
+                new("nodes", new HoconObject([.. selector], origin)),
+                .. Days is "" or "day" ? [] : new KeyValuePair<string, HoconValue>[] { new("days", CreateArray(Split(Days, ','))) },
                 .. fields
                     .Where(f => f.Value.Length > 0)
-                    .Select(f => new KeyValuePair<string, HoconValue>(f.Key, new HoconScalar(f.Value, quoted: true, here))),
+                    .Select(f => new KeyValuePair<string, HoconValue>(f.Key, new HoconScalar(f.Value, quoted: true, origin))),
             ],
-            here);
-        return new KeepMaintenance { Name = name.Length > 0 ? name : NameOf($"{Nodes} {Days}"), Maintenance = block.ToHocon(), Who = who };
+            origin);
+        return new KeepMaintenance { Name = name.Length > 0 ? name : CreateSlug($"{Nodes} {Days}"), Maintenance = block.ToHocon(), Who = user };
 
-        HoconArray List(IEnumerable<string> items) => new([.. items.Select(item => new HoconScalar(item, quoted: true, here))], here);
+        HoconArray CreateArray(IEnumerable<string> items) => new([.. items.Select(item => new HoconScalar(item, quoted: true, origin))], origin);
     }
 
     private static string[] Split(string text, params char[] separators) =>
         text.Split(separators, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
-    private static string Text(TimeOnly time) => time.ToString("HH:mm", CultureInfo.InvariantCulture);
+    private static string FormatTime(TimeOnly time) => time.ToString("HH:mm", CultureInfo.InvariantCulture);
 
-    private static bool TryClock(string text, out TimeOnly time) =>
+    private static bool TryParseTime(string text, out TimeOnly time) =>
         TimeOnly.TryParseExact(text, "HH:mm", CultureInfo.InvariantCulture, DateTimeStyles.None, out time);
 
-    /// <summary><c>web-first-sunday</c> for <c>web-* first sunday</c>.</summary>
-    private static string NameOf(string text)
+    /// <summary>Converts text such as <c>web-* first sunday</c> to a name such as <c>web-first-sunday</c>.</summary>
+    private static string CreateSlug(string text)
     {
         var name = new StringBuilder();
-        foreach (var letter in text.ToLowerInvariant())
+        foreach (var character in text.ToLowerInvariant())
         {
-            if (char.IsAsciiLetterOrDigit(letter))
+            if (char.IsAsciiLetterOrDigit(character))
             {
-                name.Append(letter);
+                name.Append(character);
             }
             else if (name.Length > 0 && name[^1] != '-')
             {
@@ -102,6 +101,6 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string At, st
             }
         }
 
-        return name.ToString().Trim('-') is { Length: > 0 } made ? made : "all";
+        return name.ToString().Trim('-') is { Length: > 0 } slug ? slug : "all";
     }
 }

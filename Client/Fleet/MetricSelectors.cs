@@ -1,19 +1,19 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>Metrics as people write them: <c>system.disk.io{device=sda}</c>.</summary>
+/// <summary>Parses and formats metric selectors such as <c>system.disk.io{device=sda}</c>.</summary>
 internal static class MetricSelectors
 {
-    /// <summary>A metric with its attributes: those in braces behind its name, or else those of the options.</summary>
-    /// <exception cref="UsageError">An attribute is not KEY=VALUE, or the name is a pattern.</exception>
+    /// <summary>Parses a metric selector. Attributes in braces take precedence over <paramref name="attributes"/>.</summary>
+    /// <exception cref="UsageError">An attribute is not in KEY=VALUE format, or the name contains a wildcard.</exception>
     public static MetricSelector Parse(string metric, IEnumerable<string> attributes)
     {
         var name = metric;
-        var from = "--attr";
-        if (metric.EndsWith('}') && metric.IndexOf('{', StringComparison.Ordinal) is var brace and > 0)
+        var source = "--attr";
+        if (metric.EndsWith('}') && metric.IndexOf('{', StringComparison.Ordinal) is var braceIndex and > 0)
         {
-            name = metric[..brace];
-            from = "an attribute of " + metric[..brace];
-            attributes = metric[(brace + 1)..^1].Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+            name = metric[..braceIndex];
+            source = "an attribute of " + metric[..braceIndex];
+            attributes = metric[(braceIndex + 1)..^1].Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         }
 
         if (name.AsSpan().ContainsAny("*?"))
@@ -25,9 +25,9 @@ internal static class MetricSelectors
         var selector = new MetricSelector { Metric = name };
         foreach (var text in attributes)
         {
-            if (!Labels.TryParse(text, out var attribute, out var problem))
+            if (!Labels.TryParse(text, out var attribute, out var error))
             {
-                throw new UsageError($"{from} is \"{text}\"; it {problem}");
+                throw new UsageError($"{source} is \"{text}\"; it {error}");
             }
 
             selector.Attributes[attribute.Key] = attribute.Value;
@@ -36,10 +36,10 @@ internal static class MetricSelectors
         return selector;
     }
 
-    /// <summary><c>device=eth0 direction=receive</c>.</summary>
-    public static string Attributes(MetricSelector? selector) => Pairs(selector?.Attributes ?? []);
+    /// <summary>Formats the attributes of a selector, for example <c>device=eth0 direction=receive</c>.</summary>
+    public static string FormatAttributes(MetricSelector? selector) => FormatPairs(selector?.Attributes ?? []);
 
-    /// <summary>Labels or attributes as one text: <c>rack=a5 role=web</c>.</summary>
-    public static string Pairs(IEnumerable<KeyValuePair<string, string>> map) =>
+    /// <summary>Formats labels or attributes sorted by key, for example <c>rack=a5 role=web</c>.</summary>
+    public static string FormatPairs(IEnumerable<KeyValuePair<string, string>> map) =>
         string.Join(' ', map.OrderBy(a => a.Key, StringComparer.Ordinal).Select(a => $"{a.Key}={a.Value}"));
 }

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>Names as people order them: runs of digits by their value, so node-9 comes before node-10.</summary>
+/// <summary>Compares strings in natural order: digit sequences are compared numerically, so node-9 sorts before node-10.</summary>
 internal static class NaturalOrder
 {
     public static readonly IComparer<string> Comparer = Comparer<string>.Create(static (a, b) => Compare(a, b));
@@ -12,13 +12,13 @@ internal static class NaturalOrder
         {
             if (char.IsAsciiDigit(a[i]) && char.IsAsciiDigit(b[j]))
             {
-                var x = Digits(a, ref i);
-                var y = Digits(b, ref j);
-                var byLength = x.Length.CompareTo(y.Length);
-                var byValue = byLength != 0 ? byLength : x.SequenceCompareTo(y);
-                if (byValue != 0)
+                var x = ReadDigits(a, ref i);
+                var y = ReadDigits(b, ref j);
+                var lengthComparison = x.Length.CompareTo(y.Length);
+                var valueComparison = lengthComparison != 0 ? lengthComparison : x.SequenceCompareTo(y);
+                if (valueComparison != 0)
                 {
-                    return byValue;
+                    return valueComparison;
                 }
 
                 continue;
@@ -34,12 +34,12 @@ internal static class NaturalOrder
             j++;
         }
 
-        var rest = (a.Length - i).CompareTo(b.Length - j);
-        return rest != 0 ? rest : a.SequenceCompareTo(b);
+        var remainderComparison = (a.Length - i).CompareTo(b.Length - j);
+        return remainderComparison != 0 ? remainderComparison : a.SequenceCompareTo(b);
     }
 
-    /// <summary>The run of digits at i without leading zeros.</summary>
-    private static ReadOnlySpan<char> Digits(ReadOnlySpan<char> text, ref int i)
+    /// <summary>Reads the digit sequence at the given index, skipping leading zeros.</summary>
+    private static ReadOnlySpan<char> ReadDigits(ReadOnlySpan<char> text, ref int i)
     {
         while (i < text.Length - 1 && text[i] == '0' && char.IsAsciiDigit(text[i + 1]))
         {

@@ -3,13 +3,13 @@ using Hocon;
 namespace ClusterMonitor.Client;
 
 /// <summary>
-/// Filters nodes by words that must all match. <c>web</c> is part of the name, address or system;
-/// <c>rack=a7</c> a label (a trailing <c>*</c> matches any rest); <c>state:down</c> a state; <c>cpu&gt;80</c>, <c>mem&lt;50</c>,
-/// <c>load&gt;4</c>, <c>rx&gt;10MB</c> numbers of the summary; a leading <c>!</c> negates a word.
+/// Filters nodes by space-separated terms, all of which must match. <c>web</c> matches part of the name, address or OS. <c>rack=a7</c>
+/// matches a label, with an optional trailing <c>*</c>. <c>state:down</c> matches a state. <c>cpu&gt;80</c> or <c>rx&gt;10MB</c> compares a
+/// summary metric. A leading <c>!</c> negates a term.
 /// </summary>
 internal sealed class NodeFilter
 {
-    private readonly List<Func<FleetRow, bool>> _words = [];
+    private readonly List<Func<FleetRow, bool>> _predicates = [];
 
     private NodeFilter(string text) => Text = text;
 
@@ -20,11 +20,11 @@ internal sealed class NodeFilter
     public static NodeFilter Parse(string text)
     {
         var filter = new NodeFilter(text);
-        foreach (var word in text.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+        foreach (var term in text.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {
-            var inverted = word.Length > 1 && word[0] == '!';
-            var test = Word(inverted ? word[1..] : word);
-            filter._words.Add(inverted ? row => !test(row) : test);
+            var isNegated = term.Length > 1 && term[0] == '!';
+            var predicate = ParseTerm(isNegated ? term[1..] : term);
+            filter._predicates.Add(isNegated ? row => !predicate(row) : predicate);
         }
 
         return filter;
@@ -32,9 +32,9 @@ internal sealed class NodeFilter
 
     public bool Matches(FleetRow row)
     {
-        foreach (var word in _words)
+        foreach (var predicate in _predicates)
         {
-            if (!word(row))
+            if (!predicate(row))
             {
                 return false;
             }
@@ -43,57 +43,57 @@ internal sealed class NodeFilter
         return true;
     }
 
-    private static Func<FleetRow, bool> Word(string word)
+    private static Func<FleetRow, bool> ParseTerm(string term)
     {
-        if (word.StartsWith("state:", StringComparison.OrdinalIgnoreCase))
+        if (term.StartsWith("state:", StringComparison.OrdinalIgnoreCase))
         {
-            var state = word[6..];
+            var state = term[6..];
             return row => row.State.Word().StartsWith(state, StringComparison.OrdinalIgnoreCase);
         }
 
-        return Comparison(word) ?? Label(word)
-            ?? (row => Contains(row.Name, word) || Contains(row.Identity.Address, word) || Contains(row.Identity.Os, word));
+        return TryParseComparison(term) ?? TryParseLabel(term)
+            ?? (row => Contains(row.Name, term) || Contains(row.Identity.Address, term) || Contains(row.Identity.Os, term));
     }
 
-    private static Func<FleetRow, bool>? Label(string word)
+    private static Func<FleetRow, bool>? TryParseLabel(string term)
     {
-        var equals = word.IndexOf('=', StringComparison.Ordinal);
-        if (equals <= 0)
+        var separatorIndex = term.IndexOf('=', StringComparison.Ordinal);
+        if (separatorIndex <= 0)
         {
             return null;
         }
 
-        var key = word[..equals];
-        var value = word[(equals + 1)..];
+        var key = term[..separatorIndex];
+        var value = term[(separatorIndex + 1)..];
         return value.EndsWith('*')
-            ? row => row.Identity.Labels.TryGetValue(key, out var has) && has.StartsWith(value[..^1], StringComparison.OrdinalIgnoreCase)
-            : row => row.Identity.Labels.TryGetValue(key, out var has) && has.Equals(value, StringComparison.OrdinalIgnoreCase);
+            ? row => row.Identity.Labels.TryGetValue(key, out var actual) && actual.StartsWith(value[..^1], StringComparison.OrdinalIgnoreCase)
+            : row => row.Identity.Labels.TryGetValue(key, out var actual) && actual.Equals(value, StringComparison.OrdinalIgnoreCase);
     }
 
-    private static Func<FleetRow, bool>? Comparison(string word)
+    private static Func<FleetRow, bool>? TryParseComparison(string term)
     {
-        var at = word.AsSpan().IndexOfAny('<', '>');
-        if (at <= 0 || SummaryColumn.Find(word[..at]) is not { } column || !TryLimit(word[(at + 1)..], column.Unit, out var limit))
+        var operatorIndex = term.AsSpan().IndexOfAny('<', '>');
+        if (operatorIndex <= 0 || SummaryColumn.Find(term[..operatorIndex]) is not { } column || !TryParseThreshold(term[(operatorIndex + 1)..], column.Unit, out var threshold))
         {
             return null;
         }
 
-        // An unknown value is neither more nor less.
-        return word[at] == '>' ? row => row.ValueOf(column) > limit : row => row.ValueOf(column) < limit;
+        // Unknown values are NaN and match neither comparison.
+        return term[operatorIndex] == '>' ? row => row.GetValue(column) > threshold : row => row.GetValue(column) < threshold;
     }
 
-    /// <summary>Shares are given in percent, rates as sizes such as <c>10MB</c>.</summary>
-    private static bool TryLimit(string text, string unit, out double limit)
+    /// <summary>Parses a threshold. Ratios are specified in percent, and rates as sizes such as <c>10MB</c>.</summary>
+    private static bool TryParseThreshold(string text, string unit, out double threshold)
     {
         if (unit == "By/s")
         {
             var isSize = HoconUnits.TrySize(text, out var bytes);
-            limit = bytes;
+            threshold = bytes;
             return isSize;
         }
 
-        var isNumber = double.TryParse(text.TrimEnd('%'), NumberStyles.Float, CultureInfo.InvariantCulture, out limit);
-        limit = unit == "1" ? limit / 100 : limit;
+        var isNumber = double.TryParse(text.TrimEnd('%'), NumberStyles.Float, CultureInfo.InvariantCulture, out threshold);
+        threshold = unit == "1" ? threshold / 100 : threshold;
         return isNumber;
     }
 

@@ -2,150 +2,154 @@ namespace ClusterMonitor.Client;
 
 internal enum StatusLevel
 {
-    Good,
-    Warn,
-    Bad,
+    Ok,
+    Warning,
+    Critical,
 }
 
 /// <summary>
-/// One sentence that answers whether everything is all right: what is worst, where, since when, and who takes care of it. The least
-/// important part comes last, after a comma or a semicolon. Dashboard, <c>Tui frame</c> and browser show the same one.
+/// A one-line summary of fleet health, shared by the dashboard, <c>Tui frame</c> and the web UI. The least important part comes last, after
+/// a comma or semicolon.
 /// </summary>
-/// <param name="Text">The sentence, up to the time in it if there is one.</param>
-/// <param name="SinceMs">A time that each reader sees in their own time zone, Unix milliseconds; 0: none.</param>
-/// <param name="Rest">The sentence after that time.</param>
-internal readonly record struct StatusSummary(StatusLevel Level, string Text, long SinceMs = 0, string Rest = "")
+/// <param name="Text">The text before the timestamp, or the entire text if there is no timestamp.</param>
+/// <param name="SinceMs">The Unix time in milliseconds to display in the viewer's time zone, or 0 for none.</param>
+/// <param name="Suffix">The text after the timestamp.</param>
+internal readonly record struct StatusSummary(StatusLevel Level, string Text, long SinceMs = 0, string Suffix = "")
 {
-    /// <param name="alerts">Null: the fleet is shown as it was, and its alerts are not known.</param>
-    public static StatusSummary Of(FleetState fleet, AlertListState? alerts) => Of(StatusSummaryInput.Of(fleet, alerts));
+    /// <param name="alerts">The current alerts, or null for a historical view.</param>
+    public static StatusSummary From(FleetState fleet, AlertListState? alerts) => From(StatusSummaryInput.From(fleet, alerts));
 
-    public static StatusSummary Of(in StatusSummaryInput facts)
+    public static StatusSummary From(in StatusSummaryInput input)
     {
-        if (facts.Total == 0)
+        if (input.Total == 0)
         {
-            return new(StatusLevel.Good, "no node reports yet");
+            return new(StatusLevel.Ok, "no node reports yet");
         }
 
-        if (facts.Away > 0)
+        if (input.Unavailable > 0)
         {
-            var (one, many) = facts.IsPast ? ("was", "were") : ("is", "are");
-            var what = facts.One.Length > 0 ? $"{facts.One} {one} away" : $"{facts.Away} of {facts.Total} nodes {many} away";
-            var where = facts.Where.Key is { } key ? $", all in {key} {facts.Where.Value}" : "";
-            var on = !facts.HasAlerts ? "" : facts.Who.Length > 0 ? $"; {facts.Who} is on it" : "; nobody is on it";
-            var others = Count(facts.Firing, "more alert fires", "more alerts fire");
-            return new(StatusLevel.Bad, $"{what}{where}, since ", facts.SinceMs, on + others);
+            var (singular, plural) = input.IsHistorical ? ("was", "were") : ("is", "are");
+            var subject = input.UnavailableNodeName.Length > 0 ? $"{input.UnavailableNodeName} {singular} away" : $"{input.Unavailable} of {input.Total} nodes {plural} away";
+            var labelText = input.CommonLabel.Key is { } key ? $", all in {key} {input.CommonLabel.Value}" : "";
+            var acknowledgment = !input.HasAlerts ? "" : input.AcknowledgedBy.Length > 0 ? $"; {input.AcknowledgedBy} is on it" : "; nobody is on it";
+            var others = FormatCount(input.Firing, "more alert fires", "more alerts fire");
+            return new(StatusLevel.Critical, $"{subject}{labelText}, since ", input.SinceMs, acknowledgment + others);
         }
 
-        if (facts.Firing > 0)
+        if (input.Firing > 0)
         {
             return new(
-                facts.IsCritical ? StatusLevel.Bad : StatusLevel.Warn,
-                facts.Firing == 1 ? "1 alert fires; nobody is on it" : $"{facts.Firing} alerts fire; nobody is on them");
+                input.IsCritical ? StatusLevel.Critical : StatusLevel.Warning,
+                input.Firing == 1 ? "1 alert fires; nobody is on it" : $"{input.Firing} alerts fire; nobody is on them");
         }
 
-        if (facts.Unknown > 0)
+        if (input.Unknown > 0)
         {
-            var have = facts.Unknown == 1 ? "has" : "have";
-            return new(StatusLevel.Warn, $"{facts.Unknown} of {facts.Total} nodes {have} not been heard yet");
+            var have = input.Unknown == 1 ? "has" : "have";
+            return new(StatusLevel.Warning, $"{input.Unknown} of {input.Total} nodes {have} not been heard yet");
         }
 
         return new(
-            facts.Suspect + facts.Acknowledged > 0 ? StatusLevel.Warn : StatusLevel.Good,
-            Presence(facts)
-                + Count(facts.Acknowledged, "alert is acknowledged", "alerts are acknowledged")
-                + Count(facts.Silenced, "alert is silenced", "alerts are silenced")
-                + Count(facts.Strangers, "has another release than the seed", "have another release than the seed"));
+            input.Suspect + input.Acknowledged > 0 ? StatusLevel.Warning : StatusLevel.Ok,
+            FormatAvailability(input)
+                + FormatCount(input.Acknowledged, "alert is acknowledged", "alerts are acknowledged")
+                + FormatCount(input.Silenced, "alert is silenced", "alerts are silenced")
+                + FormatCount(input.VersionMismatches, "has another release than the seed", "have another release than the seed"));
     }
 
-    /// <summary>The whole sentence, with times as the clock's owner reads them.</summary>
-    public string Say(Clock clock)
+    /// <summary>Formats the summary using the time zone of the given clock.</summary>
+    public string Format(Clock clock)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        return SinceMs > 0 ? $"{Text}{clock.Moment(SinceMs, buffer)}{Rest}" : Text;
+        return SinceMs > 0 ? $"{Text}{clock.FormatShortTime(SinceMs, buffer)}{Suffix}" : Text;
     }
 
-    /// <summary>"Well" needs a fleet without any alert; when alerts are unknown or muted, the sentence is only about presence.</summary>
-    private static string Presence(in StatusSummaryInput facts)
+    /// <summary>
+    /// Reports nodes as healthy only if there are no alerts at all. If alerts are unknown or muted, only availability is reported.
+    /// </summary>
+    private static string FormatAvailability(in StatusSummaryInput input)
     {
-        var isWell = facts.HasAlerts && facts.Acknowledged + facts.Silenced == 0;
-        var verb = facts.IsPast ? "were" : "are";
-        return facts.Up < facts.Total ? $"{facts.Up} of {facts.Total} nodes {verb} up"
-            : facts.Total == 1 ? isWell ? "all is well" : facts.IsPast ? "the only node was up" : "the only node is up"
-            : $"all {facts.Total} nodes {verb} {(isWell ? "well" : "up")}";
+        var isHealthy = input.HasAlerts && input.Acknowledged + input.Silenced == 0;
+        var verb = input.IsHistorical ? "were" : "are";
+        return input.Up < input.Total ? $"{input.Up} of {input.Total} nodes {verb} up"
+            : input.Total == 1 ? isHealthy ? "all is well" : input.IsHistorical ? "the only node was up" : "the only node is up"
+            : $"all {input.Total} nodes {verb} {(isHealthy ? "well" : "up")}";
     }
 
-    private static string Count(int count, string one, string many) => count switch
+    private static string FormatCount(int count, string singular, string plural) => count switch
     {
         0 => "",
-        1 => $"; 1 {one}",
-        _ => $"; {count} {many}",
+        1 => $"; 1 {singular}",
+        _ => $"; {count} {plural}",
     };
 }
 
-/// <summary>What a <see cref="StatusSummary"/> is made of. Comparing it is cheaper than making the sentence for each frame.</summary>
-/// <param name="Away">Nodes that are down or unreachable.</param>
-/// <param name="Unknown">Nodes that no seed has watched lately.</param>
-/// <param name="Strangers">Nodes whose agent is of another release than the seed.</param>
-internal readonly record struct StatusSummaryInput(int Total, int Up, int Away, int Suspect, int Unknown, int Strangers)
+/// <summary>
+/// The inputs of a <see cref="StatusSummary"/>. Comparing the inputs is cheaper than formatting the summary for every frame.
+/// </summary>
+/// <param name="Unavailable">The number of nodes that are down or unreachable.</param>
+/// <param name="Unknown">The number of nodes that no seed has monitored recently.</param>
+/// <param name="VersionMismatches">The number of nodes whose agent version differs from the seed version.</param>
+internal readonly record struct StatusSummaryInput(int Total, int Up, int Unavailable, int Suspect, int Unknown, int VersionMismatches)
 {
-    /// <summary>The fleet is shown as it was: its alerts are not known.</summary>
-    public bool IsPast { get; init; }
+    /// <summary>Gets a value indicating whether this is a historical view, for which alerts are not available.</summary>
+    public bool IsHistorical { get; init; }
 
-    /// <summary>The seed has sent its alerts.</summary>
+    /// <summary>Gets a value indicating whether alerts have been received from the seed.</summary>
     public bool HasAlerts { get; init; }
 
-    /// <summary>The name of the only node that is away.</summary>
-    public string One { get; init; } = "";
+    /// <summary>Gets the name of the unavailable node if there is exactly one.</summary>
+    public string UnavailableNodeName { get; init; } = "";
 
-    /// <summary>A label that all absent nodes share.</summary>
-    public (string? Key, string? Value) Where { get; init; }
+    /// <summary>Gets a label shared by all unavailable nodes.</summary>
+    public (string? Key, string? Value) CommonLabel { get; init; }
 
-    /// <summary>Time of the first absence, Unix milliseconds.</summary>
+    /// <summary>Gets the Unix time in milliseconds at which the earliest current outage began.</summary>
     public long SinceMs { get; init; }
 
-    /// <summary>The person who acknowledged an alert about one of them; empty: nobody.</summary>
-    public string Who { get; init; } = "";
+    /// <summary>Gets the user who acknowledged an alert for an unavailable node, or an empty string if there is none.</summary>
+    public string AcknowledgedBy { get; init; } = "";
 
-    /// <summary>Critical alerts and warnings that nobody has acknowledged; without those about nodes that are away.</summary>
+    /// <summary>Gets the number of unacknowledged critical and warning alerts, excluding alerts for unavailable nodes.</summary>
     public int Firing { get; init; }
     public bool IsCritical { get; init; }
     public int Acknowledged { get; init; }
     public int Silenced { get; init; }
 
-    /// <param name="alerts">Null: the fleet is shown as it was.</param>
-    public static StatusSummaryInput Of(FleetState fleet, AlertListState? alerts)
+    /// <param name="alerts">The current alerts, or null for a historical view.</param>
+    public static StatusSummaryInput From(FleetState fleet, AlertListState? alerts)
     {
-        var tally = fleet.Tally;
-        var facts = new StatusSummaryInput(
+        var fleetCounts = fleet.Counts;
+        var input = new StatusSummaryInput(
             fleet.Count,
-            fleet.CountOf(AvailabilityState.AvailabilityUp),
-            tally.Away,
-            fleet.CountOf(AvailabilityState.AvailabilitySuspect),
-            fleet.CountOf(AvailabilityState.AvailabilityUnknown),
-            tally.Strangers)
+            fleet.GetCount(AvailabilityState.AvailabilityUp),
+            fleetCounts.Unavailable,
+            fleet.GetCount(AvailabilityState.AvailabilitySuspect),
+            fleet.GetCount(AvailabilityState.AvailabilityUnknown),
+            fleetCounts.VersionMismatches)
         {
-            IsPast = alerts is null,
-            HasAlerts = alerts is { IsKnown: true },
-            One = tally.One,
-            Where = tally.Where,
-            SinceMs = tally.SinceMs,
+            IsHistorical = alerts is null,
+            HasAlerts = alerts is { IsLoaded: true },
+            UnavailableNodeName = fleetCounts.UnavailableNodeName,
+            CommonLabel = fleetCounts.CommonLabel,
+            SinceMs = fleetCounts.SinceMs,
         };
-        return alerts is not { IsKnown: true, Counts: var counts } ? facts
-            : tally.Away > 0 ? WithOthers(facts, fleet, alerts)
-            : facts with
+        return alerts is not { IsLoaded: true, Counts: var counts } ? input
+            : fleetCounts.Unavailable > 0 ? AddUnrelatedAlerts(input, fleet, alerts)
+            : input with
             {
-                Firing = AlertFormatter.Firing(counts),
+                Firing = AlertFormatter.CountFiring(counts),
                 IsCritical = counts.Critical > 0,
                 Acknowledged = counts.Acknowledged,
                 Silenced = counts.Silenced,
             };
     }
 
-    /// <summary>While nodes are away, alerts about them are no further news.</summary>
-    private static StatusSummaryInput WithOthers(in StatusSummaryInput facts, FleetState fleet, AlertListState alerts)
+    /// <summary>Counts only the alerts for available nodes, because the outage is already reported separately.</summary>
+    private static StatusSummaryInput AddUnrelatedAlerts(in StatusSummaryInput input, FleetState fleet, AlertListState alerts)
     {
-        var who = "";
-        var others = 0;
+        var acknowledgedBy = "";
+        var otherAlertCount = 0;
         foreach (var alert in alerts.Alerts)
         {
             if (alert.State != AlertState.Firing)
@@ -155,14 +159,14 @@ internal readonly record struct StatusSummaryInput(int Total, int Up, int Away, 
 
             if (fleet.Find(alert.NodeId) is { IsAway: true })
             {
-                who = who.Length == 0 ? alert.Acknowledged?.Who ?? "" : who;
+                acknowledgedBy = acknowledgedBy.Length == 0 ? alert.Acknowledged?.Who ?? "" : acknowledgedBy;
             }
-            else if (alert.Severity >= Severity.Warning && AlertListState.ShelfOf(alert) == AlertCategory.Firing)
+            else if (alert.Severity >= Severity.Warning && AlertListState.GetCategory(alert) == AlertCategory.Firing)
             {
-                others++;
+                otherAlertCount++;
             }
         }
 
-        return facts with { Who = who, Firing = others };
+        return input with { AcknowledgedBy = acknowledgedBy, Firing = otherAlertCount };
     }
 }

@@ -1,20 +1,20 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>Names of the ways to rank nodes by a metric.</summary>
+/// <summary>The aggregations by which nodes can be ranked.</summary>
 internal static class TopAggregations
 {
-    /// <summary>The usual one first.</summary>
+    /// <summary>All supported aggregations. The first is the default.</summary>
     public static readonly TopBy[] All = [TopBy.Mean, TopBy.Max, TopBy.Min, TopBy.Last];
 
-    public static string Name(TopBy by) => (All.Contains(by) ? by : All[0]).ToString().ToLowerInvariant();
+    public static string GetName(TopBy aggregation) => (All.Contains(aggregation) ? aggregation : All[0]).ToString().ToLowerInvariant();
 
-    /// <summary>The node, or what it is about there: <c>web on node-3</c>.</summary>
-    public static string NameOf(TopEntry entry) => entry.Attributes switch
+    /// <summary>Returns the node name, prefixed with the attribute values if there are any, for example <c>web on node-3</c>.</summary>
+    public static string GetDisplayName(TopEntry entry) => entry.Attributes switch
     {
         { Count: 0 } => entry.Node,
-        var some when some.TryGetValue("mountpoint", out var mountpoint) => $"{mountpoint} on {entry.Node}",
-        var some => $"{string.Join(' ', some.OrderBy(a => a.Key, StringComparer.Ordinal).Select(a => a.Value))} on {entry.Node}",
+        var attributes when attributes.TryGetValue("mountpoint", out var mountpoint) => $"{mountpoint} on {entry.Node}",
+        var attributes => $"{string.Join(' ', attributes.OrderBy(a => a.Key, StringComparer.Ordinal).Select(a => a.Value))} on {entry.Node}",
     };
 
-    public static TopBy? Find(string name) => All.Any(way => Name(way) == name) ? All.First(way => Name(way) == name) : null;
+    public static TopBy? Find(string name) => All.Any(aggregation => GetName(aggregation) == name) ? All.First(aggregation => GetName(aggregation) == name) : null;
 }

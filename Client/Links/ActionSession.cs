@@ -1,96 +1,96 @@
 namespace ClusterMonitor.Client;
 
 /// <summary>
-/// One action on a machine, or a log that is read, from the order to the end. Ask the seed the <see cref="Request"/>, hand the answer to
-/// <see cref="Take"/>, and go on until there is no request. A page lists <see cref="Question"/> among its questions instead.
+/// Tracks a single node action or log stream from request to completion. Send <see cref="NextMessage"/> to the seed and pass each response to
+/// <see cref="HandleResponse"/> until no message remains. Views use <see cref="CreateRequest"/> instead.
 /// </summary>
-/// <param name="order">All but its ticket.</param>
-internal sealed class ActionSession(DoAction order, TimeProvider time)
+/// <param name="command">The command to run, without a ticket.</param>
+internal sealed class ActionSession(DoAction command, TimeProvider time)
 {
-    /// <summary>For each request. The seed may first have to find out whether the machine allows it.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
+    /// <summary>The timeout for each request. The seed may first have to query the node for its allowed actions.</summary>
+    public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(40);
 
-    private const int MostLines = 10_000;
-    private const int MostSilences = 3;
+    private const int MaxLines = 10_000;
+    private const int MaxConsecutiveFailures = 3;
 
-    private readonly DoAction _order = order.Clone();
-    private readonly DateTimeOffset _ordered = time.GetUtcNow();
-    private long _next;
-    private int _steps;
-    private int _silences;
+    private readonly DoAction _command = command.Clone();
+    private readonly DateTimeOffset _createdAt = time.GetUtcNow();
+    private long _nextOffset;
+    private int _responseCount;
+    private int _consecutiveFailures;
     private bool _isStopping;
 
-    /// <summary>The output so far; only the newest lines if it is long.</summary>
+    /// <summary>Gets the output received so far. Long output is truncated to the most recent lines.</summary>
     public List<string> Lines { get; } = [];
 
-    /// <summary>Lines that came, also those that are no longer in <see cref="Lines"/>.</summary>
-    public long Printed { get; private set; }
+    /// <summary>Gets the total number of lines received, including those dropped from <see cref="Lines"/>.</summary>
+    public long TotalLineCount { get; private set; }
 
-    /// <summary>Null: it goes on, or there is a <see cref="Problem"/>.</summary>
-    public ActionEnd? End { get; private set; }
+    /// <summary>Gets the result, or null if the action is still running or <see cref="Error"/> is set.</summary>
+    public ActionEnd? Result { get; private set; }
 
-    /// <summary>Why it was not done, or why its outcome is not known here; empty: there is none.</summary>
-    public string Problem { get; private set; } = "";
+    /// <summary>Gets the reason the action was not run or its result is unknown, or an empty string if there is no error.</summary>
+    public string Error { get; private set; } = "";
 
-    public DoAction Order => _order;
+    public DoAction Command => _command;
 
-    public bool HasBegun { get; private set; }
+    public bool HasStarted { get; private set; }
 
-    /// <summary>The next request to the seed; null: the action has ended.</summary>
-    public object? Request => End is not null || Problem.Length > 0 ? null
-        : _order.Ticket == 0 ? new ActionsQuery { Node = _order.Node }
-        : !HasBegun ? _order
-        : _isStopping ? new ActionStop { Node = _order.Node, Id = _order.Ticket }
-        : new ActionNext { Node = _order.Node, Id = _order.Ticket, After = _next };
+    /// <summary>Gets the next message to send to the seed, or null if the action has finished.</summary>
+    public object? NextMessage => Result is not null || Error.Length > 0 ? null
+        : _command.Ticket == 0 ? new ActionsQuery { Node = _command.Node }
+        : !HasStarted ? _command
+        : _isStopping ? new ActionStop { Node = _command.Node, Id = _command.Ticket }
+        : new ActionNext { Node = _command.Node, Id = _command.Ticket, After = _nextOffset };
 
-    /// <summary>Whether this is what an order asks for. People may leave out the suffix of a service.</summary>
-    public static bool Is(DoAction order, AllowedAction allowed) =>
-        order.Verb == allowed.Verb
-        && (allowed.Target.Length == 0 || allowed.Target == order.Target || allowed.Target == order.Target + ".service");
+    /// <summary>Determines whether a command matches an allowed action. The <c>.service</c> suffix of a unit is optional.</summary>
+    public static bool Matches(DoAction command, AllowedAction allowed) =>
+        command.Verb == allowed.Verb
+        && (allowed.Target.Length == 0 || allowed.Target == command.Target || allowed.Target == command.Target + ".service");
 
-    /// <summary>The same for a page that is open; null: it is over.</summary>
-    public SeedRequest? Question() => Request is { } request
-        ? new SeedRequest($"action {_order.Node} {_order.Verb} {_order.Target} {_steps}", request, Take) { Patience = Patience }
+    /// <summary>Wraps the next message in a request for use by a view. Returns null if the action has finished.</summary>
+    public SeedRequest? CreateRequest() => NextMessage is { } request
+        ? new SeedRequest($"action {_command.Node} {_command.Verb} {_command.Target} {_responseCount}", request, HandleResponse) { Timeout = RequestTimeout }
         : null;
 
-    /// <summary>Ends the reading of a log. An action goes on.</summary>
+    /// <summary>Stops a log stream. A running action is not canceled.</summary>
     public void Stop() => _isStopping = true;
 
-    /// <param name="answer">The seed's; also a refusal, or <see cref="RequestFailed"/>.</param>
-    public void Take(object answer)
+    /// <param name="response">The response from the seed, a rejection, or <see cref="RequestFailed"/>.</param>
+    public void HandleResponse(object response)
     {
-        _steps++;
-        switch (answer)
+        _responseCount++;
+        switch (response)
         {
-            case ActionsAllowed when time.GetUtcNow() - _ordered > ActionTickets.Life:
-                Problem = "the seed answered too late, so nothing was done: try again";
+            case ActionsAllowed when time.GetUtcNow() - _createdAt > ActionTickets.Lifetime:
+                Error = "the seed answered too late, so nothing was done: try again";
                 break;
             case ActionsAllowed allowed:
-                _order.Ticket = allowed.Ticket;
+                _command.Ticket = allowed.Ticket;
                 break;
             case ActionOutput output:
-                HasBegun = true;
-                _silences = 0;
-                _next = output.Next;
-                Printed += output.Lines.Count;
+                HasStarted = true;
+                _consecutiveFailures = 0;
+                _nextOffset = output.Next;
+                TotalLineCount += output.Lines.Count;
                 Lines.AddRange(output.Lines);
-                Lines.RemoveRange(0, Math.Max(0, Lines.Count - MostLines));
-                End = output.End;
+                Lines.RemoveRange(0, Math.Max(0, Lines.Count - MaxLines));
+                Result = output.End;
                 break;
-            case QueryRefused refused:
-                Problem = refused.Text;
+            case QueryRefused rejection:
+                Error = rejection.Text;
                 break;
-            case RequestFailed when _order.Ticket == 0:
-                Problem = "the seed does not answer, so nothing was done";
+            case RequestFailed when _command.Ticket == 0:
+                Error = "the seed does not answer, so nothing was done";
                 break;
-            case RequestFailed when ++_silences >= MostSilences:
-                Problem = "the seed does not answer: the events will have the outcome";
+            case RequestFailed when ++_consecutiveFailures >= MaxConsecutiveFailures:
+                Error = "the seed does not answer: the events will have the outcome";
                 break;
             case RequestFailed:
-                HasBegun = true; // perhaps: it has a ticket, and must not be ordered twice
+                HasStarted = true; // It may have started; never resend.
                 break;
             default:
-                Problem = $"the seed answered with {answer.GetType().Name}; are the seed and this program of the same version?";
+                Error = $"the seed answered with {response.GetType().Name}; are the seed and this program of the same version?";
                 break;
         }
     }

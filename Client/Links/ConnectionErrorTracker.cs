@@ -1,37 +1,37 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>Remembers why the link to the seed failed, as far as remoting knows, and passes that on.</summary>
+/// <summary>Tracks the last connection error that Akka remoting reported for the link to the seed.</summary>
 internal sealed class ConnectionErrorTracker : ReceiveActor
 {
-    private string _last = "";
+    private string _lastError = "";
 
-    /// <summary>Tells each new problem to <paramref name="listener"/>, which may be nobody.</summary>
+    /// <param name="listener">The actor to notify of each error. Can be <c>ActorRefs.Nobody</c>.</param>
     public ConnectionErrorTracker(IActorRef listener)
     {
         Receive<AssociationErrorEvent>(e =>
         {
-            _last = Diagnosis(e.Cause);
-            listener.Tell(new LinkProblem(_last));
+            _lastError = FormatError(e.Cause);
+            listener.Tell(new ConnectionError(_lastError));
         });
-        Receive<GetConnectionError>(_ => Sender.Tell(new LinkProblem(_last)));
+        Receive<GetConnectionError>(_ => Sender.Tell(new ConnectionError(_lastError)));
     }
 
     protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(AssociationErrorEvent));
 
-    private static string Diagnosis(Exception cause) => cause.GetBaseException().Message.ReplaceLineEndings(" ").TrimEnd('.');
+    private static string FormatError(Exception cause) => cause.GetBaseException().Message.ReplaceLineEndings(" ").TrimEnd('.');
 }
 
-/// <summary>Completes a task with the reason when a seed closes an open link and refuses the client.</summary>
-internal sealed class LinkRefusalListener : ReceiveActor
+/// <summary>Completes a task with the reason when a seed rejects the client and closes an open link.</summary>
+internal sealed class LinkRejectionListener : ReceiveActor
 {
-    public LinkRefusalListener(TaskCompletionSource<string> refusal) =>
-        Receive<Hosting.Links.LinkEnded>(ended => ended.End.IsRefused, ended => refusal.TrySetResult(ended.End.Why));
+    public LinkRejectionListener(TaskCompletionSource<string> rejection) =>
+        Receive<Hosting.Links.LinkEnded>(ended => ended.End.IsRejected, ended => rejection.TrySetResult(ended.End.Reason));
 }
 
-/// <summary>Asks for the last <see cref="LinkProblem"/>; its text is empty if there was none.</summary>
+/// <summary>Requests the last <see cref="ConnectionError"/>. The text of the reply is empty if no error has occurred.</summary>
 internal sealed record GetConnectionError
 {
     public static GetConnectionError Instance { get; } = new();
 }
 
-internal sealed record LinkProblem(string Text);
+internal sealed record ConnectionError(string Text);

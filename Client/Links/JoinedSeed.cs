@@ -1,24 +1,30 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>The seed that this machine's dashboards watch, remembered by <c>Tui join</c>.</summary>
+/// <summary>The seed address that <c>Tui join</c> saved for dashboards on this host.</summary>
 internal static class JoinedSeed
 {
     public const int DefaultPort = 4053;
 
     private const string SeedKey = "monitor.dashboard.seed";
 
-    /// <summary>The seed to watch: from the settings, or else the one that was joined, or the one whose folder it is.</summary>
-    public static HostPort Address(MonitorSettings settings)
+    /// <summary>
+    /// Returns the seed address. An explicit setting takes precedence, followed by the joined seed and then the seed that owns the data
+    /// directory.
+    /// </summary>
+    public static HostPort ResolveAddress(MonitorSettings settings)
     {
-        var folder = new DataFolder(settings.Text("monitor.data"));
-        return (settings.IsDefault(SeedKey) ? TryRead(FileIn(folder)) ?? TryRead(folder.DashboardAddress) : null)
-            ?? settings.Address(SeedKey, DefaultPort);
+        var folder = new DataFolder(settings.GetString("monitor.data"));
+        return (settings.IsDefault(SeedKey) ? TryRead(GetFilePath(folder)) ?? TryRead(folder.DashboardAddressFile) : null)
+            ?? settings.GetEndpoint(SeedKey, DefaultPort);
     }
 
-    /// <summary>Whether the certificate in this folder was got by joining; the others are renewed by the seed whose folder it is.</summary>
-    public static bool HasJoined(DataFolder data) => File.Exists(FileIn(data));
+    /// <summary>
+    /// Determines whether the certificate in the data directory was obtained by joining. Other certificates are renewed by the seed that
+    /// owns the directory.
+    /// </summary>
+    public static bool HasJoined(DataFolder data) => File.Exists(GetFilePath(data));
 
-    public static string FileIn(DataFolder data) => Path.Combine(data.Dashboard, "joined");
+    public static string GetFilePath(DataFolder data) => Path.Combine(data.DashboardDirectory, "joined");
 
     private static HostPort? TryRead(string file)
     {
@@ -30,7 +36,7 @@ internal static class JoinedSeed
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Nothing is remembered, or not for this user: the settings' default.
+            // The file is missing or not readable by this user, so the default setting applies.
             return null;
         }
     }

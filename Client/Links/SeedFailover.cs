@@ -3,53 +3,55 @@ using ClusterMonitor.Hosting.Links;
 
 namespace ClusterMonitor.Client;
 
-/// <summary>The doors for dashboards of all known seeds: it uses one, and the next one when that does not answer.</summary>
-/// <param name="seeds">The known seeds; the first is tried first.</param>
-/// <param name="file">File to store them in; null: none.</param>
+/// <summary>
+/// Routes dashboard requests to one of the known seeds and fails over to the next when the current seed does not respond.
+/// </summary>
+/// <param name="seeds">The known seeds, in the order in which they are tried.</param>
+/// <param name="file">The file in which to persist the seed list, or null to disable persistence.</param>
 internal sealed class SeedFailover(ActorSystem system, SeedList seeds, string? file)
 {
-    // In a box: it is read by one thread while another one changes it.
-    private volatile StrongBox<HostPort> _seed = new(seeds.Now.Seeds[0].Addresses[0]);
-    private IActorRef? _door;
+    // Boxed so that the value can be read and replaced atomically from different threads.
+    private volatile StrongBox<HostPort> _seed = new(seeds.Current.Seeds[0].Addresses[0]);
+    private IActorRef? _router;
 
-    /// <summary>Forwards messages to the door of the current seed; the answers come straight back.</summary>
-    public IActorRef Door => _door ??= system.ActorOf(Props.Create(typeof(Porter), this), "door");
+    /// <summary>Gets the actor that forwards messages to the current seed. Responses go directly to the original sender.</summary>
+    public IActorRef Router => _router ??= system.ActorOf(Props.Create(typeof(ForwardingActor), this), "door");
 
     public HostPort Seed => _seed.Value;
-    public IReadOnlyList<HostPort> All => [.. seeds.Now.Seeds.SelectMany(s => s.Addresses)];
+    public IReadOnlyList<HostPort> AllAddresses => [.. seeds.Current.Seeds.SelectMany(s => s.Addresses)];
 
-    /// <summary>This one does not answer: the next one, the first one after the last.</summary>
-    public void Next()
+    /// <summary>Switches to the next seed address, wrapping around after the last.</summary>
+    public void MoveNext()
     {
-        var all = All;
+        var all = AllAddresses;
         _seed = new(all[(all.ToList().IndexOf(Seed) + 1) % all.Count]);
     }
 
-    /// <summary>The current seed answered, with the list of seeds.</summary>
-    public void Met(DashboardWelcome welcome)
+    /// <summary>Updates the known seeds from the current seed's welcome message.</summary>
+    public void HandleWelcome(DashboardWelcome welcome)
     {
-        var before = seeds.Now;
-        var key = before.Seeds.FirstOrDefault(s => s.Addresses.Contains(Seed))?.Key ?? "";
-        seeds.Learn(known => known.Met(key, welcome.Seed.Name).Told(SeedRoster.Places(welcome.Others), welcome.Gone));
-        if (file is null || ReferenceEquals(before, seeds.Now) || seeds.Now.Seeds.Length == 1)
+        var previous = seeds.Current;
+        var key = previous.Seeds.FirstOrDefault(s => s.Addresses.Contains(Seed))?.Key ?? "";
+        seeds.Update(roster => roster.WithName(key, welcome.Seed.Name).Merge(SeedRoster.ParseAddresses(welcome.Others), welcome.Gone));
+        if (file is null || ReferenceEquals(previous, seeds.Current) || seeds.Current.Seeds.Length == 1)
         {
             return;
         }
 
         try
         {
-            SeedList.Write(file, seeds.Now, FileModes.GroupFile);
+            SeedList.Write(file, seeds.Current, FileModes.GroupFile);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Another user's folder: its owner remembers them.
+            // The directory belongs to another user, whose own sessions persist the list.
         }
     }
 
-    private sealed class Porter : ReceiveActor
+    private sealed class ForwardingActor : ReceiveActor
     {
-        public Porter(SeedFailover doors) =>
-            ReceiveAny(message => Context.ActorSelection(SeedActorPaths.Of(Context.System, doors.Seed, "dashboards")).Tell(
+        public ForwardingActor(SeedFailover failover) =>
+            ReceiveAny(message => Context.ActorSelection(SeedActorPaths.GetPath(Context.System, failover.Seed, "dashboards")).Tell(
                 message, Sender));
     }
 }

@@ -3,62 +3,64 @@ using System.Net.Sockets;
 
 namespace ClusterMonitor.Client;
 
-/// <summary>A connection to a seed, for as long as a command runs.</summary>
+/// <summary>A connection to a seed that lasts for the duration of a command.</summary>
 internal sealed class SeedLink : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Knock = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan PartPatience = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan HelloTimeout = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan HistoryPartTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ProgramContext _context;
-    private readonly IActorRef _problems;
-    private readonly TaskCompletionSource<string> _refusal = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Task _renewed;
-    private readonly string _who;
+    private readonly IActorRef _errorTracker;
+    private readonly TaskCompletionSource<string> _rejection = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Task _renewalTask;
+    private readonly string _userName;
 
-    private SeedLink(ActorSystem system, SeedFailover doors, ProgramContext context, Task renewed)
+    private SeedLink(ActorSystem system, SeedFailover failover, ProgramContext context, Task renewalTask)
     {
-        _who = CurrentUser.Name(context.Environment.GetValueOrDefault);
-        _problems = system.ActorOf(Props.Create(() => new ConnectionErrorTracker(ActorRefs.Nobody)));
-        var listener = system.ActorOf(Props.Create(() => new LinkRefusalListener(_refusal)));
+        _userName = CurrentUser.GetName(context.Environment.GetValueOrDefault);
+        _errorTracker = system.ActorOf(Props.Create(() => new ConnectionErrorTracker(ActorRefs.Nobody)));
+        var listener = system.ActorOf(Props.Create(() => new LinkRejectionListener(_rejection)));
         system.EventStream.Subscribe(listener, typeof(Hosting.Links.LinkEnded));
         System = system;
-        Doors = doors;
+        Failover = failover;
         _context = context;
-        _renewed = renewed;
+        _renewalTask = renewalTask;
     }
 
     public ActorSystem System { get; }
-    public SeedFailover Doors { get; }
-    public HostPort Seed => Doors.Seed;
+    public SeedFailover Failover { get; }
+    public HostPort Seed => Failover.Seed;
 
-    /// <summary>Whether the seed has closed the link and refused this client, so that retrying is pointless.</summary>
-    public bool IsRefused => _refusal.Task.IsCompleted;
+    /// <summary>
+    /// Gets a value indicating whether the seed rejected this client and closed the link, in which case retrying cannot succeed.
+    /// </summary>
+    public bool IsRejected => _rejection.Task.IsCompleted;
 
-    /// <summary>Every request of dashboard.proto goes here.</summary>
-    public IActorRef Door => Doors.Door;
+    /// <summary>Gets the actor that receives all requests defined in dashboard.proto.</summary>
+    public IActorRef Router => Failover.Router;
 
-    /// <summary>Opens a connection to the seed that the settings name, or to another one if that does not answer.</summary>
-    /// <exception cref="UserError">There is no certificate, or the seed's host has no address.</exception>
-    public static SeedLink Open(ProgramRun run) => OpenAny(run, JoinedSeed.Address(run.Settings));
+    /// <summary>Opens a connection to the configured seed, with failover to other known seeds.</summary>
+    /// <exception cref="UserError">The certificate is missing, or the seed's host name cannot be resolved.</exception>
+    public static SeedLink Open(ProgramRun run) => OpenAny(run, JoinedSeed.ResolveAddress(run.Settings));
 
-    /// <summary>The same for a seed that is named.</summary>
-    public static SeedLink OpenAny(ProgramRun run, HostPort seed, CertificateFiles? by = null) =>
-        Open(run, seed, by, SeedList.Read(new DataFolder(run.Settings.Text("monitor.data")).DashboardSeeds));
+    /// <summary>Opens a connection to the specified seed, with failover to other known seeds.</summary>
+    public static SeedLink OpenAny(ProgramRun run, HostPort seed, CertificateFiles? certificateOverride = null) =>
+        Open(run, seed, certificateOverride, SeedList.Read(new DataFolder(run.Settings.GetString("monitor.data")).DashboardSeedListFile));
 
-    /// <summary>Opens a connection to this seed and no other.</summary>
-    public static SeedLink Open(ProgramRun run, HostPort seed, CertificateFiles by) => Open(run, seed, by, SeedRoster.Empty);
+    /// <summary>Opens a connection to the specified seed without failover.</summary>
+    public static SeedLink Open(ProgramRun run, HostPort seed, CertificateFiles certificateOverride) => Open(run, seed, certificateOverride, SeedRoster.Empty);
 
-    /// <summary>Gives the certificate that a link to a seed needs: the dashboard's, or another one.</summary>
-    /// <exception cref="UserError">It can't be read.</exception>
-    public static CertificateFiles CheckCertificate(ProgramRun run, CertificateFiles? by)
+    /// <summary>Verifies that the client certificate is readable and returns its files. Defaults to the dashboard certificate.</summary>
+    /// <exception cref="UserError">The certificate cannot be read.</exception>
+    public static CertificateFiles CheckCertificate(ProgramRun run, CertificateFiles? certificateOverride)
     {
-        var folder = new DataFolder(run.Settings.Text("monitor.data"));
-        var certificate = by ?? folder.DashboardCertificate;
-        foreach (var file in new[] { certificate.Certificate, certificate.Authority })
+        var folder = new DataFolder(run.Settings.GetString("monitor.data"));
+        var certificate = certificateOverride ?? folder.DashboardCertificate;
+        foreach (var file in new[] { certificate.Certificate, certificate.CaCertificate })
         {
-            folder.CheckReadable(
+            folder.EnsureReadable(
                 file,
                 "on the seed's machine give it the seed's --data; elsewhere join with the line that Seed token create --role dashboard "
                     + "prints there");
@@ -67,46 +69,48 @@ internal sealed class SeedLink : IAsyncDisposable
         return certificate;
     }
 
-    /// <summary>Starts the actor system with the dashboard's certificate, or another one; nothing has been sent yet.</summary>
-    private static SeedLink Open(ProgramRun run, HostPort seed, CertificateFiles? by, SeedRoster remembered)
+    /// <summary>Starts the actor system with the client certificate. No messages are sent until the first request.</summary>
+    private static SeedLink Open(ProgramRun run, HostPort seed, CertificateFiles? certificateOverride, SeedRoster savedSeeds)
     {
         var settings = run.Settings;
-        var folder = new DataFolder(settings.Text("monitor.data"));
-        var certificate = CheckCertificate(run, by);
-        var config = AkkaConfig.ForDashboard(settings, certificate, LocalAddressTowards(seed));
+        var folder = new DataFolder(settings.GetString("monitor.data"));
+        var certificate = CheckCertificate(run, certificateOverride);
+        var config = AkkaConfig.ForDashboard(settings, certificate, GetLocalAddressFor(seed));
         var actors = MonitorSystem.Start(config, log: null);
 
-        // In the folder of a seed that one remembers which others there are, and renews the certificates.
-        var joined = by is null && JoinedSeed.HasJoined(folder);
-        var doors = new SeedFailover(actors, new SeedList(SeedRoster.Of([seed], remembered)), joined ? folder.DashboardSeeds : null);
-        var renewed = joined ? Renew(actors, certificate, doors.All, run.Context.Time) : Task.CompletedTask;
-        return new SeedLink(actors, doors, run.Context, renewed);
+        // In a seed's own data directory, the seed maintains the seed list and renews the certificates.
+        var hasJoined = certificateOverride is null && JoinedSeed.HasJoined(folder);
+        var failover = new SeedFailover(actors, new SeedList(SeedRoster.Create([seed], savedSeeds)), hasJoined ? folder.DashboardSeedListFile : null);
+        var renewalTask = hasJoined ? StartRenewal(actors, certificate, failover.AllAddresses, run.Context.Time) : Task.CompletedTask;
+        return new SeedLink(actors, failover, run.Context, renewalTask);
     }
 
-    /// <summary>Renews a certificate from joining in time over this link, also for people who only ever ask short questions.</summary>
-    /// <returns>Completes when nothing has to be renewed.</returns>
-    private static Task Renew(ActorSystem actors, CertificateFiles certificate, IReadOnlyList<HostPort> seeds, TimeProvider time)
+    /// <summary>
+    /// Renews a certificate obtained by joining when it is due, so that it stays valid even if only short-lived commands are run.
+    /// </summary>
+    /// <returns>A task that completes when no renewal is pending.</returns>
+    private static Task StartRenewal(ActorSystem actors, CertificateFiles certificate, IReadOnlyList<HostPort> seeds, TimeProvider time)
     {
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var held = LocalCertificateFile.TryRead(certificate);
-        var due = held is not null && LocalCertificateFile.IsDue(held, time.GetUtcNow());
-        var plan = new RenewalOptions(certificate, FileModes.GroupFile, seeds, time)
+        var completion = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var currentCertificate = LocalCertificateFile.TryRead(certificate);
+        var isDue = currentCertificate is not null && LocalCertificateFile.IsRenewalDue(currentCertificate, time.GetUtcNow());
+        var options = new RenewalOptions(certificate, FileModes.GroupFile, seeds, time)
         {
-            FirstLook = due ? TimeSpan.Zero : TimeSpan.FromHours(1),
+            InitialDelay = isDue ? TimeSpan.Zero : TimeSpan.FromHours(1),
         };
-        Action renewed = () => done.TrySetResult();
-        actors.ActorOf(Props.Create(() => new CertificateRenewal(plan, renewed)), "renewal");
-        return due ? done.Task : Task.CompletedTask;
+        Action onRenewed = () => completion.TrySetResult();
+        actors.ActorOf(Props.Create(() => new CertificateRenewal(options, onRenewed)), "renewal");
+        return isDue ? completion.Task : Task.CompletedTask;
     }
 
-    /// <summary>Updates a fleet. One that is larger than a message comes in parts.</summary>
-    /// <returns>False: the changes do not follow the known state, and everything has to be requested again.</returns>
-    public async Task<bool> ReadAsync(FleetState fleet, bool members = false)
+    /// <summary>Updates the fleet state. A fleet that exceeds the message size is read in multiple parts.</summary>
+    /// <returns>False if the changes do not apply to the known state and the full state must be requested again.</returns>
+    public async Task<bool> ReadAsync(FleetState fleet, bool includeMembers = false)
     {
         do
         {
-            var pull = fleet.Pull();
-            pull.Members = members;
+            var pull = fleet.CreatePull();
+            pull.Members = includeMembers;
             if (!fleet.Apply(await AskAsync<FleetFrame>(pull).ConfigureAwait(false)))
             {
                 return false;
@@ -117,105 +121,107 @@ internal sealed class SeedLink : IAsyncDisposable
         return true;
     }
 
-    /// <summary>Asks the seed one thing. A seed that is just being started is waited for.</summary>
-    /// <param name="patience">How long an answer may take; null: as long as one that needs no reading.</param>
-    /// <exception cref="UserError">No answer, or a refusal.</exception>
-    public async Task<T> AskAsync<T>(object request, TimeSpan? patience = null)
+    /// <summary>Sends a request to the seed, waiting for the seed if it is still starting.</summary>
+    /// <param name="timeout">The response timeout, or null to use the default for requests that do not read from storage.</param>
+    /// <exception cref="UserError">The request timed out or was rejected.</exception>
+    public async Task<T> AskAsync<T>(object request, TimeSpan? timeout = null)
         where T : class
     {
-        var wait = patience ?? Patience;
+        var effectiveTimeout = timeout ?? DefaultTimeout;
         var seed = Seed;
-        object answer;
+        object response;
         try
         {
-            answer = await KnockAsync().ConfigureAwait(false) ?? await SendAsync(request, wait).ConfigureAwait(false);
+            response = await HandshakeAsync().ConfigureAwait(false) ?? await SendAsync(request, effectiveTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {
-            var problem = await _problems.Ask<LinkProblem>(GetConnectionError.Instance, Patience).ConfigureAwait(false);
-            var why = problem.Text.Length > 0 ? $": {problem.Text}" : "";
+            var error = await _errorTracker.Ask<ConnectionError>(GetConnectionError.Instance, DefaultTimeout).ConfigureAwait(false);
+            var detail = error.Text.Length > 0 ? $": {error.Text}" : "";
             throw new UserError(
-                $"no answer from seed {seed} in {wait.TotalSeconds:0} s{why}; is it running there? Start it with Seed, or name its address "
+                $"no answer from seed {seed} in {effectiveTimeout.TotalSeconds:0} s{detail}; is it running there? Start it with Seed, or name its address "
                     + "with --seed HOST:PORT");
         }
 
-        return answer switch
+        return response switch
         {
             T expected => expected,
-            QueryRefused refused => throw Refusal(refused),
+            QueryRefused rejection => throw CreateRejectionError(rejection),
             _ => throw new UserError(
-                $"seed {Seed} answered with {answer.GetType().Name}; are the seed and this program of the same version?"),
+                $"seed {Seed} answered with {response.GetType().Name}; are the seed and this program of the same version?"),
         };
     }
 
-    /// <summary>A history of any length, part by part. When the caller stops, the seed stops reading.</summary>
-    /// <exception cref="UserError">No answer, or a refusal.</exception>
+    /// <summary>Streams a history of any length in parts. The seed stops reading when the caller stops enumerating.</summary>
+    /// <exception cref="UserError">The request timed out or was rejected.</exception>
     public async IAsyncEnumerable<HistoryAnswer> StreamAsync(HistoryQuery query)
     {
-        var part = await AskAsync<HistoryPart>(new HistoryOpen { Query = query }, PartPatience).ConfigureAwait(false);
+        var part = await AskAsync<HistoryPart>(new HistoryOpen { Query = query }, HistoryPartTimeout).ConfigureAwait(false);
         try
         {
-            while (part.Answer is { } answer)
+            while (part.Answer is { } response)
             {
-                yield return answer;
+                yield return response;
                 if (part.Last)
                 {
                     break;
                 }
 
-                part = await AskAsync<HistoryPart>(new HistoryNext { Stream = part.Stream }, PartPatience).ConfigureAwait(false);
+                part = await AskAsync<HistoryPart>(new HistoryNext { Stream = part.Stream }, HistoryPartTimeout).ConfigureAwait(false);
             }
         }
         finally
         {
             if (!part.Last)
             {
-                // From somebody of this system: streams belong to who asked for them.
-                Door.Tell(new HistoryStop { Stream = part.Stream }, _problems);
+                // The sender must be an actor in this system, because a stream is owned by the client that opened it.
+                Router.Tell(new HistoryStop { Stream = part.Stream }, _errorTracker);
             }
         }
     }
 
-    /// <exception cref="UserError">The seed has closed the link and refused this client.</exception>
+    /// <exception cref="UserError">The seed rejected this client and closed the link.</exception>
     private async Task<object> SendAsync(object request, TimeSpan timeout)
     {
-        var response = Door.Ask<object>(request, timeout);
-        return await Task.WhenAny(response, _refusal.Task).ConfigureAwait(false) == response
+        var response = Router.Ask<object>(request, timeout);
+        return await Task.WhenAny(response, _rejection.Task).ConfigureAwait(false) == response
             ? await response.ConfigureAwait(false)
-            : throw new UserError($"seed {Seed} closed the connection: {await _refusal.Task.ConfigureAwait(false)}");
+            : throw new UserError($"seed {Seed} closed the connection: {await _rejection.Task.ConfigureAwait(false)}");
     }
 
-    /// <summary>Says hello until a seed answers: the request itself may only be sent once, and is lost while nobody listens.</summary>
-    /// <returns>A refusal; null when the door is open.</returns>
-    /// <exception cref="AskTimeoutException">Nobody answered in time.</exception>
-    private async Task<object?> KnockAsync()
+    /// <summary>
+    /// Sends hello messages until a seed responds. The actual request can only be sent once and would be lost if no seed were listening.
+    /// </summary>
+    /// <returns>The rejection, or null if the handshake succeeded.</returns>
+    /// <exception cref="AskTimeoutException">No seed responded in time.</exception>
+    private async Task<object?> HandshakeAsync()
     {
-        var began = _context.Time.GetTimestamp();
-        var first = Seed;
+        var startTimestamp = _context.Time.GetTimestamp();
+        var initialSeed = Seed;
         while (true)
         {
             try
             {
-                var answer = await SendAsync(new DashboardHello { Who = _who, Version = ProgramContext.Version }, Knock)
+                var response = await SendAsync(new DashboardHello { Who = _userName, Version = ProgramContext.Version }, HelloTimeout)
                     .ConfigureAwait(false);
-                if (answer is DashboardWelcome welcome)
+                if (response is DashboardWelcome welcome)
                 {
-                    Doors.Met(welcome);
+                    Failover.HandleWelcome(welcome);
                 }
 
-                if (Seed != first)
+                if (Seed != initialSeed)
                 {
-                    _context.Complain($"seed {first} does not answer, {Seed} does");
+                    _context.WriteError($"seed {initialSeed} does not answer, {Seed} does");
                 }
 
-                return answer is QueryRefused ? answer : null;
+                return response is QueryRefused ? response : null;
             }
-            catch (AskTimeoutException) when (_context.Time.GetElapsedTime(began) < Patience)
+            catch (AskTimeoutException) when (_context.Time.GetElapsedTime(startTimestamp) < DefaultTimeout)
             {
-                // Nobody yet, or too slow; the next one finds the link that this one began. The first one is given some time.
-                if (_context.Time.GetElapsedTime(began) > Patience / 3)
+                // The next attempt reuses the link that this attempt started. Allow the first seed some time before failing over.
+                if (_context.Time.GetElapsedTime(startTimestamp) > DefaultTimeout / 3)
                 {
-                    Doors.Next();
+                    Failover.MoveNext();
                 }
             }
         }
@@ -223,28 +229,28 @@ internal sealed class SeedLink : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAny(_renewed, Task.Delay(Farewell, _context.Time, CancellationToken.None)).ConfigureAwait(false);
-        var ended = ProgramShutdown.Get(System).RunAsync(CoordinatedShutdown.ClrExitReason.Instance);
-        await Task.WhenAny(ended, Task.Delay(Farewell, _context.Time, CancellationToken.None)).ConfigureAwait(false);
+        await Task.WhenAny(_renewalTask, Task.Delay(ShutdownTimeout, _context.Time, CancellationToken.None)).ConfigureAwait(false);
+        var shutdownTask = ProgramShutdown.Get(System).RunAsync(CoordinatedShutdown.ClrExitReason.Instance);
+        await Task.WhenAny(shutdownTask, Task.Delay(ShutdownTimeout, _context.Time, CancellationToken.None)).ConfigureAwait(false);
     }
 
-    /// <summary>A fault of the question exits with 2, any other with 1.</summary>
-    private static UserError Refusal(QueryRefused refused)
+    /// <summary>Maps a rejection to an error. Invalid requests exit with code 2, and all other failures with code 1.</summary>
+    private static UserError CreateRejectionError(QueryRefused rejection)
     {
-        if (refused.Reason == QueryRefusal.Ambiguous)
+        if (rejection.Reason == QueryRefusal.Ambiguous)
         {
-            var choices = refused.Choices.Select(c => string.Join(
+            var choices = rejection.Choices.Select(c => string.Join(
                 ' ', c.Attributes.OrderBy(a => a.Key, StringComparer.Ordinal).Select(a => $"--attr {a.Key}={a.Value}")));
-            return new UsageError($"{refused.Text.TrimEnd('.')}; choose one: {string.Join(" | ", choices.Order(StringComparer.Ordinal))}");
+            return new UsageError($"{rejection.Text.TrimEnd('.')}; choose one: {string.Join(" | ", choices.Order(StringComparer.Ordinal))}");
         }
 
-        return refused.Reason is QueryRefusal.BadRange or QueryRefusal.TooLarge
-            ? new UsageError(refused.Text)
-            : new UserError(refused.Text);
+        return rejection.Reason is QueryRefusal.BadRange or QueryRefusal.TooLarge
+            ? new UsageError(rejection.Text)
+            : new UserError(rejection.Text);
     }
 
-    /// <summary>Which of this machine's addresses talks to the seed: routing decides, nothing is sent.</summary>
-    private static string LocalAddressTowards(HostPort seed)
+    /// <summary>Returns the local address that routes to the seed. No packets are sent.</summary>
+    private static string GetLocalAddressFor(HostPort seed)
     {
         try
         {

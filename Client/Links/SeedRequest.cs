@@ -1,30 +1,36 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>A question to the seed, asked once or again and again.</summary>
-/// <param name="Key">Identifies it: a new key is asked at once, a known one when its time has come, with its newest request.</param>
-/// <param name="Request">A message of dashboard.proto or alerts.proto.</param>
-/// <param name="Answered">Called with the answer, on the thread that draws; also with a refusal, or <see cref="RequestFailed"/>.</param>
-internal sealed record SeedRequest(string Key, object Request, Action<object> Answered)
+/// <summary>A one-time or periodic request to the seed.</summary>
+/// <param name="Key">
+/// Identifies the request. A new key is sent immediately. A known key is sent with its latest message when it is next due.
+/// </param>
+/// <param name="Request">A message defined in dashboard.proto or alerts.proto.</param>
+/// <param name="OnResponse">The callback invoked on the UI thread with the response, a rejection, or <see cref="RequestFailed"/>.</param>
+internal sealed record SeedRequest(string Key, object Request, Action<object> OnResponse)
 {
-    /// <summary>How long after an answer it is asked again; null: never.</summary>
-    public TimeSpan? Every { get; init; }
+    /// <summary>Gets the delay between a response and the next request, or null to send the request only once.</summary>
+    public TimeSpan? Interval { get; init; }
 
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(3);
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>Questions of one lane are asked one after the other; empty: independent of all others.</summary>
-    public string Lane { get; init; } = "";
+    /// <summary>
+    /// Gets the queue name. Requests in the same queue are sent sequentially. If empty, the request is sent independently.
+    /// </summary>
+    public string QueueName { get; init; } = "";
 
-    /// <summary>Asked the less often the longer an answer takes: what is left open must not keep the seed's disk busy.</summary>
-    public bool Gentle { get; init; }
+    /// <summary>
+    /// Gets a value indicating whether the interval grows with the response time, so that an idle view does not keep the seed's disk busy.
+    /// </summary>
+    public bool IsThrottled { get; init; }
 
-    public bool Held { get; init; }
+    public bool IsHeld { get; init; }
 
-    /// <summary>Without an answer to this one the seed counts as gone.</summary>
-    public bool Vital { get; init; }
+    /// <summary>Gets a value indicating whether the seed is considered unavailable when this request fails.</summary>
+    public bool IsRequired { get; init; }
 }
 
-internal sealed record RequestFailed(string Why);
+internal sealed record RequestFailed(string Reason);
 
-/// <param name="Questions">In the order in which they matter.</param>
-/// <param name="Handled">How many answers have been handled when it was made.</param>
-internal sealed record ActiveRequests(IReadOnlyList<SeedRequest> Questions, long Handled);
+/// <param name="Requests">The requests in priority order.</param>
+/// <param name="HandledCount">The number of responses that had been handled when this instance was created.</param>
+internal sealed record ActiveRequests(IReadOnlyList<SeedRequest> Requests, long HandledCount);

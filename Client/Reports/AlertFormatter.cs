@@ -1,22 +1,24 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>Words for alerts and silences, the same on all screens.</summary>
+/// <summary>Formats alerts and silences consistently across all views.</summary>
 internal static class AlertFormatter
 {
-    /// <summary>The name on the tab.</summary>
-    public static string Of(AlertCategory shelf) => shelf.ToString().ToLowerInvariant();
+    /// <summary>Returns the tab title for a category.</summary>
+    public static string Format(AlertCategory category) => category.ToString().ToLowerInvariant();
 
-    /// <summary>The number that a menu shows: critical alerts and warnings that nobody has acknowledged.</summary>
-    public static int Firing(AlertCounts counts) => counts.Critical + counts.Warning;
+    /// <summary>Returns the number of unacknowledged critical and warning alerts, as displayed in menus.</summary>
+    public static int CountFiring(AlertCounts counts) => counts.Critical + counts.Warning;
 
-    public static IEnumerable<string> Troubles(IEnumerable<ReceiverTrouble> receivers, string rulesProblem) =>
+    public static IEnumerable<string> FormatErrors(IEnumerable<ReceiverTrouble> receivers, string rulesError) =>
     [
         .. receivers.Select(r => $"{r.Receiver} can't be reached: {r.Error}"),
-        .. rulesProblem.Length > 0 ? [$"the rules file is not used as it is: {rulesProblem}"] : Array.Empty<string>(),
+        .. rulesError.Length > 0 ? [$"the rules file is not used as it is: {rulesError}"] : Array.Empty<string>(),
     ];
 
-    /// <summary><c>silence</c>, <c>maintenance</c>, <c>because of a17</c>: why it is muted; empty when it is not.</summary>
-    public static string Quiet(AlertInfo alert) => alert switch
+    /// <summary>
+    /// Returns the reason an alert is muted (a silence, maintenance or an inhibiting alert), or an empty string if it is not muted.
+    /// </summary>
+    public static string FormatMuteReason(AlertInfo alert) => alert switch
     {
         { SilencedUntilMs: > 0 } => $"silence {alert.SilenceId}",
         { Held: true } => "maintenance",
@@ -24,8 +26,8 @@ internal static class AlertFormatter
         _ => "",
     };
 
-    /// <summary>The subject of a silence: <c>rule=disk-full node=web-*</c>.</summary>
-    public static string Of(SilenceInfo silence)
+    /// <summary>Formats the matchers of a silence, for example <c>rule=disk-full node=web-*</c>.</summary>
+    public static string Format(SilenceInfo silence)
     {
         (string Key, string Value)[] parts =
         [

@@ -1,9 +1,9 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>Alerts for people.</summary>
+/// <summary>Writes alerts as human-readable tables.</summary>
 internal static class AlertTables
 {
-    public static void WriteTable(ProgramContext context, IReadOnlyList<AlertInfo> alerts, AlertsFrame? now, Clock clock)
+    public static void WriteTable(ProgramContext context, IReadOnlyList<AlertInfo> alerts, AlertsFrame? currentFrame, Clock clock)
     {
         var buffer = new char[Quantity.BufferSize];
         if (alerts.Count > 0)
@@ -12,8 +12,8 @@ internal static class AlertTables
             {
                 a.Id,
                 a.Severity.Word(),
-                Standing(a),
-                clock.Exact(a.FiredMs > 0 ? a.FiredMs : a.SinceMs, buffer).ToString(),
+                FormatStatus(a),
+                clock.FormatLongTime(a.FiredMs > 0 ? a.FiredMs : a.SinceMs, buffer).ToString(),
                 a.Node,
                 a.Rule,
                 a.Text,
@@ -21,44 +21,44 @@ internal static class AlertTables
             ReportTables.Write(context, ["ID", "SEVERITY", "STATE", "SINCE", "NODE", "RULE", "WHAT"], rows);
         }
 
-        foreach (var line in now is null ? [] : Remarks(now, clock))
+        foreach (var line in currentFrame is null ? [] : GetFooterLines(currentFrame, clock))
         {
             context.Out.WriteLine(ControlCharEscaper.Escape(line));
         }
 
         if (alerts.Count == 0)
         {
-            context.Out.WriteLine(now is null ? "nothing fired in that time" : "nothing is wrong");
+            context.Out.WriteLine(currentFrame is null ? "nothing fired in that time" : "nothing is wrong");
         }
     }
 
-    private static string Standing(AlertInfo alert) => alert switch
+    private static string FormatStatus(AlertInfo alert) => alert switch
     {
         { State: AlertState.Resolved, Ended.Length: > 0 } => $"resolved: {alert.Ended}",
-        { Acknowledged: { } word } => $"acknowledged by {word.Who}",
-        _ when AlertFormatter.Quiet(alert) is { Length: > 0 } quiet => quiet,
+        { Acknowledged: { } acknowledgment } => $"acknowledged by {acknowledgment.Who}",
+        _ when AlertFormatter.FormatMuteReason(alert) is { Length: > 0 } muteReason => muteReason,
         _ => alert.State.Word(),
     };
 
-    private static IEnumerable<string> Remarks(AlertsFrame now, Clock clock)
+    private static IEnumerable<string> GetFooterLines(AlertsFrame currentFrame, Clock clock)
     {
-        foreach (var silence in now.Silences)
+        foreach (var silence in currentFrame.Silences)
         {
-            var why = silence.Set?.Why.Length > 0 ? $": {silence.Set.Why}" : "";
-            var until = Moment(silence.UntilMs, clock);
-            yield return $"silence {silence.Id} until {until}, {AlertFormatter.Of(silence)}, by {silence.Set?.Who}{why}";
+            var reason = silence.Set?.Why.Length > 0 ? $": {silence.Set.Why}" : "";
+            var until = FormatTime(silence.UntilMs, clock);
+            yield return $"silence {silence.Id} until {until}, {AlertFormatter.Format(silence)}, by {silence.Set?.Who}{reason}";
         }
 
-        foreach (var trouble in now.Troubles)
+        foreach (var receiverError in currentFrame.Troubles)
         {
-            yield return $"receiver {trouble.Receiver} can't be reached since {Moment(trouble.SinceMs, clock)}: {trouble.Error}";
+            yield return $"receiver {receiverError.Receiver} can't be reached since {FormatTime(receiverError.SinceMs, clock)}: {receiverError.Error}";
         }
 
-        if (now.RulesProblem.Length > 0)
+        if (currentFrame.RulesProblem.Length > 0)
         {
-            yield return $"the rules' file is not used as it is: {now.RulesProblem}";
+            yield return $"the rules' file is not used as it is: {currentFrame.RulesProblem}";
         }
     }
 
-    private static string Moment(long ms, Clock clock) => clock.Moment(ms, new char[Quantity.BufferSize]).ToString();
+    private static string FormatTime(long ms, Clock clock) => clock.FormatShortTime(ms, new char[Quantity.BufferSize]).ToString();
 }

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>Checked services for people.</summary>
+/// <summary>Writes checks as human-readable tables.</summary>
 internal static class CheckTables
 {
     public static void WriteTable(ProgramContext context, ChecksFrame frame, Clock clock)
@@ -13,16 +13,16 @@ internal static class CheckTables
             {
                 s.Name,
                 s.Standing.State.Word(),
-                clock.Moment(s.Standing.SinceMs, buffer).ToString(),
+                clock.FormatShortTime(s.Standing.SinceMs, buffer).ToString(),
                 Quantity.Availability(s.Standing.Availability24H, buffer).ToString(),
-                Phase(Slowest(s), buffer).ToString(),
-                What(s),
+                FormatLatency(GetMaxLatencyUs(s), buffer).ToString(),
+                FormatTarget(s),
                 s.Standing.Reason,
             }).ToList();
         if (rows.Count > 0)
         {
             ReportTables.Write(
-                context, ["SERVICE", "STATE", "SINCE", "24h", "TOOK", "WHAT", "REASON"], rows, numbersFrom: 3, numbersTo: 4);
+                context, ["SERVICE", "STATE", "SINCE", "24h", "TOOK", "WHAT", "REASON"], rows, firstNumericColumn: 3, lastNumericColumn: 4);
         }
         else if (frame.Problem.Length == 0)
         {
@@ -36,69 +36,73 @@ internal static class CheckTables
 
         if (frame.Differing.Count > 0)
         {
-            context.Out.WriteLine(ControlCharEscaper.Escape(Differs(frame.Differing)));
+            context.Out.WriteLine(ControlCharEscaper.Escape(FormatConfigMismatch(frame.Differing)));
         }
     }
 
-    /// <summary>Each seed has a checks.conf of its own.</summary>
-    public static string Differs(IReadOnlyCollection<string> seeds) =>
+    /// <summary>Formats the warning for seeds whose checks.conf differs. The file is not replicated between seeds.</summary>
+    public static string FormatConfigMismatch(IReadOnlyCollection<string> seeds) =>
         $"{string.Join(", ", seeds)} {(seeds.Count == 1 ? "has" : "have")} another checks.conf: "
             + "copy the right one, so that each seed watches the same";
 
-    public static void WriteOne(ProgramContext context, ServiceInfo service, Clock clock)
+    public static void WriteDetails(ProgramContext context, ServiceInfo check, Clock clock)
     {
         var buffer = new char[Quantity.BufferSize];
         context.Out.WriteLine(ControlCharEscaper.Escape(
-            $"{service.Name} ({What(service)}) is {service.Standing.State.Word()} since "
-                + $"{clock.Exact(service.Standing.SinceMs, buffer)}: {service.Standing.Reason}"));
-        WritePlaces(context, service.Places);
-        foreach (var (i, outage) in service.Outages.Index())
+            $"{check.Name} ({FormatTarget(check)}) is {check.Standing.State.Word()} since "
+                + $"{clock.FormatLongTime(check.Standing.SinceMs, buffer)}: {check.Standing.Reason}"));
+        WriteLocations(context, check.Places);
+        foreach (var (i, outage) in check.Outages.Index())
         {
-            var lasts = i == 0 && service.Standing.State == AvailabilityState.AvailabilityDown ? " so far" : "";
+            var ongoingSuffix = i == 0 && check.Standing.State == AvailabilityState.AvailabilityDown ? " so far" : "";
             context.Out.WriteLine(ControlCharEscaper.Escape(
-                $"down {clock.Exact(outage.FromMs, buffer)} for {Durations.Say(outage.ToMs - outage.FromMs)}{lasts}: {outage.Reason}"));
+                $"down {clock.FormatLongTime(outage.FromMs, buffer)} for {Durations.Say(outage.ToMs - outage.FromMs)}{ongoingSuffix}: {outage.Reason}"));
         }
 
-        if (service.Outages.Count == 0)
+        if (check.Outages.Count == 0)
         {
             context.Out.WriteLine("no outage in the last 30 days");
         }
     }
 
-    /// <summary>The target: <c>https://shop.example/</c>, <c>ping db-1</c>, <c>tls mail.example:443</c>.</summary>
-    public static string What(ServiceInfo service) =>
-        service.Kind == CheckKind.Http ? service.Target : $"{service.Kind.Word()} {service.Target}";
+    /// <summary>
+    /// Formats the check target, for example <c>https://shop.example/</c>, <c>ping db-1</c> or <c>tls mail.example:443</c>.
+    /// </summary>
+    public static string FormatTarget(ServiceInfo check) =>
+        check.Kind == CheckKind.Http ? check.Target : $"{check.Kind.Word()} {check.Target}";
 
-    public static void WritePlaces(ProgramContext context, IEnumerable<PlaceSeen> places)
+    public static void WriteLocations(ProgramContext context, IEnumerable<PlaceSeen> locations)
     {
         var buffer = new char[Quantity.BufferSize];
-        var rows = places.Select(p => new[]
+        var rows = locations.Select(p => new[]
         {
             p.Node,
             p.Says.Word(),
-            Phase(p.Last?.Phases?.DnsUs ?? 0, buffer).ToString(),
-            Phase(p.Last?.Phases?.ConnectUs ?? 0, buffer).ToString(),
-            Phase(p.Last?.Phases?.TlsUs ?? 0, buffer).ToString(),
-            Phase(p.Last?.Phases?.FirstByteUs ?? 0, buffer).ToString(),
-            Phase(p.Last?.Phases?.AllUs ?? 0, buffer).ToString(),
+            FormatLatency(p.Last?.Phases?.DnsUs ?? 0, buffer).ToString(),
+            FormatLatency(p.Last?.Phases?.ConnectUs ?? 0, buffer).ToString(),
+            FormatLatency(p.Last?.Phases?.TlsUs ?? 0, buffer).ToString(),
+            FormatLatency(p.Last?.Phases?.FirstByteUs ?? 0, buffer).ToString(),
+            FormatLatency(p.Last?.Phases?.AllUs ?? 0, buffer).ToString(),
             p.Last?.Reason ?? "",
         }).ToList();
         ReportTables.Write(
-            context, ["FROM", "SAYS", "DNS", "CONNECT", "TLS", "FIRST BYTE", "ALL", "REASON"], rows, numbersFrom: 2, numbersTo: 6);
+            context, ["FROM", "SAYS", "DNS", "CONNECT", "TLS", "FIRST BYTE", "ALL", "REASON"], rows, firstNumericColumn: 2, lastNumericColumn: 6);
     }
 
-    /// <summary>How long the slowest place that sees it well waited, in microseconds; 0 = none does.</summary>
-    public static long Slowest(ServiceInfo service) =>
-        service.Places.Where(p => p.Says == PlaceSays.Good).Select(p => p.Last?.Phases?.AllUs ?? 0).DefaultIfEmpty().Max();
+    /// <summary>Returns the highest latency in microseconds among the locations where the check passes, or 0 if there are none.</summary>
+    public static long GetMaxLatencyUs(ServiceInfo check) =>
+        check.Places.Where(p => p.Says == PlaceSays.Good).Select(p => p.Last?.Phases?.AllUs ?? 0).DefaultIfEmpty().Max();
 
-    /// <summary>Microseconds as people read them: <c>4.2ms</c>, <c>130ms</c>; nothing for 0, as that phase did not happen.</summary>
-    public static ReadOnlySpan<char> Phase(long us, Span<char> buffer)
+    /// <summary>
+    /// Formats a latency such as <c>4.2ms</c> or <c>130ms</c>. Returns an empty span for 0, which means that the phase did not occur.
+    /// </summary>
+    public static ReadOnlySpan<char> FormatLatency(long microseconds, Span<char> buffer)
     {
         var written = 0;
-        _ = us > 0
-            && (us < 10_000
-                ? buffer.TryWrite(CultureInfo.InvariantCulture, $"{us / 1000.0:0.0}ms", out written)
-                : buffer.TryWrite(CultureInfo.InvariantCulture, $"{us / 1000}ms", out written));
+        _ = microseconds > 0
+            && (microseconds < 10_000
+                ? buffer.TryWrite(CultureInfo.InvariantCulture, $"{microseconds / 1000.0:0.0}ms", out written)
+                : buffer.TryWrite(CultureInfo.InvariantCulture, $"{microseconds / 1000}ms", out written));
         return buffer[..written];
     }
 }

@@ -1,46 +1,47 @@
 namespace ClusterMonitor.Client;
 
-/// <summary>The seed's time, from its last frame, and times in the viewer's time zone, with the date when it is not today's.</summary>
+/// <summary>Tracks the seed's clock and formats timestamps in the local time zone.</summary>
 internal sealed class Clock(TimeProvider time)
 {
-    private TimeSpan _seedAhead;
+    private TimeSpan _seedClockOffset;
 
-    /// <summary>The viewer may be in another time zone than this machine, so the header names this machine's.</summary>
-    public bool NamesZone { get; init; }
+    /// <summary>
+    /// Gets a value indicating whether the header shows the UTC offset, because the viewer may be in a different time zone than this host.
+    /// </summary>
+    public bool ShowTimeZone { get; init; }
 
-    /// <summary>The time zone of this machine.</summary>
     public TimeZoneInfo Zone => time.LocalTimeZone;
 
     public TimeProvider Time => time;
 
     public DateTimeOffset Now => time.GetUtcNow();
 
-    /// <summary>The seed's clock, Unix milliseconds.</summary>
-    public long SeedNowMs => (Now + _seedAhead).ToUnixTimeMilliseconds();
+    /// <summary>Gets the seed's current Unix time in milliseconds.</summary>
+    public long SeedNowMs => (Now + _seedClockOffset).ToUnixTimeMilliseconds();
 
-    /// <summary>The displayed instant of the past, Unix milliseconds; null: the present.</summary>
-    public long? LookedAtMs { get; set; }
+    /// <summary>Gets or sets the Unix time in milliseconds of the historical view, or null for the live view.</summary>
+    public long? SelectedTimeMs { get; set; }
 
-    public long ViewMs => LookedAtMs ?? SeedNowMs;
+    public long ViewTimeMs => SelectedTimeMs ?? SeedNowMs;
 
-    public void SeedSaid(long seedMs)
+    public void SyncWithSeed(long seedMs)
     {
         if (seedMs > 0 && seedMs < DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
         {
-            _seedAhead = DateTimeOffset.FromUnixTimeMilliseconds(seedMs) - Now;
+            _seedClockOffset = DateTimeOffset.FromUnixTimeMilliseconds(seedMs) - Now;
         }
     }
 
-    /// <summary>How long ago this was, by the seed's clock.</summary>
-    public TimeSpan Age(long ms) => TimeSpan.FromMilliseconds(Math.Max(0, SeedNowMs - ms));
+    /// <summary>Returns the time elapsed since a timestamp, measured by the seed's clock.</summary>
+    public TimeSpan GetAge(long timeMs) => TimeSpan.FromMilliseconds(Math.Max(0, SeedNowMs - timeMs));
 
-    /// <summary><c>18:02:07</c>.</summary>
-    public ReadOnlySpan<char> TimeOfDay(long ms, Span<char> buffer) => Write(ms, "HH:mm:ss", buffer);
+    /// <summary>Formats a timestamp as <c>18:02:07</c>.</summary>
+    public ReadOnlySpan<char> FormatTimeOfDay(long timeMs, Span<char> buffer) => Format(timeMs, "HH:mm:ss", buffer);
 
-    /// <summary><c>18:02:07</c>, or <c>18:02:07 UTC+1</c> if <see cref="NamesZone"/>.</summary>
-    public ReadOnlySpan<char> Zoned(long ms, Span<char> buffer) => Write(
-        ms,
-        (NamesZone, time.LocalTimeZone.GetUtcOffset(DateTimeOffset.FromUnixTimeMilliseconds(ms))) switch
+    /// <summary>Formats a timestamp as <c>18:02:07</c>, or as <c>18:02:07 UTC+1</c> if <see cref="ShowTimeZone"/> is set.</summary>
+    public ReadOnlySpan<char> FormatTimeWithZone(long timeMs, Span<char> buffer) => Format(
+        timeMs,
+        (ShowTimeZone, time.LocalTimeZone.GetUtcOffset(DateTimeOffset.FromUnixTimeMilliseconds(timeMs))) switch
         {
             (false, _) => "HH:mm:ss",
             (_, { Ticks: 0 }) => "HH:mm:ss 'UTC'",
@@ -49,39 +50,41 @@ internal sealed class Clock(TimeProvider time)
         },
         buffer);
 
-    /// <summary><c>18:02</c>, or <c>Nov 19 18:02</c> when it was not within the last 20 hours.</summary>
-    public ReadOnlySpan<char> Moment(long ms, Span<char> buffer) => Write(ms, Recent(ms) ? "HH:mm" : "MMM dd HH:mm", buffer);
+    /// <summary>Formats a timestamp as <c>18:02</c>, or as <c>Nov 19 18:02</c> if it is not within 20 hours of the current time.</summary>
+    public ReadOnlySpan<char> FormatShortTime(long timeMs, Span<char> buffer) => Format(timeMs, IsRecent(timeMs) ? "HH:mm" : "MMM dd HH:mm", buffer);
 
-    /// <summary><c>18:02:07</c>, or <c>Nov 19 18:02:07</c> when it was not within the last 20 hours.</summary>
-    public ReadOnlySpan<char> Exact(long ms, Span<char> buffer) => Write(ms, Recent(ms) ? "HH:mm:ss" : "MMM dd HH:mm:ss", buffer);
+    /// <summary>
+    /// Formats a timestamp as <c>18:02:07</c>, or as <c>Nov 19 18:02:07</c> if it is not within 20 hours of the current time.
+    /// </summary>
+    public ReadOnlySpan<char> FormatLongTime(long timeMs, Span<char> buffer) => Format(timeMs, IsRecent(timeMs) ? "HH:mm:ss" : "MMM dd HH:mm:ss", buffer);
 
-    /// <summary><c>18:02:07</c>, or <c>Nov 19 18:02:07</c> when it was not today: an instant that must not be mistaken.</summary>
-    public ReadOnlySpan<char> Stamp(long ms, Span<char> buffer) => Write(ms, SameDay(ms) ? "HH:mm:ss" : "MMM dd HH:mm:ss", buffer);
+    /// <summary>Formats a timestamp unambiguously as <c>18:02:07</c>, or as <c>Nov 19 18:02:07</c> if the date is not today.</summary>
+    public ReadOnlySpan<char> FormatTimestamp(long timeMs, Span<char> buffer) => Format(timeMs, IsToday(timeMs) ? "HH:mm:ss" : "MMM dd HH:mm:ss", buffer);
 
-    /// <summary>Reads a time as people type it, by the seed's clock.</summary>
-    public bool TryParse(string text, out long ms)
+    /// <summary>Parses a time entered by the user. Relative times are resolved against the seed's clock.</summary>
+    public bool TryParse(string text, out long timeMs)
     {
-        // A bare number would be milliseconds ago; whoever types 20.15 means something else.
-        DateTimeOffset moment = default;
-        var found = !double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _)
-            && TimeParser.TryParse(text.TrimStart('-'), time, out moment);
-        ms = found ? (moment + (text == "now" || char.IsAsciiLetter(text[^1]) ? _seedAhead : TimeSpan.Zero)).ToUnixTimeMilliseconds() : 0;
-        return found;
+        // Reject bare numbers. They would be parsed as milliseconds ago, which is not the intent of input such as 20.15.
+        DateTimeOffset parsed = default;
+        var success = !double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _)
+            && TimeParser.TryParse(text.TrimStart('-'), time, out parsed);
+        timeMs = success ? (parsed + (text == "now" || char.IsAsciiLetter(text[^1]) ? _seedClockOffset : TimeSpan.Zero)).ToUnixTimeMilliseconds() : 0;
+        return success;
     }
 
-    private bool SameDay(long ms) => Local(ms).Date == Local(SeedNowMs).Date;
+    private bool IsToday(long timeMs) => ToLocalTime(timeMs).Date == ToLocalTime(SeedNowMs).Date;
 
-    private DateTimeOffset Local(long ms) => TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(ms), time.LocalTimeZone);
+    private DateTimeOffset ToLocalTime(long timeMs) => TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(timeMs), time.LocalTimeZone);
 
-    private bool Recent(long ms) => Math.Abs(SeedNowMs - ms) < 20 * 3_600_000L;
+    private bool IsRecent(long timeMs) => Math.Abs(SeedNowMs - timeMs) < 20 * 3_600_000L;
 
-    private ReadOnlySpan<char> Write(long ms, string format, Span<char> buffer)
+    private ReadOnlySpan<char> Format(long timeMs, string format, Span<char> buffer)
     {
-        if (ms <= 0 || ms > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
+        if (timeMs <= 0 || timeMs > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
         {
             return "never";
         }
 
-        return Local(ms).TryFormat(buffer, out var written, format, CultureInfo.InvariantCulture) ? buffer[..written] : "";
+        return ToLocalTime(timeMs).TryFormat(buffer, out var written, format, CultureInfo.InvariantCulture) ? buffer[..written] : "";
     }
 }

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Client;
 
 internal readonly struct FleetDto(FleetState fleet)
 {
-    public DateTimeOffset? Time => Json.Time(fleet.TimeMs);
+    public DateTimeOffset? Time => Json.ToTimestamp(fleet.TimeMs);
     public SeedDto Seed => new(fleet.Seed);
     public IEnumerable<NodeDto> Nodes => fleet.Rows.OrderBy(r => r.Name, NaturalOrder.Comparer).Select(r => new NodeDto(r));
 
@@ -16,7 +16,7 @@ internal readonly struct FleetDto(FleetState fleet)
 internal readonly struct SeedDto(SeedInfo seed)
 {
     public string Name => seed.Name;
-    public string Address => Json.HostPort(seed.Address);
+    public string Address => Json.GetHostAndPort(seed.Address);
     public string Version => seed.Version;
 }
 
@@ -24,22 +24,22 @@ internal readonly struct NodeDto(FleetRow row)
 {
     public string Name => row.Name;
     public string Id => row.Id;
-    public string Address => Json.HostPort(row.Identity.Address);
+    public string Address => Json.GetHostAndPort(row.Identity.Address);
     public string State => row.State.Word();
-    public DateTimeOffset? Since => Json.Time(row.Standing.SinceMs);
+    public DateTimeOffset? Since => Json.ToTimestamp(row.Standing.SinceMs);
     public string Reason => row.Standing.Reason;
-    public DateTimeOffset? LastSample => Json.Time(row.Vitals.TimeMs);
+    public DateTimeOffset? LastSample => Json.ToTimestamp(row.Vitals.TimeMs);
 
-    /// <summary>64 bits do not survive as a number in every reader of JSON.</summary>
+    /// <summary>Gets the incarnation as a hex string, because some JSON parsers lose precision on 64-bit integers.</summary>
     public string Incarnation => row.Identity.Incarnation.ToString("x16", CultureInfo.InvariantCulture);
-    public SortedList<string, string> Labels => Json.Map(row.Identity.Labels);
+    public SortedList<string, string> Labels => Json.ToSortedMap(row.Identity.Labels);
     public string AgentVersion => row.Identity.AgentVersion;
     public string Os => row.Identity.Os;
     public SummaryDto Metrics => new(row);
     public AvailabilityDto Availability => new(row.Standing);
 }
 
-/// <summary>The newest number of each column of the summary.</summary>
+/// <summary>The latest value of each summary column.</summary>
 [JsonConverter(typeof(SummaryConverter))]
 internal readonly record struct SummaryDto(FleetRow Row);
 
@@ -54,7 +54,7 @@ internal sealed class SummaryConverter : JsonConverter<SummaryDto>
         foreach (var column in SummaryColumn.All)
         {
             writer.WritePropertyName(column.JsonName);
-            var number = value.Row.ValueOf(column);
+            var number = value.Row.GetValue(column);
             if (!double.IsFinite(number))
             {
                 writer.WriteNullValue();
@@ -65,7 +65,7 @@ internal sealed class SummaryConverter : JsonConverter<SummaryDto>
             }
             else
             {
-                // As a float, which it was: 0.1 would be written as the double next to it.
+                // The source value is a float. Writing it as a double would add spurious digits to values such as 0.1.
                 writer.WriteNumberValue((float)number);
             }
         }
@@ -74,19 +74,19 @@ internal sealed class SummaryConverter : JsonConverter<SummaryDto>
     }
 }
 
-/// <summary>The share of a time in which a node or service was up, from 0 to 1.</summary>
-internal readonly struct AvailabilityDto(NodeStanding standing)
+/// <summary>The fraction of each time window during which a node or check was up, from 0 to 1.</summary>
+internal readonly struct AvailabilityDto(NodeStanding status)
 {
-    [JsonPropertyName("1h")] public double? Hour => Json.Number(standing.Availability1H);
-    [JsonPropertyName("24h")] public double? Day => Json.Number(standing.Availability24H);
-    [JsonPropertyName("7d")] public double? Week => Json.Number(standing.Availability7D);
-    [JsonPropertyName("30d")] public double? Month => Json.Number(standing.Availability30D);
+    [JsonPropertyName("1h")] public double? Hour => Json.FiniteOrNull(status.Availability1H);
+    [JsonPropertyName("24h")] public double? Day => Json.FiniteOrNull(status.Availability24H);
+    [JsonPropertyName("7d")] public double? Week => Json.FiniteOrNull(status.Availability7D);
+    [JsonPropertyName("30d")] public double? Month => Json.FiniteOrNull(status.Availability30D);
 }
 
 /// <summary>A member of the seed's Akka cluster.</summary>
 internal readonly struct MemberDto(ClusterMember member)
 {
-    public string Address => Json.HostPort(member.Address);
+    public string Address => Json.GetHostAndPort(member.Address);
     public string Status => member.Status;
     public IEnumerable<string> Roles => member.Roles;
     public bool Reachable => !member.Unreachable;

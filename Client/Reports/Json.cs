@@ -7,46 +7,48 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace ClusterMonitor.Client;
 
-/// <summary>JSON for scripts and pages. Scripts read the fields of a report, so none is ever removed or changed.</summary>
+/// <summary>
+/// JSON helpers for command output and the web UI. Scripts depend on the report fields, so existing fields must not be removed or changed.
+/// </summary>
 internal static class Json
 {
-    private static readonly JsonWriterOptions s_readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonWriterOptions s_writerOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static JsonTypeInfo<T> Type<T>() => (JsonTypeInfo<T>)JsonTypes.Default.GetTypeInfo(typeof(T))!;
+    public static JsonTypeInfo<T> GetTypeInfo<T>() => (JsonTypeInfo<T>)ReportJsonContext.Default.GetTypeInfo(typeof(T))!;
 
-    public static string Text<T>(T report)
+    public static string Serialize<T>(T report)
     {
         var buffer = new ArrayBufferWriter<byte>();
-        using var json = new Utf8JsonWriter(buffer, s_readable);
-        JsonSerializer.Serialize(json, report, Type<T>());
+        using var writer = new Utf8JsonWriter(buffer, s_writerOptions);
+        JsonSerializer.Serialize(writer, report, GetTypeInfo<T>());
         return Encoding.UTF8.GetString(buffer.WrittenSpan);
     }
 
-    public static void Write<T>(Utf8JsonWriter json, string name, T report)
+    public static void Write<T>(Utf8JsonWriter writer, string name, T report)
     {
-        json.WritePropertyName(name);
-        JsonSerializer.Serialize(json, report, Type<T>());
+        writer.WritePropertyName(name);
+        JsonSerializer.Serialize(writer, report, GetTypeInfo<T>());
     }
 
-    /// <summary>A time that is not known, or did not come, is null.</summary>
-    /// <param name="ms">Unix milliseconds; 0: none.</param>
-    public static DateTimeOffset? Time(long ms) => ms > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null;
+    /// <summary>Converts Unix time to a timestamp.</summary>
+    /// <param name="unixMs">The Unix time in milliseconds, or 0 to return null.</param>
+    public static DateTimeOffset? ToTimestamp(long unixMs) => unixMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs) : null;
 
-    /// <summary>JSON has no NaN: it is null.</summary>
-    public static double? Number(double value) => double.IsFinite(value) ? value : null;
+    /// <summary>Returns null for NaN and infinity, which JSON cannot represent.</summary>
+    public static double? FiniteOrNull(double value) => double.IsFinite(value) ? value : null;
 
-    /// <summary>Milliseconds of a phase or way.</summary>
-    /// <param name="us">Microseconds; 0: it did not happen.</param>
-    public static double? Milliseconds(long us) => us > 0 ? us / 1000.0 : null;
+    /// <summary>Converts a duration to milliseconds.</summary>
+    /// <param name="microseconds">The duration in microseconds, or 0 if it was not measured.</param>
+    public static double? ToMilliseconds(long microseconds) => microseconds > 0 ? microseconds / 1000.0 : null;
 
-    public static string? Known(string text) => text.Length > 0 ? text : null;
+    public static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
 
-    /// <summary>Labels or attributes, always in the same order.</summary>
-    public static SortedList<string, string> Map(IDictionary<string, string>? map) =>
+    /// <summary>Sorts labels or attributes by key so that the output is deterministic.</summary>
+    public static SortedList<string, string> ToSortedMap(IDictionary<string, string>? map) =>
         new(map ?? new Dictionary<string, string>(), StringComparer.Ordinal);
 
-    /// <summary>The part of an actor system's address that people know: host and port.</summary>
-    public static string HostPort(string address) => address[(address.LastIndexOf('@') + 1)..];
+    /// <summary>Extracts the host and port from an actor system address.</summary>
+    public static string GetHostAndPort(string address) => address[(address.LastIndexOf('@') + 1)..];
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, Converters = [typeof(TimeConverter)])]
@@ -58,10 +60,10 @@ internal static class Json
 [JsonSerializable(typeof(IEnumerable<EventDto>))]
 [JsonSerializable(typeof(IEnumerable<AuditEntryDto>))]
 [JsonSerializable(typeof(AlertsDto))]
-[JsonSerializable(typeof(ServicesDto))]
-[JsonSerializable(typeof(DistanceDto))]
+[JsonSerializable(typeof(ChecksDto))]
+[JsonSerializable(typeof(LatencyDto))]
 [JsonSerializable(typeof(IEnumerable<IncidentDto>))]
-[JsonSerializable(typeof(PublicDto))]
+[JsonSerializable(typeof(StatusPageDto))]
 [JsonSerializable(typeof(CurrentUserDto))]
 [JsonSerializable(typeof(CommandResultDto))]
 [JsonSerializable(typeof(ErrorDto))]
@@ -76,9 +78,9 @@ internal static class Json
 [JsonSerializable(typeof(RunActionRequest))]
 [JsonSerializable(typeof(TextRequest))]
 [JsonSerializable(typeof(IncidentRequest))]
-internal sealed partial class JsonTypes : JsonSerializerContext;
+internal sealed partial class ReportJsonContext : JsonSerializerContext;
 
-/// <summary>ISO 8601 in UTC, always with milliseconds.</summary>
+/// <summary>Writes timestamps in ISO 8601 format, in UTC and with millisecond precision.</summary>
 internal sealed class TimeConverter : JsonConverter<DateTimeOffset>
 {
     public override DateTimeOffset Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) => reader.GetDateTimeOffset();

@@ -2,42 +2,42 @@ using System.Text.Json.Serialization;
 
 namespace ClusterMonitor.Client;
 
-/// <summary>One series of history, or a part of it.</summary>
-internal readonly struct SeriesDto(HistoryAnswer answer, HistorySeries series)
+/// <summary>A historical time series, or one part of a streamed series.</summary>
+internal readonly struct SeriesDto(HistoryAnswer response, HistorySeries series)
 {
-    public string Node => answer.Node;
+    public string Node => response.Node;
     public string Metric => series.Selector?.Metric ?? "";
-    public SortedList<string, string> Attributes => Json.Map(series.Selector?.Attributes);
+    public SortedList<string, string> Attributes => Json.ToSortedMap(series.Selector?.Attributes);
     public string Unit => series.Unit;
-    public double StepS => answer.StepMs / 1000.0;
+    public double StepS => response.StepMs / 1000.0;
 
-    /// <summary>Each has its time in Unix milliseconds, min, mean and max.</summary>
+    /// <summary>Gets the data points as arrays of Unix time in milliseconds, minimum, mean and maximum.</summary>
     public IEnumerable<double?[]> Points
     {
         get
         {
             for (var i = 0; i < series.TimeMs.Count; i++)
             {
-                yield return [series.TimeMs[i], Json.Number(series.MinOf(i)), Json.Number(series.Avg[i]), Json.Number(series.MaxOf(i))];
+                yield return [series.TimeMs[i], Json.FiniteOrNull(series.MinOf(i)), Json.FiniteOrNull(series.Avg[i]), Json.FiniteOrNull(series.MaxOf(i))];
             }
         }
     }
 }
 
-internal readonly struct TopDto(TopQuery query, TopAnswer answer)
+internal readonly struct TopDto(TopQuery query, TopAnswer response)
 {
     public string Metric => query.Selector.Metric;
-    public SortedList<string, string> Attributes => Json.Map(query.Selector.Attributes);
-    public string Unit => answer.Unit;
-    public DateTimeOffset? From => Json.Time(answer.FromMs);
-    public DateTimeOffset? To => Json.Time(answer.ToMs);
-    public double StepS => answer.StepMs / 1000.0;
-    public string By => TopAggregations.Name(query.By);
+    public SortedList<string, string> Attributes => Json.ToSortedMap(query.Selector.Attributes);
+    public string Unit => response.Unit;
+    public DateTimeOffset? From => Json.ToTimestamp(response.FromMs);
+    public DateTimeOffset? To => Json.ToTimestamp(response.ToMs);
+    public double StepS => response.StepMs / 1000.0;
+    public string By => TopAggregations.GetName(query.By);
     public bool Lowest => query.Lowest;
-    public int Nodes => answer.Nodes;
-    public int NodesWithout => answer.NodesWithout;
-    public int NodesFailed => answer.NodesFailed;
-    public IEnumerable<TopEntryDto> Entries => answer.Entries.Select(e => new TopEntryDto(e));
+    public int Nodes => response.Nodes;
+    public int NodesWithout => response.NodesWithout;
+    public int NodesFailed => response.NodesFailed;
+    public IEnumerable<TopEntryDto> Entries => response.Entries.Select(e => new TopEntryDto(e));
 }
 
 internal readonly struct TopEntryDto(TopEntry entry)
@@ -46,31 +46,31 @@ internal readonly struct TopEntryDto(TopEntry entry)
     public string Id => entry.NodeId;
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public SortedList<string, string>? Attributes => entry.Attributes.Count > 0 ? Json.Map(entry.Attributes) : null;
+    public SortedList<string, string>? Attributes => entry.Attributes.Count > 0 ? Json.ToSortedMap(entry.Attributes) : null;
 
-    public double? Mean => Json.Number(entry.Mean);
-    public double? Min => Json.Number(entry.Min);
-    public double? Max => Json.Number(entry.Max);
-    public DateTimeOffset? MaxTime => Json.Time(entry.MaxMs);
-    public double? Last => Json.Number(entry.Last);
+    public double? Mean => Json.FiniteOrNull(entry.Mean);
+    public double? Min => Json.FiniteOrNull(entry.Min);
+    public double? Max => Json.FiniteOrNull(entry.Max);
+    public DateTimeOffset? MaxTime => Json.ToTimestamp(entry.MaxMs);
+    public double? Last => Json.FiniteOrNull(entry.Last);
 }
 
 internal readonly struct EventDto(EventLine line)
 {
-    public DateTimeOffset? Time => Json.Time(line.TimeMs);
+    public DateTimeOffset? Time => Json.ToTimestamp(line.TimeMs);
     public string Node => line.Name;
-    public string? From => line.IsChange ? EventLine.Before(line.From) : null;
-    public string To => line.ToWord;
+    public string? From => line.IsStateChange ? EventLine.FormatPreviousState(line.From) : null;
+    public string To => line.ToStateName;
     public string Reason => line.Reason;
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool Service => line.IsService;
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionDto? Action => ActionDto.Of(line.Action);
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool Service => line.IsCheck;
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionDto? Action => ActionDto.From(line.Action);
 }
 
-internal readonly struct AuditEntryDto(AlertDeed deed)
+internal readonly struct AuditEntryDto(AlertDeed entry)
 {
-    public DateTimeOffset? Time => Json.Time(deed.Word.TimeMs);
-    public string Who => deed.Word.Who;
-    public string What => deed.What;
-    public string Why => deed.Word.Why;
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionDto? Action => ActionDto.Of(deed.Action);
+    public DateTimeOffset? Time => Json.ToTimestamp(entry.Word.TimeMs);
+    public string Who => entry.Word.Who;
+    public string What => entry.What;
+    public string Why => entry.Word.Why;
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionDto? Action => ActionDto.From(entry.Action);
 }

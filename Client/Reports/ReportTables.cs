@@ -2,13 +2,13 @@ using Spectre.Console;
 
 namespace ClusterMonitor.Client;
 
-/// <summary>The same reports for people: a table on a terminal, plain columns in a pipe.</summary>
+/// <summary>Writes human-readable reports, as tables on a terminal and as plain columns when the output is redirected.</summary>
 internal static class ReportTables
 {
     public static void WriteStatus(ProgramContext context, FleetState fleet, Clock clock)
     {
         var columns = SummaryColumn.All.Where(c => c.ListRank is not null).ToList();
-        string[] headings = ["NODE", "STATE", "SINCE", .. columns.Select(c => c.Heading), "24h", "MEMBER", "REASON"];
+        string[] headers = ["NODE", "STATE", "SINCE", .. columns.Select(c => c.Heading), "24h", "MEMBER", "REASON"];
         var members = fleet.Members.ToDictionary(m => m.Address, StringComparer.Ordinal);
         var rows = new List<string[]>();
         var buffer = new char[Quantity.BufferSize];
@@ -18,23 +18,23 @@ internal static class ReportTables
             [
                 row.Name,
                 row.State.Word(),
-                clock.Moment(row.Standing.SinceMs, buffer).ToString(),
-                .. columns.Select(c => Quantity.Summary(row.ValueOf(c), c.Unit, buffer).ToString()),
+                clock.FormatShortTime(row.Standing.SinceMs, buffer).ToString(),
+                .. columns.Select(c => Quantity.Summary(row.GetValue(c), c.Unit, buffer).ToString()),
                 Quantity.Availability(row.Standing.Availability24H, buffer).ToString(),
-                members.Remove(row.Identity.Address, out var member) ? Member(member) : "",
+                members.Remove(row.Identity.Address, out var member) ? FormatMember(member) : "",
                 row.Standing.Reason,
             ]);
         }
 
-        Write(context, headings, rows, numbersFrom: 3, numbersTo: 3 + columns.Count);
-        var then = clock.LookedAtMs is { } at ? $" at {clock.Stamp(at, buffer)}" : "";
-        context.Out.WriteLine(Summary(fleet, then));
+        Write(context, headers, rows, firstNumericColumn: 3, lastNumericColumn: 3 + columns.Count);
+        var timeSuffix = clock.SelectedTimeMs is { } at ? $" at {clock.FormatTimestamp(at, buffer)}" : "";
+        context.Out.WriteLine(FormatSummary(fleet, timeSuffix));
         foreach (var member in members.Values)
         {
-            context.Out.WriteLine(ControlCharEscaper.Escape($"in the cluster, but no node: {member.Address} {Member(member)}"));
+            context.Out.WriteLine(ControlCharEscaper.Escape($"in the cluster, but no node: {member.Address} {FormatMember(member)}"));
         }
 
-        if (fleet.Seed.HistoryBytes > 0 && then.Length == 0)
+        if (fleet.Seed.HistoryBytes > 0 && timeSuffix.Length == 0)
         {
             var size = $"history {Quantity.Size(fleet.Seed.HistoryBytes, buffer)}";
             var expected = fleet.Seed.HistoryExpectedBytes > 0
@@ -44,47 +44,47 @@ internal static class ReportTables
         }
     }
 
-    public static void WriteHistory(ProgramContext context, HistoryAnswer answer, HistorySeries series, Clock clock)
+    public static void WriteHistory(ProgramContext context, HistoryAnswer response, HistorySeries series, Clock clock)
     {
         var buffer = new char[Quantity.BufferSize];
         var rows = series.TimeMs.Select((time, i) => new[]
         {
-            clock.Exact(time, buffer).ToString(),
-            Number(series.MinOf(i)),
-            Number(series.Avg[i]),
-            Number(series.MaxOf(i)),
+            clock.FormatLongTime(time, buffer).ToString(),
+            FormatNumber(series.MinOf(i)),
+            FormatNumber(series.Avg[i]),
+            FormatNumber(series.MaxOf(i)),
         }).ToList();
-        Write(context, ["TIME", "MIN", "AVG", "MAX"], rows, numbersFrom: 1, numbersTo: 3);
-        var attributes = MetricSelectors.Attributes(series.Selector);
+        Write(context, ["TIME", "MIN", "AVG", "MAX"], rows, firstNumericColumn: 1, lastNumericColumn: 3);
+        var attributes = MetricSelectors.FormatAttributes(series.Selector);
         context.Out.WriteLine(ControlCharEscaper.Escape(
-            $"{answer.Node}  {series.Selector?.Metric}  {attributes}  unit {series.Unit}, a point each {answer.StepMs / 1000.0:0.###} s"));
+            $"{response.Node}  {series.Selector?.Metric}  {attributes}  unit {series.Unit}, a point each {response.StepMs / 1000.0:0.###} s"));
 
-        static string Number(double value) => value.ToString("G6", CultureInfo.InvariantCulture);
+        static string FormatNumber(double value) => value.ToString("G6", CultureInfo.InvariantCulture);
     }
 
-    public static void WriteTop(ProgramContext context, TopQuery query, TopAnswer answer, Clock clock)
+    public static void WriteTop(ProgramContext context, TopQuery query, TopAnswer response, Clock clock)
     {
         var buffer = new char[Quantity.BufferSize];
-        var rows = answer.Entries.Select((e, i) => new[]
+        var rows = response.Entries.Select((e, i) => new[]
         {
             (i + 1).ToString(CultureInfo.InvariantCulture),
-            TopAggregations.NameOf(e),
-            Value(e.Mean),
-            Value(e.Max),
-            clock.Exact(e.MaxMs, buffer).ToString(),
-            Value(e.Min),
-            Value(e.Last),
+            TopAggregations.GetDisplayName(e),
+            FormatValue(e.Mean),
+            FormatValue(e.Max),
+            clock.FormatLongTime(e.MaxMs, buffer).ToString(),
+            FormatValue(e.Min),
+            FormatValue(e.Last),
         }).ToList();
-        Write(context, ["", "NODE", "MEAN", "MAX", "AT", "MIN", "LAST"], rows, numbersFrom: 2, numbersTo: 6);
-        var which = $"{query.Selector.Metric} {MetricSelectors.Attributes(query.Selector)}".TrimEnd();
-        var without = answer.NodesWithout > 0 ? $", {answer.NodesWithout} have none of it" : "";
-        var failed = answer.NodesFailed > 0 ? $", {answer.NodesFailed} could not be read" : "";
-        var isOfThings = answer.Entries.Any(e => e.Attributes.Count > 0);
+        Write(context, ["", "NODE", "MEAN", "MAX", "AT", "MIN", "LAST"], rows, firstNumericColumn: 2, lastNumericColumn: 6);
+        var selectorText = $"{query.Selector.Metric} {MetricSelectors.FormatAttributes(query.Selector)}".TrimEnd();
+        var noDataText = response.NodesWithout > 0 ? $", {response.NodesWithout} have none of it" : "";
+        var failedText = response.NodesFailed > 0 ? $", {response.NodesFailed} could not be read" : "";
+        var hasAttributes = response.Entries.Any(e => e.Attributes.Count > 0);
         context.Out.WriteLine(ControlCharEscaper.Escape(
-            $"{which} by {TopAggregations.Name(query.By)}{(query.Lowest ? ", the least first" : "")}: "
-                + $"{answer.Entries.Count} {(isOfThings ? "on" : "of")} {answer.Nodes} nodes{without}{failed}"));
+            $"{selectorText} by {TopAggregations.GetName(query.By)}{(query.Lowest ? ", the least first" : "")}: "
+                + $"{response.Entries.Count} {(hasAttributes ? "on" : "of")} {response.Nodes} nodes{noDataText}{failedText}"));
 
-        string Value(double value) => Quantity.Measure(value, answer.Unit, buffer).ToString();
+        string FormatValue(double value) => Quantity.Measure(value, response.Unit, buffer).ToString();
     }
 
     public static void WriteEvents(ProgramContext context, IEnumerable<EventLine> lines, Clock clock)
@@ -92,75 +92,75 @@ internal static class ReportTables
         var buffer = new char[Quantity.BufferSize];
         var rows = lines.Select(l => new[]
         {
-            clock.Exact(l.TimeMs, buffer).ToString(),
+            clock.FormatLongTime(l.TimeMs, buffer).ToString(),
             l.Name,
-            l.IsChange ? EventLine.Before(l.From) : "",
-            l.ToWord,
+            l.IsStateChange ? EventLine.FormatPreviousState(l.From) : "",
+            l.ToStateName,
             l.Reason,
         }).ToList();
         Write(context, ["TIME", "NODE", "FROM", "TO", "REASON"], rows);
     }
 
-    /// <summary>Lines that others will follow: no headings, and columns that don't depend on what is there.</summary>
-    public static void WriteNews(ProgramContext context, IEnumerable<EventLine> lines, Clock clock)
+    /// <summary>Writes events for streaming output, without headers and with fixed column widths.</summary>
+    public static void WriteEventStream(ProgramContext context, IEnumerable<EventLine> lines, Clock clock)
     {
         var buffer = new char[Quantity.BufferSize];
         foreach (var line in lines)
         {
             context.Out.WriteLine(
-                ControlCharEscaper.Escape($"{clock.Exact(line.TimeMs, buffer)}  {line.Name,-20}  {line.ToWord,-12}  {line.Reason}"));
+                ControlCharEscaper.Escape($"{clock.FormatLongTime(line.TimeMs, buffer)}  {line.Name,-20}  {line.ToStateName,-12}  {line.Reason}"));
         }
     }
 
-    /// <summary>Its state and roles in the seed's Akka cluster: <c>up agent</c>.</summary>
-    private static string Member(ClusterMember member) =>
+    /// <summary>Formats the status and roles of an Akka cluster member, for example <c>up agent</c>.</summary>
+    private static string FormatMember(ClusterMember member) =>
         string.Join(' ', [member.Status, .. member.Roles]) + (member.Unreachable ? ", unreachable" : "");
 
-    private static string Summary(FleetState fleet, string then)
+    private static string FormatSummary(FleetState fleet, string timeSuffix)
     {
         var counts = Enum.GetValues<AvailabilityState>()
-            .Where(s => fleet.CountOf(s) > 0)
-            .Select(s => $"{fleet.CountOf(s)} {s.Word()}");
+            .Where(s => fleet.GetCount(s) > 0)
+            .Select(s => $"{fleet.GetCount(s)} {s.Word()}");
         return ControlCharEscaper.Escape(fleet.Count == 0
-            ? $"seed {fleet.Seed.Name}{then}: no nodes"
-            : $"seed {fleet.Seed.Name}{then}: {string.Join(", ", counts)}");
+            ? $"seed {fleet.Seed.Name}{timeSuffix}: no nodes"
+            : $"seed {fleet.Seed.Name}{timeSuffix}: {string.Join(", ", counts)}");
     }
 
-    /// <summary>A table on a terminal, plain columns in a pipe.</summary>
-    /// <param name="numbersFrom">First column that is aligned to the right; -1: none is.</param>
-    /// <param name="numbersTo">The last one.</param>
-    public static void Write(ProgramContext context, string[] headings, List<string[]> rows, int numbersFrom = -1, int numbersTo = -1)
+    /// <summary>Writes a table on a terminal, or plain columns when the output is redirected.</summary>
+    /// <param name="firstNumericColumn">The index of the first right-aligned column, or -1 for none.</param>
+    /// <param name="lastNumericColumn">The index of the last right-aligned column.</param>
+    public static void Write(ProgramContext context, string[] headers, List<string[]> rows, int firstNumericColumn = -1, int lastNumericColumn = -1)
     {
         if (context.Terminals.Output)
         {
-            WriteTable(context, headings, rows, numbersFrom, numbersTo);
+            WriteTable(context, headers, rows, firstNumericColumn, lastNumericColumn);
         }
         else
         {
-            WriteColumns(context.Out, headings, rows, numbersFrom, numbersTo);
+            WriteColumns(context.Out, headers, rows, firstNumericColumn, lastNumericColumn);
         }
     }
 
-    private static void WriteTable(ProgramContext context, string[] headings, List<string[]> rows, int numbersFrom, int numbersTo)
+    private static void WriteTable(ProgramContext context, string[] headers, List<string[]> rows, int firstNumericColumn, int lastNumericColumn)
     {
         var table = new Table().Border(TableBorder.Simple);
-        for (var i = 0; i < headings.Length; i++)
+        for (var i = 0; i < headers.Length; i++)
         {
-            var column = new TableColumn(new Text(headings[i], new Spectre.Console.Style(decoration: Decoration.Bold)));
-            table.AddColumn(i >= numbersFrom && i <= numbersTo ? column.RightAligned().NoWrap() : column);
+            var column = new TableColumn(new Text(headers[i], new Spectre.Console.Style(decoration: Decoration.Bold)));
+            table.AddColumn(i >= firstNumericColumn && i <= lastNumericColumn ? column.RightAligned().NoWrap() : column);
         }
 
         foreach (var row in rows)
         {
             table.AddRow(row.Select((cell, i) => new Text(
-                ControlCharEscaper.Escape(cell), (i, headings[i]) is (1, "STATE") ? new Spectre.Console.Style(Colour(cell)) : null)));
+                ControlCharEscaper.Escape(cell), (i, headers[i]) is (1, "STATE") ? new Spectre.Console.Style(GetStateColor(cell)) : null)));
         }
 
         var console = AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(context.Out) });
         console.Write(table);
     }
 
-    private static Color Colour(string state) => state switch
+    private static Color GetStateColor(string state) => state switch
     {
         "up" => Color.Green,
         "down" or "unreachable" => Color.Red,
@@ -169,16 +169,16 @@ internal static class ReportTables
         _ => Color.Grey,
     };
 
-    private static void WriteColumns(TextWriter output, string[] headings, List<string[]> rows, int numbersFrom, int numbersTo)
+    private static void WriteColumns(TextWriter output, string[] headers, List<string[]> rows, int firstNumericColumn, int lastNumericColumn)
     {
-        var all = rows.Select(r => r.Select(ControlCharEscaper.Escape).ToArray()).Prepend(headings).ToList();
-        var widths = headings.Select((_, i) => all.Max(r => Width.OfText(r[i]))).ToArray();
+        var all = rows.Select(r => r.Select(ControlCharEscaper.Escape).ToArray()).Prepend(headers).ToList();
+        var widths = headers.Select((_, i) => all.Max(r => DisplayWidth.GetTextWidth(r[i]))).ToArray();
         foreach (var row in all)
         {
             var cells = row.Select((cell, i) =>
             {
-                var padding = new string(' ', widths[i] - Width.OfText(cell));
-                return i >= numbersFrom && i <= numbersTo ? padding + cell : cell + padding;
+                var padding = new string(' ', widths[i] - DisplayWidth.GetTextWidth(cell));
+                return i >= firstNumericColumn && i <= lastNumericColumn ? padding + cell : cell + padding;
             });
             output.WriteLine(string.Join("  ", cells).TrimEnd());
         }

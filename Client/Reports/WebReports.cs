@@ -4,7 +4,7 @@ namespace ClusterMonitor.Client;
 
 internal sealed record CurrentUserDto(string Name, string Role, DateTimeOffset Until, bool PublicPage);
 
-/// <summary>An incident or a maintenance on the page for the public.</summary>
+/// <summary>An incident or maintenance announcement on the status page.</summary>
 internal sealed record IncidentDto(
     int Id,
     string Title,
@@ -17,18 +17,18 @@ internal sealed record IncidentDto(
 
 internal sealed record IncidentUpdateDto(DateTimeOffset Time, string Text);
 
-internal sealed record PublicDto(
-    string Title, DateTimeOffset Time, string Answer, IEnumerable<PublicGroupDto> Groups, IEnumerable<IncidentDto> Incidents);
+internal sealed record StatusPageDto(
+    string Title, DateTimeOffset Time, string Answer, IEnumerable<StatusPageGroupDto> Groups, IEnumerable<IncidentDto> Incidents);
 
-internal sealed record PublicGroupDto(string Name, IEnumerable<PublicServiceDto> Services);
+internal sealed record StatusPageGroupDto(string Name, IEnumerable<StatusPageComponentDto> Services);
 
-internal sealed record PublicServiceDto(
+internal sealed record StatusPageComponentDto(
     string Name,
     string State,
     [property: JsonPropertyName("availability_90d")] double? Availability,
-    IEnumerable<PublicOutageDto> Outages);
+    IEnumerable<StatusPageOutageDto> Outages);
 
-internal sealed record PublicOutageDto(string State, DateTimeOffset? From, DateTimeOffset? To);
+internal sealed record StatusPageOutageDto(string State, DateTimeOffset? From, DateTimeOffset? To);
 
 internal sealed record CommandResultDto(string Done);
 
@@ -38,35 +38,37 @@ internal sealed record EmptyRequest;
 
 internal sealed record ReasonRequest(string? Why);
 
-/// <param name="For">A length of time: <c>2h</c>.</param>
+/// <param name="For">A duration such as <c>2h</c>.</param>
 internal sealed record DurationRequest(string? For, string? Why);
 
-/// <summary>A run of a job.</summary>
-/// <param name="Node">Null: the seed's own machine.</param>
-/// <param name="Started">True: it runs now; else it has ended.</param>
-/// <param name="Duration">Null: since its start was reported.</param>
+/// <summary>Reports a job run.</summary>
+/// <param name="Node">The node name, or null for the seed's own node.</param>
+/// <param name="Started">True if the job has started; otherwise, the job has finished.</param>
+/// <param name="Duration">The run time, or null to measure from the reported start.</param>
 internal sealed record JobRequest(string? Node, bool? Started, int? ExitCode, string? Duration, string? Output);
 
 internal sealed record TextRequest(string? Text);
 
-/// <summary>Maintenance that comes back.</summary>
-/// <param name="Nodes">Patterns of names, such as <c>web-*</c>.</param>
-/// <param name="Every">Days, such as <c>first sunday</c>.</param>
-/// <param name="At">Its start on them: <c>02:00</c>.</param>
-/// <param name="Zone">Absent: the seed's.</param>
+/// <summary>A request to create a recurring maintenance window.</summary>
+/// <param name="Nodes">Node name patterns, such as <c>web-*</c>.</param>
+/// <param name="Every">The days on which the window recurs, such as <c>first sunday</c>.</param>
+/// <param name="At">The start time, such as <c>02:00</c>.</param>
+/// <param name="Zone">The time zone. Defaults to the seed's time zone.</param>
 internal sealed record MaintenanceRequest(
     string? Name, string? Nodes, string? Every, string? At, string? For, string? Zone, string? Why, string? Public);
 
-/// <param name="From">Of the current or the next one; null: there is none.</param>
+/// <param name="From">The start of the current or next window, or null if there is none.</param>
 internal sealed record MaintenanceDto(
     string Name, string Nodes, string When, string Why, string Public, DateTimeOffset? From, DateTimeOffset? To)
 {
-    public MaintenanceDto(PlannedMaintenance plan)
-        : this(plan.Name, plan.Nodes, plan.When, plan.Why, plan.Announcement, Json.Time(plan.FromMs), Json.Time(plan.ToMs))
+    public MaintenanceDto(PlannedMaintenance maintenance)
+        : this(maintenance.Name, maintenance.Nodes, maintenance.When, maintenance.Why, maintenance.Announcement, Json.ToTimestamp(maintenance.FromMs), Json.ToTimestamp(maintenance.ToMs))
     {
     }
 }
 
-/// <summary>A new incident. With <c>from</c> and <c>for</c> it is a maintenance.</summary>
+/// <summary>
+/// A request to create an incident. If <c>from</c> and <c>for</c> are set, a maintenance announcement is created instead.
+/// </summary>
 internal sealed record IncidentRequest(
     string? Title, string? Text, IReadOnlyList<string?>? Services, string? Alert, string? From, string? For);

@@ -2,44 +2,44 @@ namespace ClusterMonitor.Client;
 
 internal readonly struct WorkloadsDto(WorkloadList list)
 {
-    public DateTimeOffset? Time => Json.Time(list.TimeMs);
+    public DateTimeOffset? Time => Json.ToTimestamp(list.TimeMs);
 
-    /// <summary>Nodes that did not answer.</summary>
+    /// <summary>Gets the number of nodes that did not respond.</summary>
     public int Silent => list.Silent;
 
     public int Total => list.Total;
     public IEnumerable<WorkloadDto> Workloads => list.Workloads.Select(c => new WorkloadDto(c));
 }
 
-internal readonly struct WorkloadDto(WorkloadLine line)
+internal readonly struct WorkloadDto(WorkloadLine workload)
 {
-    public string Node => line.Node;
-    public string? Engine => Json.Known(line.Engine);
-    public string Name => line.Name;
-    public string? Id => Json.Known(line.Id);
-    public string? Image => Json.Known(line.Image);
-    public string State => line.State;
-    public string? Health => Json.Known(line.Health);
-    public DateTimeOffset? Started => Json.Time(line.StartedMs);
-    public bool Trouble => line.InTrouble;
+    public string Node => workload.Node;
+    public string? Engine => Json.NullIfEmpty(workload.Engine);
+    public string Name => workload.Name;
+    public string? Id => Json.NullIfEmpty(workload.Id);
+    public string? Image => Json.NullIfEmpty(workload.Image);
+    public string State => workload.State;
+    public string? Health => Json.NullIfEmpty(workload.Health);
+    public DateTimeOffset? Started => Json.ToTimestamp(workload.StartedMs);
+    public bool Trouble => workload.InTrouble;
 
-    /// <summary>Duration of a job's last run, in seconds.</summary>
-    public double? Duration => line.DurationMs > 0 ? line.DurationMs / 1000.0 : null;
+    /// <summary>Gets the duration of the job's last run, in seconds.</summary>
+    public double? Duration => workload.DurationMs > 0 ? workload.DurationMs / 1000.0 : null;
 
-    /// <summary>A job's next start.</summary>
-    public DateTimeOffset? Next => Json.Time(line.NextMs);
+    /// <summary>Gets the job's next scheduled start time.</summary>
+    public DateTimeOffset? Next => Json.ToTimestamp(workload.NextMs);
 
-    /// <summary>The last line that a failed job printed.</summary>
-    public string? Output => Json.Known(line.Output);
+    /// <summary>Gets the last line of output from a failed job.</summary>
+    public string? Output => Json.NullIfEmpty(workload.Output);
 
-    /// <summary>In cores.</summary>
-    public double Cpu => line.CpuPermyriad / 10_000.0;
+    /// <summary>Gets the CPU usage, in cores.</summary>
+    public double Cpu => workload.CpuPermyriad / 10_000.0;
 
-    public double Throttled => line.ThrottledPermyriad / 10_000.0;
-    public long? MemoryBytes => Counted(line.MemoryBytes);
-    public long? MemoryLimitBytes => Counted(line.MemoryLimitBytes);
-    public long? ReadBytesPerS => Counted(line.ReadBytesPerS);
-    public long? WriteBytesPerS => Counted(line.WriteBytesPerS);
+    public double Throttled => workload.ThrottledPermyriad / 10_000.0;
+    public long? MemoryBytes => NullIfNegative(workload.MemoryBytes);
+    public long? MemoryLimitBytes => NullIfNegative(workload.MemoryLimitBytes);
+    public long? ReadBytesPerS => NullIfNegative(workload.ReadBytesPerS);
+    public long? WriteBytesPerS => NullIfNegative(workload.WriteBytesPerS);
 
-    private static long? Counted(long value) => value < 0 ? null : value;
+    private static long? NullIfNegative(long value) => value < 0 ? null : value;
 }

@@ -2,22 +2,23 @@ using Akka.Remote;
 
 namespace ClusterMonitor.Hosting.AkkaInternals;
 
-/// <summary>What Akka.NET's cluster does by itself within one actor system, for a seed that has several.</summary>
+/// <summary>Exposes internal Akka.NET cluster operations for a seed that hosts multiple actor systems.</summary>
 public static class AkkaCluster
 {
     /// <summary>
-    /// Has a cluster answer an agent that asks whom to join. The agent joins the address in the answer, whomever it has asked.
+    /// Sends InitJoin to a cluster on behalf of an agent. The agent joins the address in the reply, regardless of which address it
+    /// contacted.
     /// </summary>
-    /// <param name="agent">The actor that asks.</param>
-    public static void Invite(Cluster cluster, IActorRef agent)
+    /// <param name="agent">The actor that sent the original InitJoin.</param>
+    public static void ForwardInitJoin(Cluster cluster, IActorRef agent)
     {
         ArgumentNullException.ThrowIfNull(cluster);
-        var question = cluster.System.Serialization.Deserialize(
+        var initJoin = cluster.System.Serialization.Deserialize(
             [], AkkaSystemMessages.ClusterSerializer, "Akka.Cluster.InternalClusterAction+InitJoin, Akka.Cluster");
-        cluster.System.ActorSelection("/system/cluster/core/daemon").Tell(question, agent);
+        cluster.System.ActorSelection("/system/cluster/core/daemon").Tell(initJoin, agent);
     }
 
-    /// <summary>Talks no more with the system of a member that was removed: it has to start another one.</summary>
+    /// <summary>Quarantines a removed member, which must then start a new actor system to reconnect.</summary>
     public static void Quarantine(ActorSystem system, UniqueAddress member)
     {
         ArgumentNullException.ThrowIfNull(member);

@@ -1,75 +1,78 @@
 namespace ClusterMonitor.Hosting.AkkaInternals;
 
 /// <summary>
-/// A message for an actor, as Akka.Remote sends it, read where it lies. Field numbers are those of Akka.NET's WireFormats.proto and
-/// ContainerFormats.proto.
+/// A zero-copy view of an Akka.Remote actor message. Field numbers are taken from Akka.NET's WireFormats.proto and ContainerFormats.proto.
 /// </summary>
 internal readonly ref struct AkkaMessage
 {
-    /// <summary>Longest path of a recipient without its address; no actor that a peer may write to has one half as long.</summary>
-    public const int LongestPath = 256;
+    /// <summary>
+    /// The maximum length of a recipient path, excluding the address. All paths that peers may send to are less than half this length.
+    /// </summary>
+    public const int MaxPathLength = 256;
 
-    /// <summary>Wraps a message whose recipient is named by an <see cref="ActorSelection"/>: from an actor on, child by child.</summary>
+    /// <summary>The ID of the serializer that wraps messages sent through an <see cref="ActorSelection"/>.</summary>
     private const int SelectionSerializer = 6;
 
     /// <summary>
-    /// Stands where a number would. Akka numbers orders to actors only, and keeps what has a number until all before it has come.
+    /// Marks a message without a sequence number. Akka sequences only system messages, and buffers each one until all earlier ones have
+    /// arrived.
     /// </summary>
-    private const ulong NoNumber = ulong.MaxValue;
+    private const ulong NoSequenceNumber = ulong.MaxValue;
 
-    private AkkaMessage(ReadOnlySpan<byte> recipient, ReadOnlySpan<byte> to, ReadOnlySpan<byte> sender, Payload payload)
+    private AkkaMessage(ReadOnlySpan<byte> recipient, ReadOnlySpan<byte> localPath, ReadOnlySpan<byte> sender, Payload payload)
     {
         Recipient = recipient;
-        To = to;
+        LocalPath = localPath;
         Sender = sender;
         Serializer = payload.Serializer;
         Manifest = payload.Manifest;
         Bytes = payload.Bytes;
     }
 
-    /// <summary>The recipient's path as written, with address; for a selection the path of the actor where it starts.</summary>
+    /// <summary>Gets the full recipient path, including the address. For a selection, this is the path of the anchor actor.</summary>
     public ReadOnlySpan<byte> Recipient { get; }
 
     /// <summary>
-    /// The recipient's path without address and uid: <c>/user/a</c>. Empty when it is at another address, or not named plainly.
+    /// Gets the recipient path without the address and UID, such as <c>/user/a</c>. Empty if the recipient is not local or the path is not
+    /// canonical.
     /// </summary>
-    public ReadOnlySpan<byte> To { get; }
+    public ReadOnlySpan<byte> LocalPath { get; }
 
-    /// <summary>The sender's path, with address; empty when it has none.</summary>
+    /// <summary>Gets the full sender path, or an empty span if there is no sender.</summary>
     public ReadOnlySpan<byte> Sender { get; }
 
-    /// <summary>Akka's number of the serializer that reads <see cref="Bytes"/>.</summary>
+    /// <summary>Gets the ID of the Akka serializer for <see cref="Bytes"/>.</summary>
     public int Serializer { get; }
 
-    /// <summary>The type of the bytes, in the form of that serializer.</summary>
+    /// <summary>Gets the serializer-specific manifest that identifies the message type.</summary>
     public ReadOnlySpan<byte> Manifest { get; }
 
     public ReadOnlySpan<byte> Bytes { get; }
 
-    public bool Is(ReadOnlySpan<byte> manifest) => Manifest.SequenceEqual(manifest);
+    public bool HasManifest(ReadOnlySpan<byte> manifest) => Manifest.SequenceEqual(manifest);
 
-    /// <summary>Reads a <c>RemoteEnvelope</c>.</summary>
-    /// <param name="path">Room for <see cref="LongestPath"/> bytes.</param>
-    /// <exception cref="InvalidDataException">It is malformed, or in another's name.</exception>
-    public static AkkaMessage Read(ReadOnlySpan<byte> envelope, Address from, Address own, Span<byte> path)
+    /// <summary>Parses a <c>RemoteEnvelope</c>.</summary>
+    /// <param name="path">A buffer of at least <see cref="MaxPathLength"/> bytes.</param>
+    /// <exception cref="InvalidDataException">The envelope is malformed, or the sender does not match the peer.</exception>
+    public static AkkaMessage Read(ReadOnlySpan<byte> envelope, Address remoteAddress, Address localAddress, Span<byte> path)
     {
         ReadOnlySpan<byte> recipient = default, sender = default, message = default;
-        var number = 0UL;
-        for (var fields = new FieldReader(envelope); fields.Next();)
+        var sequenceNumber = 0UL;
+        for (var fields = new FieldReader(envelope); fields.MoveNext();)
         {
             switch (fields.Number)
             {
                 case 1:
-                    recipient = FieldReader.First(fields.Bytes);
+                    recipient = FieldReader.ReadFirstField(fields.Bytes);
                     break;
                 case 2:
                     message = fields.Bytes;
                     break;
                 case 4:
-                    sender = FieldReader.First(fields.Bytes);
+                    sender = FieldReader.ReadFirstField(fields.Bytes);
                     break;
                 case 5:
-                    number = fields.Fixed64;
+                    sequenceNumber = fields.Fixed64;
                     break;
             }
         }
@@ -79,48 +82,51 @@ internal readonly ref struct AkkaMessage
             throw new InvalidDataException("a message is for nobody, or empty");
         }
 
-        if (!sender.IsEmpty && !WireAddress.IsAt(sender, from, out _))
+        if (!sender.IsEmpty && !WireAddress.StartsWithAddress(sender, remoteAddress, out _))
         {
             throw new InvalidDataException("a message in another's name");
         }
 
         var payload = new Payload(message);
-        if (number != NoNumber && payload.Serializer != AkkaSystemMessages.SystemSerializer)
+        if (sequenceNumber != NoSequenceNumber && payload.Serializer != AkkaSystemMessages.SystemSerializer)
         {
             throw new InvalidDataException("a number on a message that Akka does not number");
         }
 
-        var to = WireAddress.IsAt(recipient, own, out var rest) ? WithoutUid(rest) : default;
+        var localPath = WireAddress.StartsWithAddress(recipient, localAddress, out var rest) ? TrimUid(rest) : default;
         if (payload.Serializer == SelectionSerializer)
         {
-            to = Selected(payload.Bytes, to, path);
-            payload = new Payload(FieldReader.First(payload.Bytes));
+            localPath = ResolveSelection(payload.Bytes, localPath, path);
+            payload = new Payload(FieldReader.ReadFirstField(payload.Bytes));
         }
 
-        return new AkkaMessage(recipient, IsPlain(to) ? to : default, sender, payload);
+        return new AkkaMessage(recipient, IsCanonical(localPath) ? localPath : default, sender, payload);
     }
 
-    /// <summary>Where a <c>SelectionEnvelope</c> leads to from an actor on; empty if not to one that it names.</summary>
-    private static ReadOnlySpan<byte> Selected(ReadOnlySpan<byte> selection, ReadOnlySpan<byte> from, Span<byte> path)
+    /// <summary>
+    /// Resolves a <c>SelectionEnvelope</c> relative to its anchor. Returns an empty span if the selection does not identify a single actor
+    /// by name.
+    /// </summary>
+    private static ReadOnlySpan<byte> ResolveSelection(ReadOnlySpan<byte> selection, ReadOnlySpan<byte> anchor, Span<byte> path)
     {
-        const int Element = 2;
+        const int ElementField = 2;
         var length = 0;
-        var isPlain = !from.IsEmpty && Append(from.SequenceEqual("/"u8) ? default : from, path, ref length);
-        for (var fields = new FieldReader(selection, Element); isPlain && fields.Next();)
+        var isCanonical = !anchor.IsEmpty && TryAppend(anchor.SequenceEqual("/"u8) ? default : anchor, path, ref length);
+        for (var fields = new FieldReader(selection, ElementField); isCanonical && fields.MoveNext();)
         {
-            isPlain = fields.Number != Element || (Append("/"u8, path, ref length) && Append(ChildName(fields.Bytes), path, ref length));
+            isCanonical = fields.Number != ElementField || (TryAppend("/"u8, path, ref length) && TryAppend(GetChildName(fields.Bytes), path, ref length));
         }
 
-        return isPlain ? path[..length] : default;
+        return isCanonical ? path[..length] : default;
     }
 
-    /// <summary>The name in a <c>Selection</c>; "/", which is none, if it is a pattern or the parent.</summary>
-    private static ReadOnlySpan<byte> ChildName(ReadOnlySpan<byte> element)
+    /// <summary>Returns the child name in a <c>Selection</c>, or the invalid name "/" for a pattern or parent selection.</summary>
+    private static ReadOnlySpan<byte> GetChildName(ReadOnlySpan<byte> element)
     {
-        const int IsName = 2;
+        const int ChildNameType = 2;
         var type = 0;
         ReadOnlySpan<byte> name = default;
-        for (var fields = new FieldReader(element); fields.Next();)
+        for (var fields = new FieldReader(element); fields.MoveNext();)
         {
             switch (fields.Number)
             {
@@ -133,10 +139,10 @@ internal readonly ref struct AkkaMessage
             }
         }
 
-        return type == IsName && !name.ContainsAny("/#"u8) ? name : "/"u8;
+        return type == ChildNameType && !name.ContainsAny("/#"u8) ? name : "/"u8;
     }
 
-    private static bool Append(ReadOnlySpan<byte> text, Span<byte> path, ref int length)
+    private static bool TryAppend(ReadOnlySpan<byte> text, Span<byte> path, ref int length)
     {
         if (!text.TryCopyTo(path[length..]))
         {
@@ -147,22 +153,23 @@ internal readonly ref struct AkkaMessage
         return true;
     }
 
-    /// <summary>Only the last name has one.</summary>
-    private static ReadOnlySpan<byte> WithoutUid(ReadOnlySpan<byte> path) =>
-        path.LastIndexOfAny("/#"u8) is >= 0 and var at && path[at] == '#' ? path[..at] : path;
+    /// <summary>Only the last path segment can have a UID.</summary>
+    private static ReadOnlySpan<byte> TrimUid(ReadOnlySpan<byte> path) =>
+        path.LastIndexOfAny("/#"u8) is >= 0 and var index && path[index] == '#' ? path[..index] : path;
 
     /// <summary>
-    /// Not if Akka would read another path than who compares texts: empty names are left out there, and ".." is the parent.
+    /// Rejects paths that Akka would resolve differently than a string comparison, because Akka skips empty segments and treats ".." as the
+    /// parent.
     /// </summary>
-    private static bool IsPlain(ReadOnlySpan<byte> path) =>
-        path.Length is > 1 and <= LongestPath && path[^1] != '/' && path.IndexOf("//"u8) < 0 && path.IndexOf("/."u8) < 0
+    private static bool IsCanonical(ReadOnlySpan<byte> path) =>
+        path.Length is > 1 and <= MaxPathLength && path[^1] != '/' && path.IndexOf("//"u8) < 0 && path.IndexOf("/."u8) < 0
             && !path.Contains((byte)'#');
 
     private readonly ref struct Payload
     {
         public Payload(ReadOnlySpan<byte> payload)
         {
-            for (var fields = new FieldReader(payload); fields.Next();)
+            for (var fields = new FieldReader(payload); fields.MoveNext();)
             {
                 switch (fields.Number)
                 {

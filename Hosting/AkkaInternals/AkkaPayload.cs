@@ -1,26 +1,25 @@
 namespace ClusterMonitor.Hosting.AkkaInternals;
 
 /// <summary>
-/// What Akka.Remote hands to a transport, an <c>AkkaProtocolMessage</c> (WireFormats.proto of Akka.NET): a word between two systems, or a
-/// message between two actors.
+/// Parses the <c>AkkaProtocolMessage</c> that Akka.Remote passes to a transport, which contains either a control message or an actor
+/// message. See WireFormats.proto in Akka.NET.
 /// </summary>
 internal static class AkkaPayload
 {
-    private const int Associate = 1;
+    private const int AssociateCommand = 1;
 
-    /// <summary>Disassociate, heartbeat and the two reasons to disassociate are 2 to 5.</summary>
-    private const int LastCommand = 5;
+    /// <summary>Values 2 to 5 are the disassociate and heartbeat commands and the two disassociation reasons.</summary>
+    private const int MaxCommand = 5;
 
     /// <summary>
-    /// The <c>RemoteEnvelope</c> inside; empty if it is a word between systems, or nothing but the number up to which the peer has got
-    /// messages.
+    /// Returns the enclosed <c>RemoteEnvelope</c>, or an empty span if the payload is a control message or only an acknowledgment.
     /// </summary>
-    /// <param name="from">The address from which a handshake must come.</param>
-    /// <exception cref="InvalidDataException">It is malformed, or a handshake in another's name.</exception>
-    public static ReadOnlySpan<byte> Open(ReadOnlySpan<byte> payload, Address from)
+    /// <param name="remoteAddress">The address that a handshake must originate from.</param>
+    /// <exception cref="InvalidDataException">The payload is malformed, or the handshake origin does not match the peer.</exception>
+    public static ReadOnlySpan<byte> ExtractEnvelope(ReadOnlySpan<byte> payload, Address remoteAddress)
     {
-        ReadOnlySpan<byte> container = default, instruction = default;
-        for (var fields = new FieldReader(payload); fields.Next();)
+        ReadOnlySpan<byte> container = default, controlMessage = default;
+        for (var fields = new FieldReader(payload); fields.MoveNext();)
         {
             switch (fields.Number)
             {
@@ -28,24 +27,24 @@ internal static class AkkaPayload
                     container = fields.Bytes;
                     break;
                 case 2:
-                    instruction = fields.Bytes;
+                    controlMessage = fields.Bytes;
                     break;
             }
         }
 
-        if (container.IsEmpty == instruction.IsEmpty)
+        if (container.IsEmpty == controlMessage.IsEmpty)
         {
             throw new InvalidDataException("a payload that is neither a message nor an instruction");
         }
 
         if (container.IsEmpty)
         {
-            CheckInstruction(instruction, from);
+            ValidateControlMessage(controlMessage, remoteAddress);
             return default;
         }
 
         ReadOnlySpan<byte> envelope = default;
-        for (var fields = new FieldReader(container); fields.Next();)
+        for (var fields = new FieldReader(container); fields.MoveNext();)
         {
             envelope = fields.Number == 2 ? fields.Bytes : envelope;
         }
@@ -53,11 +52,11 @@ internal static class AkkaPayload
         return envelope;
     }
 
-    private static void CheckInstruction(ReadOnlySpan<byte> instruction, Address from)
+    private static void ValidateControlMessage(ReadOnlySpan<byte> controlMessage, Address remoteAddress)
     {
         var command = 0;
         ReadOnlySpan<byte> handshake = default;
-        for (var fields = new FieldReader(instruction); fields.Next();)
+        for (var fields = new FieldReader(controlMessage); fields.MoveNext();)
         {
             switch (fields.Number)
             {
@@ -70,12 +69,12 @@ internal static class AkkaPayload
             }
         }
 
-        if (command is < Associate or > LastCommand)
+        if (command is < AssociateCommand or > MaxCommand)
         {
             throw new InvalidDataException("an instruction that Akka does not know");
         }
 
-        if (command == Associate && !WireAddress.IsOrigin(FieldReader.First(handshake), from))
+        if (command == AssociateCommand && !WireAddress.MatchesHandshakeOrigin(FieldReader.ReadFirstField(handshake), remoteAddress))
         {
             throw new InvalidDataException("a handshake in another's name");
         }

@@ -3,37 +3,37 @@ using Akka.Actor.Internal;
 
 namespace ClusterMonitor.Hosting.AkkaInternals;
 
-/// <summary>Makes actor systems by a constructor that Akka.NET doesn't promise to keep.</summary>
+/// <summary>Creates actor systems through a constructor that is not part of Akka.NET's stable API.</summary>
 internal static class AkkaSystem
 {
-    private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
+    private const BindingFlags NonPublicInstance = BindingFlags.Instance | BindingFlags.NonPublic;
 
-    /// <summary>
-    /// The same as <c>ActorSystem.Create</c>, except that it doesn't look for an XML file of the application, which takes 4 MB for good.
-    /// </summary>
+    /// <summary>Equivalent to <c>ActorSystem.Create</c>, but skips the App.config lookup, which permanently allocates 4 MB.</summary>
     public static ActorSystem Start(string name, Config config, ActorSystemSetup setup)
     {
         var system = new ActorSystemImpl(name, config, setup);
         try
         {
             system.Start();
-            system.RegisterOnTermination(() => DropThreadCaches(system));
+            system.RegisterOnTermination(() => DisposeThreadLocalCaches(system));
             return system;
         }
-        catch (AggregateException e) when (e.Flatten().InnerException is UserError refused)
+        catch (AggregateException e) when (e.Flatten().InnerException is UserError userError)
         {
-            throw new UserError(refused.Message, e) { ExitCode = refused.ExitCode };
+            throw new UserError(userError.Message, e) { ExitCode = userError.ExitCode };
         }
     }
 
-    /// <summary>Akka.Remote caches actors for each thread and never lets go: an agent would keep every system that it has had.</summary>
-    private static void DropThreadCaches(ActorSystemImpl system)
+    /// <summary>
+    /// Akka.Remote never releases its thread-local actor caches, which would leak every actor system that an agent creates.
+    /// </summary>
+    private static void DisposeThreadLocalCaches(ActorSystemImpl system)
     {
         if (system.Provider is RemoteActorRefProvider provider
-            && typeof(RemoteActorRefProvider).GetField("_actorRefResolveThreadLocalCache", Private)?.GetValue(provider) is { } caches)
+            && typeof(RemoteActorRefProvider).GetField("_actorRefResolveThreadLocalCache", NonPublicInstance)?.GetValue(provider) is { } caches)
         {
             var type = Type.GetType("Akka.Remote.Serialization.ActorRefResolveThreadLocalCache, Akka.Remote");
-            (type?.GetField("_current", Private)?.GetValue(caches) as IDisposable)?.Dispose();
+            (type?.GetField("_current", NonPublicInstance)?.GetValue(caches) as IDisposable)?.Dispose();
         }
     }
 }

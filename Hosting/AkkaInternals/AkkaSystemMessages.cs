@@ -1,105 +1,105 @@
 namespace ClusterMonitor.Hosting.AkkaInternals;
 
 /// <summary>
-/// The few messages of Akka's own that a peer needs. Serializers and manifests are those of Akka.NET 1.5; a message that a newer version
-/// adds is refused until it is listed here.
+/// The allowlist of internal Akka messages that peers may send. Serializer IDs and manifests match Akka.NET 1.5. Messages added in later
+/// versions are rejected until they are listed here.
 /// </summary>
 internal static class AkkaSystemMessages
 {
-    /// <summary>Talk of the cluster's members.</summary>
+    /// <summary>The ID of the serializer for cluster membership messages.</summary>
     public const int ClusterSerializer = 5;
 
-    /// <summary>Identify, PoisonPill, heartbeats of who watches actors, and more.</summary>
+    /// <summary>The ID of the serializer for miscellaneous messages such as Identify, PoisonPill and remote watcher heartbeats.</summary>
     public const int MiscSerializer = 16;
 
-    /// <summary>Orders to actors: watch, stop, restart, ….</summary>
+    /// <summary>The ID of the serializer for system messages such as watch, stop and restart.</summary>
     public const int SystemSerializer = 22;
 
-    private static ReadOnlySpan<byte> ClusterDaemon => "/system/cluster/core/daemon"u8;
+    private static ReadOnlySpan<byte> ClusterDaemonPath => "/system/cluster/core/daemon"u8;
 
     /// <summary>
-    /// Heartbeats and gossip between members, and the last word of one that leaves. Each names its member, which must be the one at this
-    /// address: by its heartbeat another one would look alive, and gossip of one that was cut off would be heard again.
+    /// Determines whether a message is a cluster heartbeat, gossip or exit confirmation from the peer itself. The member address must
+    /// match, or a peer could make another member appear alive or replay gossip from a removed member.
     /// </summary>
-    public static bool IsMemberTalk(in AkkaMessage message, Address from)
+    public static bool IsMembershipMessage(in AkkaMessage message, Address remoteAddress)
     {
         if (message.Serializer != ClusterSerializer)
         {
             return false;
         }
 
-        if (message.To.SequenceEqual("/system/cluster/heartbeatReceiver"u8))
+        if (message.LocalPath.SequenceEqual("/system/cluster/heartbeatReceiver"u8))
         {
-            return message.Is("HB"u8) && WireAddress.IsMember(FieldReader.First(message.Bytes), from);
+            return message.HasManifest("HB"u8) && WireAddress.MatchesMemberAddress(FieldReader.ReadFirstField(message.Bytes), remoteAddress);
         }
 
-        if (message.To.SequenceEqual("/system/cluster/core/daemon/heartbeatSender"u8))
+        if (message.LocalPath.SequenceEqual("/system/cluster/core/daemon/heartbeatSender"u8))
         {
-            return message.Is("HBR"u8) && IsUniqueMember(FieldReader.First(message.Bytes), from);
+            return message.HasManifest("HBR"u8) && MatchesUniqueAddress(FieldReader.ReadFirstField(message.Bytes), remoteAddress);
         }
 
-        return message.To.SequenceEqual(ClusterDaemon)
-            && (message.Is("Akka.Cluster.GossipStatus, Akka.Cluster"u8) || message.Is("Akka.Cluster.GossipEnvelope, Akka.Cluster"u8)
-                ? IsUniqueMember(FieldReader.First(message.Bytes), from)
-                : message.Is("Akka.Cluster.InternalClusterAction+ExitingConfirmed, Akka.Cluster"u8) && IsUniqueMember(message.Bytes, from));
+        return message.LocalPath.SequenceEqual(ClusterDaemonPath)
+            && (message.HasManifest("Akka.Cluster.GossipStatus, Akka.Cluster"u8) || message.HasManifest("Akka.Cluster.GossipEnvelope, Akka.Cluster"u8)
+                ? MatchesUniqueAddress(FieldReader.ReadFirstField(message.Bytes), remoteAddress)
+                : message.HasManifest("Akka.Cluster.InternalClusterAction+ExitingConfirmed, Akka.Cluster"u8) && MatchesUniqueAddress(message.Bytes, remoteAddress));
     }
 
-    /// <summary>An agent asks whom to join.</summary>
-    public static bool IsAskingToJoin(in AkkaMessage message) =>
-        message.Serializer == ClusterSerializer && message.To.SequenceEqual(ClusterDaemon)
-            && message.Is("Akka.Cluster.InternalClusterAction+InitJoin, Akka.Cluster"u8);
+    /// <summary>Determines whether a message is an InitJoin request.</summary>
+    public static bool IsInitJoin(in AkkaMessage message) =>
+        message.Serializer == ClusterSerializer && message.LocalPath.SequenceEqual(ClusterDaemonPath)
+            && message.HasManifest("Akka.Cluster.InternalClusterAction+InitJoin, Akka.Cluster"u8);
 
-    /// <summary>An agent joins: as itself, and as an agent.</summary>
-    public static bool IsJoining(in AkkaMessage message, Address from) =>
-        message.Serializer == ClusterSerializer && message.To.SequenceEqual(ClusterDaemon)
-            && message.Is("Akka.Cluster.InternalClusterAction+Join, Akka.Cluster"u8)
-            && IsUniqueMember(FieldReader.First(message.Bytes), from) && HasAgentsRole(message.Bytes);
+    /// <summary>Determines whether a message is a Join request for the peer's own address with only the agent role.</summary>
+    public static bool IsAgentJoin(in AkkaMessage message, Address remoteAddress) =>
+        message.Serializer == ClusterSerializer && message.LocalPath.SequenceEqual(ClusterDaemonPath)
+            && message.HasManifest("Akka.Cluster.InternalClusterAction+Join, Akka.Cluster"u8)
+            && MatchesUniqueAddress(FieldReader.ReadFirstField(message.Bytes), remoteAddress) && HasOnlyAgentRole(message.Bytes);
 
-    /// <summary>The watcher of an actor in another system asks whether that system lives, and gets an answer.</summary>
-    public static bool IsWatchersHeartbeat(in AkkaMessage message) =>
-        message.Serializer == MiscSerializer && message.To.SequenceEqual("/system/remote-watcher"u8)
-            && (message.Is("RWHB"u8) || message.Is("RWHR"u8));
+    /// <summary>Determines whether a message is a remote watcher heartbeat or heartbeat response.</summary>
+    public static bool IsRemoteWatcherHeartbeat(in AkkaMessage message) =>
+        message.Serializer == MiscSerializer && message.LocalPath.SequenceEqual("/system/remote-watcher"u8)
+            && (message.HasManifest("RWHB"u8) || message.HasManifest("RWHR"u8));
 
     /// <summary>
-    /// A peer wants to know when an actor ends, or no longer. The watched actor must be the one that gets this, and the watcher at the
-    /// peer's address: an actor that is named as the watcher starts to watch, and fails at an end that it did not expect.
+    /// Determines whether a message is a valid Watch or Unwatch. The watchee must be the recipient, and the watcher must be at the peer's
+    /// address. Otherwise, a peer could make a local actor watch another and fail on an unexpected termination.
     /// </summary>
-    public static bool IsWatch(in AkkaMessage message, Address from)
+    public static bool IsWatch(in AkkaMessage message, Address remoteAddress)
     {
-        if (message.Serializer != SystemSerializer || message.To.IsEmpty
-            || !(message.Is("Akka.Dispatch.SysMsg.Watch, Akka"u8) || message.Is("Akka.Dispatch.SysMsg.Unwatch, Akka"u8)))
+        if (message.Serializer != SystemSerializer || message.LocalPath.IsEmpty
+            || !(message.HasManifest("Akka.Dispatch.SysMsg.Watch, Akka"u8) || message.HasManifest("Akka.Dispatch.SysMsg.Unwatch, Akka"u8)))
         {
             return false;
         }
 
         ReadOnlySpan<byte> watchee = default, watcher = default;
-        for (var fields = new FieldReader(message.Bytes); fields.Next();)
+        for (var fields = new FieldReader(message.Bytes); fields.MoveNext();)
         {
             switch (fields.Number)
             {
                 case 1:
-                    watchee = FieldReader.First(fields.Bytes);
+                    watchee = FieldReader.ReadFirstField(fields.Bytes);
                     break;
                 case 2:
-                    watcher = FieldReader.First(fields.Bytes);
+                    watcher = FieldReader.ReadFirstField(fields.Bytes);
                     break;
             }
         }
 
-        return watchee.SequenceEqual(message.Recipient) && WireAddress.IsAt(watcher, from, out _);
+        return watchee.SequenceEqual(message.Recipient) && WireAddress.StartsWithAddress(watcher, remoteAddress, out _);
     }
 
-    /// <summary>Whether a <c>UniqueAddress</c>, an address with a uid, is that of the member there.</summary>
-    private static bool IsUniqueMember(ReadOnlySpan<byte> uniqueAddress, Address address) =>
-        WireAddress.IsMember(FieldReader.First(uniqueAddress), address);
+    /// <summary>Determines whether a serialized <c>UniqueAddress</c> matches the given address, ignoring the UID.</summary>
+    private static bool MatchesUniqueAddress(ReadOnlySpan<byte> uniqueAddress, Address address) =>
+        WireAddress.MatchesMemberAddress(FieldReader.ReadFirstField(uniqueAddress), address);
 
-    private static bool HasAgentsRole(ReadOnlySpan<byte> join)
+    private static bool HasOnlyAgentRole(ReadOnlySpan<byte> join)
     {
-        const int Roles = 2;
+        const int RolesField = 2;
         var count = 0;
-        for (var fields = new FieldReader(join, Roles); fields.Next();)
+        for (var fields = new FieldReader(join, RolesField); fields.MoveNext();)
         {
-            if (fields.Number == Roles && (++count > 1 || !Ascii.Equals(fields.Bytes, AkkaConfig.AgentRole)))
+            if (fields.Number == RolesField && (++count > 1 || !Ascii.Equals(fields.Bytes, AkkaConfig.AgentRole)))
             {
                 return false;
             }

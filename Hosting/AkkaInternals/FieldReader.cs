@@ -1,54 +1,56 @@
 namespace ClusterMonitor.Hosting.AkkaInternals;
 
 /// <summary>
-/// Goes through the fields of a protobuf message. A parser takes the last of two fields with the same number, or makes one of both; here
-/// the second is an error, so that no message means one thing at the door and another behind it.
+/// Enumerates the fields of a protobuf message. Standard parsers overwrite or merge duplicate fields. This reader rejects duplicates so
+/// that the message filter and the deserializer cannot interpret a message differently.
 /// </summary>
-/// <param name="repeated">The number of the field that may come often; 0: none may.</param>
-internal ref struct FieldReader(ReadOnlySpan<byte> message, int repeated = 0)
+/// <param name="repeatedField">The number of the only field that may be repeated, or 0 for none.</param>
+internal ref struct FieldReader(ReadOnlySpan<byte> message, int repeatedField = 0)
 {
     private readonly ReadOnlySpan<byte> _message = message;
     private ProtoField _field;
-    private int _at;
-    private ulong _seen;
+    private int _offset;
+    private ulong _seenFields;
 
     public readonly int Number => _field.Number;
 
-    /// <summary>The field's bytes: a text, or a message.</summary>
-    public readonly ReadOnlySpan<byte> Bytes => _field.Kind == 2 ? _message[_field.Value] : throw Unexpected();
+    /// <summary>Gets the content of a length-delimited field.</summary>
+    public readonly ReadOnlySpan<byte> Bytes => _field.WireType == 2 ? _message[_field.Value] : throw UnexpectedWireType();
 
-    public readonly int Integer => _field is { Kind: 0, Integer: <= int.MaxValue } ? (int)_field.Integer : throw Unexpected();
+    public readonly int Integer => _field is { WireType: 0, Integer: <= int.MaxValue } ? (int)_field.Integer : throw UnexpectedWireType();
 
-    public readonly ulong Fixed64 => _field.Kind == 1 ? BitConverter.ToUInt64(_message[_field.Value]) : throw Unexpected();
+    public readonly ulong Fixed64 => _field.WireType == 1 ? BitConverter.ToUInt64(_message[_field.Value]) : throw UnexpectedWireType();
 
-    public bool Next()
+    public bool MoveNext()
     {
-        if (_at == _message.Length)
+        if (_offset == _message.Length)
         {
             return false;
         }
 
-        _field = ProtoField.Next(_message, ref _at);
-        if (_field.Number < 64 && _field.Number != repeated)
+        _field = ProtoField.ReadNext(_message, ref _offset);
+        if (_field.Number < 64 && _field.Number != repeatedField)
         {
             var bit = 1UL << _field.Number;
-            if ((_seen & bit) != 0)
+            if ((_seenFields & bit) != 0)
             {
                 throw new InvalidDataException("a message has a field twice");
             }
 
-            _seen |= bit;
+            _seenFields |= bit;
         }
 
         return true;
     }
 
-    /// <summary>The content of field 1, which in Akka's messages identifies the actor or address. Empty if there is none.</summary>
-    /// <param name="message">Its second field may come often.</param>
-    public static ReadOnlySpan<byte> First(ReadOnlySpan<byte> message)
+    /// <summary>
+    /// Returns the content of field 1, which identifies the actor or address in Akka messages, or an empty span if the field is absent.
+    /// </summary>
+    /// <param name="message">The message, in which field 2 may be repeated.</param>
+    public static ReadOnlySpan<byte> ReadFirstField(ReadOnlySpan<byte> message)
     {
         ReadOnlySpan<byte> first = default;
-        for (var fields = new FieldReader(message, repeated: 2); fields.Next();)
+        for (var fields = new FieldReader(message, repeatedField: 2); fields.MoveNext();)
         {
             first = fields.Number == 1 ? fields.Bytes : first;
         }
@@ -56,5 +58,5 @@ internal ref struct FieldReader(ReadOnlySpan<byte> message, int repeated = 0)
         return first;
     }
 
-    private static InvalidDataException Unexpected() => new("a field is of another kind than Akka writes");
+    private static InvalidDataException UnexpectedWireType() => new("a field is of another kind than Akka writes");
 }

@@ -4,21 +4,21 @@ using Akka.Dispatch;
 namespace ClusterMonitor.Hosting.AkkaInternals;
 
 /// <summary>
-/// Runs actors on a single thread, which sleeps until there is a message. On the runtime's pool each message from one actor to the next
-/// wakes another thread. For programs that do little, but all the time; their actors must not block.
+/// Runs actors on a single thread that sleeps while idle. On the thread pool, every message between actors would wake another thread.
+/// Intended for programs with a light, continuous workload. Actors must not block.
 /// </summary>
-/// <remarks>Akka makes it, by its name in the configuration.</remarks>
+/// <remarks>Akka instantiates this type by name from the configuration.</remarks>
 public sealed class OneThreadExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
-    // Akka makes an executor for each of its dispatchers: they share the thread.
+    // Akka creates one executor per dispatcher, and all of them share this thread.
     private static readonly ActorThread s_thread = new();
 
     public override ExecutorService Produce(string id) => new Executor(id);
 
     private sealed class Executor(string id) : ExecutorService(id)
     {
-        public override void Execute(IRunnable run) => s_thread.Execute(run);
+        public override void Execute(IRunnable runnable) => s_thread.Execute(runnable);
 
         public override void Shutdown()
         {
@@ -27,18 +27,18 @@ public sealed class OneThreadExecutor(Config config, IDispatcherPrerequisites pr
 
     private sealed class ActorThread
     {
-        private readonly ConcurrentQueue<IRunnable> _work = new();
-        private readonly AutoResetEvent _wake = new(false);
-        private int _sleeps;
+        private readonly ConcurrentQueue<IRunnable> _queue = new();
+        private readonly AutoResetEvent _workAvailable = new(false);
+        private int _isSleeping;
 
         public ActorThread() => new Thread(Run) { IsBackground = true, Name = "actors" }.UnsafeStart();
 
-        public void Execute(IRunnable run)
+        public void Execute(IRunnable runnable)
         {
-            _work.Enqueue(run);
-            if (Interlocked.Exchange(ref _sleeps, 0) == 1)
+            _queue.Enqueue(runnable);
+            if (Interlocked.Exchange(ref _isSleeping, 0) == 1)
             {
-                _wake.Set();
+                _workAvailable.Set();
             }
         }
 
@@ -46,16 +46,16 @@ public sealed class OneThreadExecutor(Config config, IDispatcherPrerequisites pr
         {
             while (true)
             {
-                while (_work.TryDequeue(out var run))
+                while (_queue.TryDequeue(out var runnable))
                 {
-                    run.Run();
+                    runnable.Run();
                 }
 
-                // Work that comes before this is seen by the next line; what comes after it ends the wait.
-                Interlocked.Exchange(ref _sleeps, 1);
-                if (_work.IsEmpty)
+                // Work queued before this point is seen by the check below. Work queued afterward signals the event.
+                Interlocked.Exchange(ref _isSleeping, 1);
+                if (_queue.IsEmpty)
                 {
-                    _wake.WaitOne();
+                    _workAvailable.WaitOne();
                 }
             }
         }

@@ -1,37 +1,37 @@
 namespace ClusterMonitor.Hosting.AkkaInternals;
 
 /// <summary>
-/// Compares addresses with those in Akka's messages, without making objects of them. Addresses are whole:
+/// Compares addresses in serialized Akka messages without allocating. Addresses must be fully qualified, as in
 /// <c>akka.ssl.tcp://system@host:port</c>.
 /// </summary>
 internal static class WireAddress
 {
-    /// <summary>Akka.Remote puts this before a transport's protocol; a handshake leaves it out.</summary>
-    private const string Prefix = "akka.";
+    /// <summary>The prefix that Akka.Remote adds to a transport's protocol name. Handshakes omit the prefix.</summary>
+    private const string ProtocolPrefix = "akka.";
 
-    /// <summary>Whether an actor's path starts with this address.</summary>
-    /// <param name="path">For example <c>akka.ssl.tcp://system@host:port/user/a</c>.</param>
-    /// <param name="rest">The path after the address: <c>/user/a</c>.</param>
-    public static bool IsAt(ReadOnlySpan<byte> path, Address address, out ReadOnlySpan<byte> rest)
+    /// <summary>Determines whether an actor path starts with the given address.</summary>
+    /// <param name="path">An actor path such as <c>akka.ssl.tcp://system@host:port/user/a</c>.</param>
+    /// <param name="remainder">The part of the path after the address, such as <c>/user/a</c>.</param>
+    public static bool StartsWithAddress(ReadOnlySpan<byte> path, Address address, out ReadOnlySpan<byte> remainder)
     {
-        rest = path;
-        return Take(ref rest, address.Protocol) && Take(ref rest, "://") && Take(ref rest, address.System) && Take(ref rest, "@")
-            && Take(ref rest, address.Host) && Take(ref rest, ":") && TakePort(ref rest, address) && rest is [(byte)'/', ..];
+        remainder = path;
+        return TryConsume(ref remainder, address.Protocol) && TryConsume(ref remainder, "://") && TryConsume(ref remainder, address.System) && TryConsume(ref remainder, "@")
+            && TryConsume(ref remainder, address.Host) && TryConsume(ref remainder, ":") && TryConsumePort(ref remainder, address) && remainder is [(byte)'/', ..];
     }
 
-    /// <summary>Whether the <c>AddressData</c> in a message of the cluster is this address.</summary>
-    public static bool IsMember(ReadOnlySpan<byte> addressData, Address address) => Is(addressData, address, address.Protocol);
+    /// <summary>Determines whether the <c>AddressData</c> in a cluster message matches the given address.</summary>
+    public static bool MatchesMemberAddress(ReadOnlySpan<byte> addressData, Address address) => Matches(addressData, address, address.Protocol);
 
-    /// <summary>Whether the <c>AddressData</c> in a handshake is this address.</summary>
-    public static bool IsOrigin(ReadOnlySpan<byte> addressData, Address address) =>
-        Is(addressData, address, address.Protocol.AsSpan(Prefix.Length));
+    /// <summary>Determines whether the <c>AddressData</c> in a handshake matches the given address.</summary>
+    public static bool MatchesHandshakeOrigin(ReadOnlySpan<byte> addressData, Address address) =>
+        Matches(addressData, address, address.Protocol.AsSpan(ProtocolPrefix.Length));
 
-    private static bool Is(ReadOnlySpan<byte> addressData, Address address, ReadOnlySpan<char> protocol)
+    private static bool Matches(ReadOnlySpan<byte> addressData, Address address, ReadOnlySpan<char> protocol)
     {
-        var same = 0;
-        for (var fields = new FieldReader(addressData); fields.Next();)
+        var matchCount = 0;
+        for (var fields = new FieldReader(addressData); fields.MoveNext();)
         {
-            var isSame = fields.Number switch
+            var isMatch = fields.Number switch
             {
                 1 => Ascii.Equals(fields.Bytes, address.System),
                 2 => Ascii.Equals(fields.Bytes, address.Host),
@@ -39,20 +39,20 @@ internal static class WireAddress
                 4 => Ascii.Equals(fields.Bytes, protocol),
                 _ => false,
             };
-            same += isSame ? 1 : 0;
+            matchCount += isMatch ? 1 : 0;
         }
 
-        return same == 4;
+        return matchCount == 4;
     }
 
-    private static bool TakePort(ref ReadOnlySpan<byte> text, Address address)
+    private static bool TryConsumePort(ref ReadOnlySpan<byte> text, Address address)
     {
         Span<char> digits = stackalloc char[11];
         return address.Port is { } port && port.TryFormat(digits, out var length, provider: CultureInfo.InvariantCulture)
-            && Take(ref text, digits[..length]);
+            && TryConsume(ref text, digits[..length]);
     }
 
-    private static bool Take(ref ReadOnlySpan<byte> text, scoped ReadOnlySpan<char> expected)
+    private static bool TryConsume(ref ReadOnlySpan<byte> text, scoped ReadOnlySpan<char> expected)
     {
         if (text.Length < expected.Length || !Ascii.Equals(text[..expected.Length], expected))
         {

@@ -5,28 +5,30 @@ using System.Security.Cryptography.X509Certificates;
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// Names in a cluster's certificates: <c>CN=name, OU=role, O=ClusterMonitor</c>, and an agent's node id as a URI.
+/// Reads identities from cluster certificates. The subject is <c>CN=name, OU=role, O=ClusterMonitor</c>, and an agent's node ID is stored
+/// in a URI subject alternative name.
 /// </summary>
 public static class CertificateNames
 {
-    /// <summary>Before the node id in the URI among an agent's alternative names.</summary>
-    public const string NodeUri = "urn:clustermonitor:node:";
+    /// <summary>The prefix of the URI subject alternative name that contains an agent's node ID.</summary>
+    public const string NodeUriPrefix = "urn:clustermonitor:node:";
 
-    private const string CommonName = "2.5.4.3";
-    private const string OrganisationalUnit = "2.5.4.11";
+    private const string CommonNameOid = "2.5.4.3";
+    private const string OrganizationalUnitOid = "2.5.4.11";
 
     private static readonly Asn1Tag UriTag = new(TagClass.ContextSpecific, 6);
 
-    /// <summary>The subject's only organisational unit; null when it has none or more than one.</summary>
-    public static string? Role(X509Certificate2 certificate) => Only(certificate, OrganisationalUnit);
+    /// <summary>Returns the subject's organizational unit, or null unless there is exactly one.</summary>
+    public static string? GetRole(X509Certificate2 certificate) => GetSingleAttribute(certificate, OrganizationalUnitOid);
 
-    /// <summary>The subject's only common name; null when it has none or more than one.</summary>
-    public static string? Name(X509Certificate2 certificate) => Only(certificate, CommonName);
+    /// <summary>Returns the subject's common name, or null unless there is exactly one.</summary>
+    public static string? GetName(X509Certificate2 certificate) => GetSingleAttribute(certificate, CommonNameOid);
 
     /// <summary>
-    /// The first URI among the certificate's alternative names; empty when it has none, or malformed ones. (RFC 5280, 4.2.1.6)
+    /// Returns the first URI subject alternative name (RFC 5280, section 4.2.1.6), or an empty string if there is none or the extension is
+    /// malformed.
     /// </summary>
-    public static string Uri(X509Certificate2 certificate)
+    public static string GetUri(X509Certificate2 certificate)
     {
         try
         {
@@ -46,29 +48,29 @@ public static class CertificateNames
         }
         catch (AsnContentException)
         {
-            // Malformed names name nobody.
+            // Treat a malformed extension as absent.
         }
 
         return "";
     }
 
-    /// <summary>The node id in a certificate's URI; empty when it is not bound to a node.</summary>
-    public static string NodeId(string uri) => uri.StartsWith(NodeUri, StringComparison.Ordinal) ? uri[NodeUri.Length..] : "";
+    /// <summary>Extracts the node ID from a certificate URI. Returns an empty string if the certificate is not bound to a node.</summary>
+    public static string GetNodeId(string uri) => uri.StartsWith(NodeUriPrefix, StringComparison.Ordinal) ? uri[NodeUriPrefix.Length..] : "";
 
-    /// <summary>Whether an authority issued a certificate; the dates are not checked.</summary>
-    public static bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 authority) =>
-        Links.LinkSecurity.OfThisSystem.IsIssuedBy(certificate, authority);
+    /// <summary>Determines whether a certificate was issued by the given CA. The validity period is not checked.</summary>
+    public static bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 caCertificate) =>
+        Links.LinkSecurity.Default.IsIssuedBy(certificate, caCertificate);
 
-    /// <summary>A request for a certificate (PKCS #10, DER), signed by the key.</summary>
-    public static byte[] Request(ECDsa key, string name) =>
+    /// <summary>Creates a DER-encoded PKCS #10 certificate signing request.</summary>
+    public static byte[] CreateSigningRequest(ECDsa key, string name) =>
         new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256).CreateSigningRequest();
 
-    private static string? Only(X509Certificate2 certificate, string oid)
+    private static string? GetSingleAttribute(X509Certificate2 certificate, string oid)
     {
-        var found = certificate.SubjectName.EnumerateRelativeDistinguishedNames()
+        var values = certificate.SubjectName.EnumerateRelativeDistinguishedNames()
             .Where(n => !n.HasMultipleElements && n.GetSingleElementType().Value == oid)
             .Select(n => n.GetSingleElementValue())
             .ToList();
-        return found is [{ } one] ? one : null;
+        return values is [{ } value] ? value : null;
     }
 }

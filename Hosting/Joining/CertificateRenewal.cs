@@ -5,70 +5,71 @@ using Google.Protobuf;
 
 namespace ClusterMonitor.Hosting;
 
-/// <param name="Files">The certificate that the actor system was started with.</param>
-/// <param name="Mode">Access rights of the file with the key.</param>
+/// <summary>Options for <see cref="CertificateRenewal"/>.</summary>
+/// <param name="Files">The certificate files that the actor system was started with.</param>
+/// <param name="Mode">The permissions of the file that contains the private key.</param>
 public sealed record RenewalOptions(CertificateFiles Files, UnixFileMode Mode, IReadOnlyList<HostPort> Seeds, TimeProvider Time)
 {
-    /// <summary>Name of the seed's registrar under <c>/user</c>.</summary>
-    public const string DoorName = "enrolment";
+    /// <summary>The name of the seed's enrollment actor under <c>/user</c>.</summary>
+    public const string EnrollmentActorName = "enrolment";
 
-    public TimeSpan FirstLook { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan InitialDelay { get; init; } = TimeSpan.FromSeconds(2);
 
-    public TimeSpan Every { get; init; } = TimeSpan.FromHours(1);
+    public TimeSpan CheckInterval { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>Between two attempts while it is due.</summary>
-    public TimeSpan Retry { get; init; } = TimeSpan.FromMinutes(5);
+    /// <summary>Gets the delay between renewal attempts.</summary>
+    public TimeSpan RetryInterval { get; init; } = TimeSpan.FromMinutes(5);
 }
 
 /// <summary>
-/// Gets a new certificate, for a new key, over the link that the old one still opens, once a third of its life is left.
-/// The actor system continues with the old one; its owner decides when to restart.
+/// Renews the certificate with a new key over the existing link when a third of its lifetime remains. The actor system keeps using the old
+/// certificate until its owner restarts it.
 /// </summary>
 public sealed class CertificateRenewal : ReceiveActor, IWithTimers
 {
-    private readonly RenewalOptions _plan;
-    private readonly Action _renewed;
+    private readonly RenewalOptions _options;
+    private readonly Action _onRenewed;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private LocalPrivateKey? _key;
     private int _attempts;
 
-    public CertificateRenewal(RenewalOptions plan, Action renewed)
+    public CertificateRenewal(RenewalOptions options, Action onRenewed)
     {
-        _plan = plan;
-        _renewed = renewed;
-        Receive<Look>(_ => LookAtDates());
-        Receive<CertificateIssued>(Issued);
+        _options = options;
+        _onRenewed = onRenewed;
+        Receive<CheckExpiry>(_ => RenewIfDue());
+        Receive<CertificateIssued>(HandleIssued);
         ReceiveAny(_ => { });
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => LookIn(_plan.FirstLook);
+    protected override void PreStart() => ScheduleCheck(_options.InitialDelay);
 
     protected override void PostStop() => _key?.Dispose();
 
-    private void LookIn(TimeSpan delay) => Timers.StartSingleTimer("look", new Look(), delay);
+    private void ScheduleCheck(TimeSpan delay) => Timers.StartSingleTimer("look", new CheckExpiry(), delay);
 
-    private void LookAtDates()
+    private void RenewIfDue()
     {
-        using var held = LocalCertificateFile.TryRead(_plan.Files);
-        if (held is null || !LocalCertificateFile.IsDue(held, _plan.Time.GetUtcNow()))
+        using var current = LocalCertificateFile.TryRead(_options.Files);
+        if (current is null || !LocalCertificateFile.IsRenewalDue(current, _options.Time.GetUtcNow()))
         {
-            LookIn(_plan.Every);
+            ScheduleCheck(_options.CheckInterval);
             return;
         }
 
-        _key ??= LinkSecurity.OfThisSystem.NewKey();
-        var wanted = new CertificateWanted
+        _key ??= LinkSecurity.Default.CreateKey();
+        var request = new CertificateWanted
         {
-            CertificateRequest = ByteString.CopyFrom(_key.Request(CertificateNames.Name(held) ?? "")),
+            CertificateRequest = ByteString.CopyFrom(_key.CreateSigningRequest(CertificateNames.GetName(current) ?? "")),
         };
-        var seed = _plan.Seeds[_attempts++ % _plan.Seeds.Count];
-        Context.ActorSelection(SeedActorPaths.Of(Context.System, seed, RenewalOptions.DoorName)).Tell(wanted, Self);
-        LookIn(_plan.Retry);
+        var seed = _options.Seeds[_attempts++ % _options.Seeds.Count];
+        Context.ActorSelection(SeedActorPaths.GetPath(Context.System, seed, RenewalOptions.EnrollmentActorName)).Tell(request, Self);
+        ScheduleCheck(_options.RetryInterval);
     }
 
-    private void Issued(CertificateIssued issued)
+    private void HandleIssued(CertificateIssued issued)
     {
         if (_key is null)
         {
@@ -84,10 +85,10 @@ public sealed class CertificateRenewal : ReceiveActor, IWithTimers
         try
         {
             using var certificate = X509CertificateLoader.LoadCertificate(issued.Certificate.Span);
-            using var authority = X509CertificateLoader.LoadCertificate(issued.Authority.Span);
-            LocalCertificateFile.Write(_plan.Files, certificate, _key, authority, _plan.Mode);
-            var until = certificate.NotAfter.ToUniversalTime().ToString("u", CultureInfo.InvariantCulture);
-            _log.Info("The certificate of this program was renewed and is valid until {Until}", until);
+            using var caCertificate = X509CertificateLoader.LoadCertificate(issued.Authority.Span);
+            LocalCertificateFile.Write(_options.Files, certificate, _key, caCertificate, _options.Mode);
+            var expiresAt = certificate.NotAfter.ToUniversalTime().ToString("u", CultureInfo.InvariantCulture);
+            _log.Info("The certificate of this program was renewed and is valid until {Until}", expiresAt);
         }
         catch (Exception e) when (e is UserError or CryptographicException or ArgumentException)
         {
@@ -97,9 +98,9 @@ public sealed class CertificateRenewal : ReceiveActor, IWithTimers
 
         _key.Dispose();
         _key = null;
-        LookIn(_plan.Every);
-        _renewed();
+        ScheduleCheck(_options.CheckInterval);
+        _onRenewed();
     }
 
-    private sealed record Look;
+    private sealed record CheckExpiry;
 }

@@ -4,33 +4,34 @@ using ClusterMonitor.Hosting.Links;
 
 namespace ClusterMonitor.Hosting;
 
-/// <summary>
-/// A certificate with its key in a program's own folder: written after joining, read to check whether to renew it.
-/// </summary>
+/// <summary>Reads and writes a program's own certificate and private key.</summary>
 public static class LocalCertificateFile
 {
-    /// <summary>Writes both files, the certificate last: once it is there, the program has joined.</summary>
+    /// <summary>
+    /// Writes the CA certificate and then the program's certificate. The order matters because the presence of the latter marks the join as
+    /// complete.
+    /// </summary>
     public static void Write(
-        CertificateFiles files, X509Certificate2 certificate, LocalPrivateKey key, X509Certificate2 authority, UnixFileMode mode)
+        CertificateFiles files, X509Certificate2 certificate, LocalPrivateKey key, X509Certificate2 caCertificate, UnixFileMode mode)
     {
         try
         {
-            var trusted = Encoding.ASCII.GetBytes(authority.ExportCertificatePem() + "\n");
-            FileModes.WriteAtomically(files.Authority, trusted, FileModes.GroupFile);
-            FileModes.WriteAtomically(files.Certificate, key.Store(certificate), mode);
+            var caPem = Encoding.ASCII.GetBytes(caCertificate.ExportCertificatePem() + "\n");
+            FileModes.WriteAtomically(files.CaCertificate, caPem, FileModes.GroupFile);
+            FileModes.WriteAtomically(files.Certificate, key.ExportPkcs12(certificate), mode);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw DataFolder.Unusable(Path.GetDirectoryName(files.Certificate)!, "write to", e);
+            throw DataFolder.CreateIOError(Path.GetDirectoryName(files.Certificate)!, "write to", e);
         }
     }
 
-    /// <summary>Reads it; null when there is none or it is damaged.</summary>
+    /// <summary>Reads the certificate. Returns null if the file is missing or corrupt.</summary>
     public static X509Certificate2? TryRead(CertificateFiles files)
     {
         try
         {
-            return LinkSecurity.OfThisSystem.CertificateIn(File.ReadAllBytes(files.Certificate));
+            return LinkSecurity.Default.LoadCertificate(File.ReadAllBytes(files.Certificate));
         }
         catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
         {
@@ -38,20 +39,20 @@ public static class LocalCertificateFile
         }
     }
 
-    /// <summary>Whether there is one that is valid now and of the cluster whose authority has this fingerprint.</summary>
-    public static bool IsOf(CertificateFiles files, ReadOnlySpan<byte> fingerprint, DateTimeOffset now)
+    /// <summary>Determines whether a currently valid certificate exists that was issued by the CA with the given fingerprint.</summary>
+    public static bool IsValidForCluster(CertificateFiles files, ReadOnlySpan<byte> fingerprint, DateTimeOffset now)
     {
-        using var held = TryRead(files);
-        if (held is null || now < held.NotBefore || now > held.NotAfter)
+        using var certificate = TryRead(files);
+        if (certificate is null || now < certificate.NotBefore || now > certificate.NotAfter)
         {
             return false;
         }
 
         try
         {
-            using var authority = X509CertificateLoader.LoadCertificateFromFile(files.Authority);
-            return fingerprint.SequenceEqual(authority.GetCertHash(HashAlgorithmName.SHA256))
-                && CertificateNames.IsIssuedBy(held, authority);
+            using var caCertificate = X509CertificateLoader.LoadCertificateFromFile(files.CaCertificate);
+            return fingerprint.SequenceEqual(caCertificate.GetCertHash(HashAlgorithmName.SHA256))
+                && CertificateNames.IsIssuedBy(certificate, caCertificate);
         }
         catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
         {
@@ -59,11 +60,11 @@ public static class LocalCertificateFile
         }
     }
 
-    /// <summary>Whether less than a third of its life is left.</summary>
-    public static bool IsDue(X509Certificate2 certificate, DateTimeOffset now)
+    /// <summary>Determines whether less than a third of the certificate's lifetime remains.</summary>
+    public static bool IsRenewalDue(X509Certificate2 certificate, DateTimeOffset now)
     {
-        var from = certificate.NotBefore.ToUniversalTime();
-        var to = certificate.NotAfter.ToUniversalTime();
-        return now.UtcDateTime > to - ((to - from) / 3);
+        var notBefore = certificate.NotBefore.ToUniversalTime();
+        var notAfter = certificate.NotAfter.ToUniversalTime();
+        return now.UtcDateTime > notAfter - ((notAfter - notBefore) / 3);
     }
 }

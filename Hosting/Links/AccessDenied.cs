@@ -1,5 +1,5 @@
 namespace ClusterMonitor.Hosting.Links;
 
-/// <param name="Why">The reason, for operators; the same for the same cause.</param>
-/// <param name="Answer">Reply to its sender; null: none.</param>
-public sealed record AccessDenied(string Why, object? Answer);
+/// <param name="Reason">The reason shown to operators. The same cause always produces the same text.</param>
+/// <param name="Response">The response to send to the sender, or null for none.</param>
+public sealed record AccessDenied(string Reason, object? Response);

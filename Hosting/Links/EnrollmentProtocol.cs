@@ -1,62 +1,62 @@
 namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>
-/// The few words that are exchanged with a machine without a certificate: greeting, one request, one answer. Bounded in number, size and
-/// time; whatever else it sends ends its connection.
+/// The server side of enrollment for peers without a certificate: one greeting, one request and one response. Concurrency, size and
+/// duration are limited, and any other frame closes the connection.
 /// </summary>
-internal sealed class EnrollmentProtocol(Action<string> refused)
+internal sealed class EnrollmentProtocol(Action<string> onRejected)
 {
-    private const int LargestRequest = 8 << 10;
-    private const int MostAtOnce = 64;
-    private const int MostPerAddress = 16;
+    private const int MaxRequestSize = 8 << 10;
+    private const int MaxConcurrent = 64;
+    private const int MaxConcurrentPerAddress = 16;
 
-    /// <summary>From the end of the handshake to the answer: a newcomer has its request at hand.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
+    /// <summary>The time allowed from the end of the handshake to the response.</summary>
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
-    private readonly HandshakeLimiter _gate = new(MostAtOnce, MostPerAddress);
+    private readonly HandshakeLimiter _limiter = new(MaxConcurrent, MaxConcurrentPerAddress);
 
-    public async Task ServeAsync(LinkStream stream, IEnrollmentHandler desk, IPAddress from)
+    public async Task ServeAsync(LinkStream stream, IEnrollmentHandler handler, IPAddress remoteAddress)
     {
-        if (!_gate.TryEnter(from))
+        if (!_limiter.TryAcquire(remoteAddress))
         {
-            refused($"connection from {from} refused: too many enrolments at once");
-            await stream.GoodbyeAsync(GoodbyeCode.Refused, "too many machines ask for a certificate at once; try again in a few seconds")
+            onRejected($"connection from {remoteAddress} refused: too many enrolments at once");
+            await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, "too many machines ask for a certificate at once; try again in a few seconds")
                 .ConfigureAwait(false);
             return;
         }
 
         try
         {
-            using var patience = new CancellationTokenSource(s_patience);
-            await TalkAsync(stream, desk, from, patience.Token).ConfigureAwait(false);
+            using var timeoutSource = new CancellationTokenSource(s_timeout);
+            await ExchangeAsync(stream, handler, remoteAddress, timeoutSource.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException or ObjectDisposedException)
         {
-            refused(
-                $"connection from {from} refused: no certificate was shown, and no request for one: "
+            onRejected(
+                $"connection from {remoteAddress} refused: no certificate was shown, and no request for one: "
                     + $"{(e is OperationCanceledException ? "none came in time" : e.Message)}");
         }
         finally
         {
-            _gate.Leave(from);
+            _limiter.Release(remoteAddress);
             stream.Close();
         }
     }
 
-    private async Task TalkAsync(LinkStream stream, IEnrollmentHandler desk, IPAddress from, CancellationToken stop)
+    private async Task ExchangeAsync(LinkStream stream, IEnrollmentHandler handler, IPAddress remoteAddress, CancellationToken cancellationToken)
     {
-        await stream.WriteAsync(LinkFrame.Of(FrameKind.Enrolment, desk.Greeting), stop).ConfigureAwait(false);
-        using var reader = new FrameReader(stream.Stream, LargestRequest + 1);
-        var request = await reader.NextAsync(stop).ConfigureAwait(false);
-        if (request.Kind != FrameKind.Enrolment)
+        await stream.WriteAsync(LinkFrame.Create(FrameKind.Enrollment, handler.Greeting), cancellationToken).ConfigureAwait(false);
+        using var reader = new FrameReader(stream.Stream, MaxRequestSize + 1);
+        var request = await reader.ReadFrameAsync(cancellationToken).ConfigureAwait(false);
+        if (request.Kind != FrameKind.Enrollment)
         {
-            const string Why = "no certificate was shown; this machine has to join the cluster first";
-            refused($"connection from {from} refused: {Why}");
-            await stream.GoodbyeAsync(GoodbyeCode.Refused, Why).ConfigureAwait(false);
+            const string Reason = "no certificate was shown; this machine has to join the cluster first";
+            onRejected($"connection from {remoteAddress} refused: {Reason}");
+            await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, Reason).ConfigureAwait(false);
             return;
         }
 
-        var answer = await desk.AnswerAsync(request.Body, from).ConfigureAwait(false);
-        await stream.WriteAsync(LinkFrame.Of(FrameKind.Enrolment, answer), stop).ConfigureAwait(false);
+        var response = await handler.HandleRequestAsync(request.Body, remoteAddress).ConfigureAwait(false);
+        await stream.WriteAsync(LinkFrame.Create(FrameKind.Enrollment, response), cancellationToken).ConfigureAwait(false);
     }
 }

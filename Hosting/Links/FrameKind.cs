@@ -1,57 +1,57 @@
 namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>
-/// The fifth byte of a frame, behind the little-endian 32-bit length of what follows it. Numbers are never reused: 1 to 5 belonged to
-/// release 0.1.0.
+/// The frame type, which follows the 32-bit little-endian length prefix. Values must not be reused. Values 1 to 5 were used by version
+/// 0.1.0.
 /// </summary>
 internal enum FrameKind : byte
 {
-    /// <summary>The first frame of release 0.1.0. The answer asks to install the new version.</summary>
-    HelloOfOldRelease = 1,
+    /// <summary>The first frame sent by version 0.1.0. The response instructs the peer to upgrade.</summary>
+    LegacyHello = 1,
 
-    /// <summary>Last frame of a link: a code (1 byte), then why it ends (text).</summary>
+    /// <summary>The last frame on a link. Contains a one-byte code followed by the reason text.</summary>
     Goodbye = 6,
 
-    /// <summary>Greeting, request and answer of a machine that joins; only on a connection without a client certificate.</summary>
-    Enrolment = 7,
+    /// <summary>An enrollment greeting, request or response. Valid only on a connection without a client certificate.</summary>
+    Enrollment = 7,
 
-    /// <summary>First frame in either direction: <see cref="LinkHello"/>.</summary>
+    /// <summary>The first frame in each direction. See <see cref="LinkHello"/>.</summary>
     Hello = 8,
 
-    /// <summary>Opens a channel: its number, then the addresses to and from which it leads (text each).</summary>
+    /// <summary>Opens a channel. Contains the channel ID followed by the destination and source addresses.</summary>
     Open = 9,
 
-    /// <summary>The channel is open: its number.</summary>
+    /// <summary>Confirms that a channel is open. Contains the channel ID.</summary>
     Accept = 10,
 
-    /// <summary>The channel is not opened: its number, then why not (text).</summary>
-    Refuse = 11,
+    /// <summary>Rejects a channel. Contains the channel ID followed by the reason text.</summary>
+    Reject = 11,
 
-    /// <summary>Bytes of Akka.Remote: the channel's number, then the bytes.</summary>
+    /// <summary>Carries Akka.Remote data. Contains the channel ID followed by the payload.</summary>
     Data = 12,
 
-    /// <summary>The channel ends: its number.</summary>
+    /// <summary>Closes a channel. Contains the channel ID.</summary>
     Close = 13,
 
     /// <summary>
-    /// The process lives, although it has nothing to send. The dialling side sends it. One with its time of sending (microseconds, 8
-    /// bytes) is returned unchanged, so that the sender knows the round trip.
+    /// A keep-alive sent by the dialing side. If the frame contains an 8-byte timestamp in microseconds, the peer echoes it so that the
+    /// sender can measure the round-trip time.
     /// </summary>
     Heartbeat = 14,
 }
 
-/// <summary>The first byte of a <see cref="FrameKind.Goodbye"/>. Numbers are never reused.</summary>
+/// <summary>The first byte of a <see cref="FrameKind.Goodbye"/> frame. Values must not be reused.</summary>
 internal enum GoodbyeCode : byte
 {
-    /// <summary>The program ends or leaves the cluster.</summary>
-    Leaves = 1,
+    /// <summary>The program is exiting or leaving the cluster.</summary>
+    Leaving = 1,
 
-    /// <summary>The program lives and makes another actor system.</summary>
-    StartsAnew = 2,
+    /// <summary>The process is still running and will start a new actor system.</summary>
+    Restarting = 2,
 
-    /// <summary>The peer's certificate, address or version is not let in.</summary>
-    Refused = 5,
+    /// <summary>The peer's certificate, address or version was rejected.</summary>
+    Rejected = 5,
 
-    /// <summary>A frame was malformed, too large or out of place.</summary>
+    /// <summary>A frame was malformed, too large or unexpected.</summary>
     ProtocolError = 6,
 }

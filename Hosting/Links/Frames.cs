@@ -3,23 +3,23 @@ using System.Buffers.Binary;
 
 namespace ClusterMonitor.Hosting.Links;
 
-/// <summary>One frame. Its body is valid until the next read.</summary>
-/// <param name="Body">The bytes after the kind.</param>
+/// <summary>A single frame. The body is valid only until the next read.</summary>
+/// <param name="Body">The bytes that follow the frame kind.</param>
 internal readonly record struct LinkFrame(FrameKind Kind, ReadOnlyMemory<byte> Body)
 {
-    /// <summary>Bytes before the body: the length (4) and the kind (1).</summary>
+    /// <summary>The size in bytes of the header, which consists of a 4-byte length and a 1-byte kind.</summary>
     public const int HeaderSize = 5;
 
-    /// <summary>Number of the channel, in frames that start with one.</summary>
-    public int Channel =>
+    /// <summary>Gets the channel ID, for frame kinds that start with one.</summary>
+    public int ChannelId =>
         Body.Length >= 4
             ? BinaryPrimitives.ReadInt32LittleEndian(Body.Span)
             : throw new InvalidDataException(
                 $"a frame of kind {(byte)Kind} has {Body.Length} bytes, too few for the number of its channel");
 
-    public ReadOnlyMemory<byte> Content => Body[4..];
+    public ReadOnlyMemory<byte> Payload => Body[4..];
 
-    public static byte[] Of(FrameKind kind, ReadOnlySpan<byte> body)
+    public static byte[] Create(FrameKind kind, ReadOnlySpan<byte> body)
     {
         var frame = new byte[HeaderSize + body.Length];
         BinaryPrimitives.WriteInt32LittleEndian(frame, 1 + body.Length);
@@ -28,17 +28,17 @@ internal readonly record struct LinkFrame(FrameKind Kind, ReadOnlyMemory<byte> B
         return frame;
     }
 
-    /// <summary>A whole frame whose body is a few texts, each as UTF-8 behind its length (7 bits a byte, lowest first).</summary>
-    /// <param name="start">Bytes before the texts.</param>
-    /// <param name="texts">Each is cut at 1,000 characters.</param>
-    public static byte[] OfTexts(FrameKind kind, ReadOnlySpan<byte> start, params ReadOnlySpan<string> texts)
+    /// <summary>Creates a frame whose body contains UTF-8 strings, each with a 7-bit encoded length prefix.</summary>
+    /// <param name="prefix">The bytes to write before the strings.</param>
+    /// <param name="values">The strings. Each is truncated to 1,000 characters.</param>
+    public static byte[] CreateWithStrings(FrameKind kind, ReadOnlySpan<byte> prefix, params ReadOnlySpan<string> values)
     {
         var stream = new MemoryStream();
         using var writer = new BinaryWriter(stream, Encoding.UTF8);
         writer.Write(0);
         writer.Write((byte)kind);
-        writer.Write(start);
-        foreach (var text in texts)
+        writer.Write(prefix);
+        foreach (var text in values)
         {
             writer.Write(text.Length <= 1000 ? text : text[..1000]);
         }
@@ -49,9 +49,12 @@ internal readonly record struct LinkFrame(FrameKind Kind, ReadOnlyMemory<byte> B
         return frame;
     }
 
-    /// <summary>The texts of such a frame, without control characters: they come from a peer and go to logs.</summary>
-    /// <exception cref="InvalidDataException">There are fewer than wanted.</exception>
-    public static string[] Texts(ReadOnlyMemory<byte> body, int count)
+    /// <summary>
+    /// Reads length-prefixed strings from a frame body. Control characters are escaped because the strings come from a peer and may be
+    /// logged.
+    /// </summary>
+    /// <exception cref="InvalidDataException">The body contains fewer strings than requested.</exception>
+    public static string[] ReadStrings(ReadOnlyMemory<byte> body, int count)
     {
         try
         {
@@ -65,19 +68,21 @@ internal readonly record struct LinkFrame(FrameKind Kind, ReadOnlyMemory<byte> B
     }
 }
 
-/// <summary>Cuts a stream into frames. While nothing comes it holds no buffer, so a thousand silent links cost nothing.</summary>
-/// <param name="largest">Bytes of a frame at most; more end the link.</param>
-internal sealed class FrameReader(Stream stream, int largest) : IDisposable
+/// <summary>
+/// Reads frames from a stream. The buffer is returned to the pool while the stream is idle, so that idle links use little memory.
+/// </summary>
+/// <param name="maxFrameSize">The maximum frame size in bytes. A larger frame closes the link.</param>
+internal sealed class FrameReader(Stream stream, int maxFrameSize) : IDisposable
 {
-    private const int FirstBuffer = 16 << 10;
+    private const int InitialBufferSize = 16 << 10;
     private byte[] _buffer = [];
     private int _start;
     private int _end;
 
-    /// <summary>Bytes of a frame at most, from the next one on.</summary>
-    public int Largest { get; set; } = largest;
+    /// <summary>Gets or sets the maximum size in bytes of subsequent frames.</summary>
+    public int MaxFrameSize { get; set; } = maxFrameSize;
 
-    public bool TryTake(out LinkFrame frame)
+    public bool TryReadFrame(out LinkFrame frame)
     {
         frame = default;
         if (_end - _start < LinkFrame.HeaderSize)
@@ -85,7 +90,7 @@ internal sealed class FrameReader(Stream stream, int largest) : IDisposable
             return false;
         }
 
-        var length = Length();
+        var length = ReadLength();
         if (_end - _start < 4 + length)
         {
             return false;
@@ -96,13 +101,13 @@ internal sealed class FrameReader(Stream stream, int largest) : IDisposable
         return true;
     }
 
-    /// <exception cref="IOException">The peer has closed the link.</exception>
-    public async ValueTask<LinkFrame> NextAsync(CancellationToken stop)
+    /// <exception cref="IOException">The peer closed the link.</exception>
+    public async ValueTask<LinkFrame> ReadFrameAsync(CancellationToken cancellationToken)
     {
         LinkFrame frame;
-        while (!TryTake(out frame))
+        while (!TryReadFrame(out frame))
         {
-            if (!await FillAsync(stop).ConfigureAwait(false))
+            if (!await FillAsync(cancellationToken).ConfigureAwait(false))
             {
                 throw new EndOfStreamException("it closed the connection without a word");
             }
@@ -111,22 +116,22 @@ internal sealed class FrameReader(Stream stream, int largest) : IDisposable
         return frame;
     }
 
-    /// <summary>Reads more. What <see cref="TryTake"/> gave before is gone then.</summary>
-    /// <returns>False: the peer has closed the link.</returns>
-    public async ValueTask<bool> FillAsync(CancellationToken stop = default)
+    /// <summary>Reads more data into the buffer, invalidating frames previously returned by <see cref="TryReadFrame"/>.</summary>
+    /// <returns>False if the peer closed the link.</returns>
+    public async ValueTask<bool> FillAsync(CancellationToken cancellationToken = default)
     {
         if (_start == _end)
         {
             Dispose();
-            await stream.ReadAsync(Memory<byte>.Empty, stop).ConfigureAwait(false); // ends when there is something to read
-            _buffer = ArrayPool<byte>.Shared.Rent(FirstBuffer);
+            await stream.ReadAsync(Memory<byte>.Empty, cancellationToken).ConfigureAwait(false); // Zero-byte read waits for data.
+            _buffer = ArrayPool<byte>.Shared.Rent(InitialBufferSize);
         }
         else if (_end == _buffer.Length || _start > _buffer.Length / 2)
         {
-            MakeRoom();
+            CompactOrGrow();
         }
 
-        var read = await stream.ReadAsync(_buffer.AsMemory(_end), stop).ConfigureAwait(false);
+        var read = await stream.ReadAsync(_buffer.AsMemory(_end), cancellationToken).ConfigureAwait(false);
         _end += read;
         return read > 0;
     }
@@ -143,73 +148,74 @@ internal sealed class FrameReader(Stream stream, int largest) : IDisposable
         _end = 0;
     }
 
-    private int Length()
+    private int ReadLength()
     {
         var length = BinaryPrimitives.ReadUInt32LittleEndian(_buffer.AsSpan(_start));
-        return length >= 1 && length <= Largest
+        return length >= 1 && length <= MaxFrameSize
             ? (int)length
-            : throw new InvalidDataException($"a frame of {length} bytes, where {Largest} are the most");
+            : throw new InvalidDataException($"a frame of {length} bytes, where {MaxFrameSize} are the most");
     }
 
     /// <summary>
-    /// Moves the unread bytes to the front; the buffer grows with received bytes, not with the length that the peer announces.
+    /// Moves unread bytes to the start of the buffer. The buffer grows with the data actually received, not with the length that the peer
+    /// declares.
     /// </summary>
-    private void MakeRoom()
+    private void CompactOrGrow()
     {
-        var held = _end - _start;
-        var next = held > _buffer.Length / 2 ? ArrayPool<byte>.Shared.Rent(_buffer.Length * 2) : _buffer;
-        _buffer.AsSpan(_start, held).CopyTo(next);
-        if (next != _buffer)
+        var unreadCount = _end - _start;
+        var target = unreadCount > _buffer.Length / 2 ? ArrayPool<byte>.Shared.Rent(_buffer.Length * 2) : _buffer;
+        _buffer.AsSpan(_start, unreadCount).CopyTo(target);
+        if (target != _buffer)
         {
             ArrayPool<byte>.Shared.Return(_buffer);
-            _buffer = next;
+            _buffer = target;
         }
 
         _start = 0;
-        _end = held;
+        _end = unreadCount;
     }
 }
 
 /// <summary>
-/// Sends frames in order. One write is under way at a time, on the thread of the sender; frames that come meanwhile go out together
-/// in the next one.
+/// Writes frames in order. Only one write is in progress at a time, starting on the caller's thread. Frames queued in the meantime are
+/// batched into the next write.
 /// </summary>
-/// <param name="stuck">Called when the peer has not read for <see cref="Patience"/>, or when the stream fails.</param>
-internal sealed class FrameWriter(Stream stream, Action<string> stuck)
+/// <param name="onFailure">Invoked when a write fails or exceeds <see cref="WriteTimeout"/>.</param>
+internal sealed class FrameWriter(Stream stream, Action<string> onFailure)
 {
-    /// <summary>How long one write may take: the peer's kernel holds megabytes before one waits at all.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    /// <summary>The timeout for a single write. A write blocks only after several megabytes of socket buffers have filled.</summary>
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private byte[] _next = [];
-    private int _count;
+    private byte[] _pending = [];
+    private int _pendingCount;
     private bool _sending;
     private bool _closed;
 
-    /// <summary>Bytes that wait behind the write that is under way.</summary>
-    public int Waiting => _count;
+    /// <summary>Gets the number of bytes queued behind the current write.</summary>
+    public int PendingBytes => _pendingCount;
 
-    public long Frames { get; private set; }
+    public long FramesSent { get; private set; }
 
-    /// <summary>Bytes sent so far, before encryption.</summary>
-    public long Bytes { get; private set; }
+    /// <summary>Gets the total number of bytes sent, before encryption.</summary>
+    public long BytesSent { get; private set; }
 
-    public void Send(FrameKind kind, int channel, ReadOnlySpan<byte> content)
+    public void Send(FrameKind kind, int channelId, ReadOnlySpan<byte> content)
     {
-        Span<byte> start = stackalloc byte[LinkFrame.HeaderSize + 4];
-        BinaryPrimitives.WriteInt32LittleEndian(start, 1 + 4 + content.Length);
-        start[4] = (byte)kind;
-        BinaryPrimitives.WriteInt32LittleEndian(start[LinkFrame.HeaderSize..], channel);
-        Send(start, content);
+        Span<byte> header = stackalloc byte[LinkFrame.HeaderSize + 4];
+        BinaryPrimitives.WriteInt32LittleEndian(header, 1 + 4 + content.Length);
+        header[4] = (byte)kind;
+        BinaryPrimitives.WriteInt32LittleEndian(header[LinkFrame.HeaderSize..], channelId);
+        Send(header, content);
     }
 
     public void Send(ReadOnlySpan<byte> frame) => Send(frame, default);
 
-    /// <summary>Takes nothing more; done when all that was taken has been written, or can't be.</summary>
+    /// <summary>Stops accepting frames. The task completes when all queued frames have been written or a write has failed.</summary>
     public Task CloseAsync()
     {
-        lock (_gate)
+        lock (_lock)
         {
             _closed = true;
             if (!_sending)
@@ -221,26 +227,26 @@ internal sealed class FrameWriter(Stream stream, Action<string> stuck)
         return _drained.Task;
     }
 
-    private void Send(ReadOnlySpan<byte> start, ReadOnlySpan<byte> rest)
+    private void Send(ReadOnlySpan<byte> header, ReadOnlySpan<byte> body)
     {
-        lock (_gate)
+        lock (_lock)
         {
             if (_closed)
             {
                 return;
             }
 
-            var wanted = _count + start.Length + rest.Length;
-            if (wanted > _next.Length)
+            var requiredSize = _pendingCount + header.Length + body.Length;
+            if (requiredSize > _pending.Length)
             {
-                Grow(wanted);
+                Grow(requiredSize);
             }
 
-            start.CopyTo(_next.AsSpan(_count));
-            rest.CopyTo(_next.AsSpan(_count + start.Length));
-            _count = wanted;
-            Frames++;
-            Bytes += start.Length + rest.Length;
+            header.CopyTo(_pending.AsSpan(_pendingCount));
+            body.CopyTo(_pending.AsSpan(_pendingCount + header.Length));
+            _pendingCount = requiredSize;
+            FramesSent++;
+            BytesSent += header.Length + body.Length;
             if (_sending)
             {
                 return;
@@ -249,22 +255,22 @@ internal sealed class FrameWriter(Stream stream, Action<string> stuck)
             _sending = true;
         }
 
-        _ = SendWaitingAsync();
+        _ = FlushPendingAsync();
     }
 
-    private void Grow(int wanted)
+    private void Grow(int requiredSize)
     {
-        var larger = ArrayPool<byte>.Shared.Rent(Math.Max(wanted, 512));
-        _next.AsSpan(0, _count).CopyTo(larger);
-        if (_next.Length > 0)
+        var larger = ArrayPool<byte>.Shared.Rent(Math.Max(requiredSize, 512));
+        _pending.AsSpan(0, _pendingCount).CopyTo(larger);
+        if (_pending.Length > 0)
         {
-            ArrayPool<byte>.Shared.Return(_next);
+            ArrayPool<byte>.Shared.Return(_pending);
         }
 
-        _next = larger;
+        _pending = larger;
     }
 
-    private async Task SendWaitingAsync()
+    private async Task FlushPendingAsync()
     {
         try
         {
@@ -272,12 +278,12 @@ internal sealed class FrameWriter(Stream stream, Action<string> stuck)
             {
                 byte[] batch;
                 int count;
-                lock (_gate)
+                lock (_lock)
                 {
-                    batch = _next;
-                    count = _count;
-                    _next = [];
-                    _count = 0;
+                    batch = _pending;
+                    count = _pendingCount;
+                    _pending = [];
+                    _pendingCount = 0;
                     if (count == 0)
                     {
                         _sending = false;
@@ -293,7 +299,7 @@ internal sealed class FrameWriter(Stream stream, Action<string> stuck)
                 var write = stream.WriteAsync(batch.AsMemory(0, count));
                 if (!write.IsCompletedSuccessfully)
                 {
-                    await write.AsTask().WaitAsync(Patience).ConfigureAwait(false);
+                    await write.AsTask().WaitAsync(WriteTimeout).ConfigureAwait(false);
                 }
 
                 ArrayPool<byte>.Shared.Return(batch);
@@ -302,14 +308,14 @@ internal sealed class FrameWriter(Stream stream, Action<string> stuck)
         catch (Exception e) when (e is IOException or ObjectDisposedException or TimeoutException or InvalidOperationException
             or NotSupportedException)
         {
-            lock (_gate)
+            lock (_lock)
             {
                 _closed = true;
                 _sending = false;
                 _drained.TrySetResult();
             }
 
-            stuck(e is TimeoutException ? $"it has not read for {Patience.TotalSeconds:0} s" : e.GetBaseException().Message);
+            onFailure(e is TimeoutException ? $"it has not read for {WriteTimeout.TotalSeconds:0} s" : e.GetBaseException().Message);
         }
     }
 }

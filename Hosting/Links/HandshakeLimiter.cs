@@ -1,47 +1,46 @@
 namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>
-/// Bounds what peers that have shown no certificate yet can cost: how many may be in their handshake, in all and from one address.
-/// Thread-safe.
+/// Limits the number of concurrent handshakes from unauthenticated peers, in total and per address. This type is thread-safe.
 /// </summary>
 internal sealed class HandshakeLimiter(int limit, int limitPerAddress)
 {
-    private readonly Dictionary<IPAddress, int> _perAddress = [];
+    private readonly Dictionary<IPAddress, int> _countByAddress = [];
     private readonly Lock _lock = new();
-    private int _all;
+    private int _total;
 
-    public long Refused { get; private set; }
+    public long RejectedCount { get; private set; }
 
-    public bool TryEnter(IPAddress address)
+    public bool TryAcquire(IPAddress address)
     {
         lock (_lock)
         {
-            var here = _perAddress.GetValueOrDefault(address);
-            if (_all >= limit || here >= limitPerAddress)
+            var count = _countByAddress.GetValueOrDefault(address);
+            if (_total >= limit || count >= limitPerAddress)
             {
-                Refused++;
+                RejectedCount++;
                 return false;
             }
 
-            _all++;
-            _perAddress[address] = here + 1;
+            _total++;
+            _countByAddress[address] = count + 1;
             return true;
         }
     }
 
-    public void Leave(IPAddress address)
+    public void Release(IPAddress address)
     {
         lock (_lock)
         {
-            _all--;
-            var here = _perAddress[address] - 1;
-            if (here == 0)
+            _total--;
+            var count = _countByAddress[address] - 1;
+            if (count == 0)
             {
-                _perAddress.Remove(address);
+                _countByAddress.Remove(address);
             }
             else
             {
-                _perAddress[address] = here;
+                _countByAddress[address] = count;
             }
         }
     }

@@ -1,13 +1,14 @@
 namespace ClusterMonitor.Hosting.Links;
 
-/// <summary>Hands out certificates to machines that have none yet, over the port that everything else uses.</summary>
+/// <summary>Issues certificates to joining nodes over the seed's regular port.</summary>
 public interface IEnrollmentHandler
 {
     /// <summary>
-    /// The first bytes to a newcomer, sent before anything is read: they let it check the seed. Not secret; at most 4 KiB.
+    /// Gets the first message sent to a joining node, which the node uses to verify the seed. The greeting is not secret and must not
+    /// exceed 4 KiB.
     /// </summary>
     byte[] Greeting { get; }
 
-    /// <param name="request">A stranger's bytes, at most 8 KiB.</param>
-    Task<byte[]> AnswerAsync(ReadOnlyMemory<byte> request, IPAddress from);
+    /// <param name="request">The untrusted request, at most 8 KiB in size.</param>
+    Task<byte[]> HandleRequestAsync(ReadOnlyMemory<byte> request, IPAddress remoteAddress);
 }

@@ -3,57 +3,56 @@ using ClusterMonitor.Hosting.AkkaInternals;
 
 namespace ClusterMonitor.Hosting.Links;
 
-/// <summary>The decision about a payload.</summary>
-/// <param name="Why">The reason for refusing it, the same for the same cause; null: it is delivered.</param>
-/// <param name="Answer">Reply to its sender; null: none.</param>
-/// <param name="Sender">Path of the actor that sent it.</param>
-/// <param name="Breaks">The link has to end.</param>
-/// <param name="AsksToJoin">An agent asks whom to join.</param>
+/// <summary>The result of filtering an inbound payload.</summary>
+/// <param name="Reason">The rejection reason, or null if the payload is allowed. The same cause always produces the same text.</param>
+/// <param name="Response">The response to send to the sender, or null for none.</param>
+/// <param name="Sender">The path of the sending actor.</param>
+/// <param name="ShouldCloseLink">Whether the link must be closed.</param>
+/// <param name="IsJoinRequest">Whether the payload is an agent's InitJoin request.</param>
 public readonly record struct FilterResult(
-    string? Why, object? Answer = null, string? Sender = null, bool Breaks = false, bool AsksToJoin = false)
+    string? Reason, object? Response = null, string? Sender = null, bool ShouldCloseLink = false, bool IsJoinRequest = false)
 {
-    /// <summary>Whether it is handed on.</summary>
-    public bool Passes => Why is null;
+    /// <summary>Gets a value indicating whether the payload may be delivered.</summary>
+    public bool IsAllowed => Reason is null;
 }
 
-/// <summary>A message of Akka's own that peers don't need. The policy refuses it to everybody.</summary>
-/// <param name="Serializer">Akka's number of its serializer.</param>
+/// <summary>Represents an internal Akka message that is not on the allowlist. The policy denies it for all peers.</summary>
+/// <param name="Serializer">The ID of the Akka serializer.</param>
 public sealed record AkkaInternalMessage(int Serializer);
 
 /// <summary>
-/// Checks the messages of a peer that is no seed in one channel, before Akka reads them: Akka would make an object of any type that the
-/// bytes name, start actors, stop them, and believe any claimed sender. Allowed are the messages of
-/// <see cref="MonitorSerializer"/> that the seed's policy permits, and the few of Akka's own that members, watchers and links
-/// need. One thread at a time.
+/// Filters the messages that a non-seed peer sends on one channel before Akka processes them. Without filtering, a peer could instantiate
+/// arbitrary types, start or stop actors, and spoof the sender. Only <see cref="MonitorSerializer"/> messages permitted by the seed's
+/// policy and the Akka messages required for membership, remote watch and associations are allowed. This type is not thread-safe.
 /// </summary>
-/// <param name="peer">The sender, by its certificate.</param>
-/// <param name="remote">The peer's address; everything that it sends must come from there.</param>
-/// <param name="own">The address of this system.</param>
-/// <param name="serialization">Reads the product's messages.</param>
-/// <param name="judge">Null: the peer may send this message to that actor.</param>
+/// <param name="peer">The identity from the peer's certificate.</param>
+/// <param name="remote">The peer's address, which must be the origin of all its messages.</param>
+/// <param name="local">The address of the local actor system.</param>
+/// <param name="serialization">The serialization used to read application messages.</param>
+/// <param name="authorize">Returns null if the peer may send the message to the actor; otherwise, the denial.</param>
 public sealed class InboundMessageFilter(
     PeerIdentity peer,
     Address remote,
-    Address own,
+    Address local,
     Akka.Serialization.Serialization serialization,
-    Func<PeerIdentity, ActorPath?, object, AccessDenied?> judge)
+    Func<PeerIdentity, ActorPath?, object, AccessDenied?> authorize)
 {
-    private byte[] _lastTo = [];
+    private byte[] _lastPathBytes = [];
     private ActorPath? _lastPath;
 
-    /// <summary>Whether a seed forwards a payload from one agent to another: only messages between members of a cluster.</summary>
-    /// <param name="payload">The payload for Akka.</param>
-    /// <param name="from">Address of the sending agent.</param>
-    /// <param name="to">Address of the receiving agent.</param>
-    public static bool MayRelay(ReadOnlyMemory<byte> payload, Address from, Address to)
+    /// <summary>Determines whether a seed may relay a payload between two agents. Only cluster membership traffic is relayed.</summary>
+    /// <param name="payload">The Akka payload.</param>
+    /// <param name="from">The address of the sending agent.</param>
+    /// <param name="to">The address of the receiving agent.</param>
+    public static bool CanRelay(ReadOnlyMemory<byte> payload, Address from, Address to)
     {
         ArgumentNullException.ThrowIfNull(from);
         ArgumentNullException.ThrowIfNull(to);
         try
         {
-            var envelope = AkkaPayload.Open(payload.Span, from);
+            var envelope = AkkaPayload.ExtractEnvelope(payload.Span, from);
             return envelope.IsEmpty
-                || AkkaSystemMessages.IsMemberTalk(AkkaMessage.Read(envelope, from, to, stackalloc byte[AkkaMessage.LongestPath]), from);
+                || AkkaSystemMessages.IsMembershipMessage(AkkaMessage.Read(envelope, from, to, stackalloc byte[AkkaMessage.MaxPathLength]), from);
         }
         catch (InvalidDataException)
         {
@@ -61,45 +60,45 @@ public sealed class InboundMessageFilter(
         }
     }
 
-    /// <summary>Decides about a payload.</summary>
-    public FilterResult Look(ReadOnlyMemory<byte> payload)
+    /// <summary>Determines whether a payload may be delivered.</summary>
+    public FilterResult Inspect(ReadOnlyMemory<byte> payload)
     {
         try
         {
-            var envelope = AkkaPayload.Open(payload.Span, remote);
-            return envelope.IsEmpty ? default : Look(AkkaMessage.Read(envelope, remote, own, stackalloc byte[AkkaMessage.LongestPath]));
+            var envelope = AkkaPayload.ExtractEnvelope(payload.Span, remote);
+            return envelope.IsEmpty ? default : Inspect(AkkaMessage.Read(envelope, remote, local, stackalloc byte[AkkaMessage.MaxPathLength]));
         }
         catch (InvalidDataException e)
         {
-            return new FilterResult(e.Message, Breaks: true);
+            return new FilterResult(e.Message, ShouldCloseLink: true);
         }
     }
 
-    private FilterResult Look(in AkkaMessage message)
+    private FilterResult Inspect(in AkkaMessage message)
     {
         switch (message.Serializer)
         {
             case MonitorSerializer.SerializerIdentifier:
-                return LookAtOurs(message);
-            case AkkaSystemMessages.ClusterSerializer when peer.Role == PeerRoles.Agent && AkkaSystemMessages.IsAskingToJoin(message):
-                return new FilterResult(null, Sender: SenderOf(message), AsksToJoin: true);
+                return InspectMonitorMessage(message);
+            case AkkaSystemMessages.ClusterSerializer when peer.Role == PeerRoles.Agent && AkkaSystemMessages.IsInitJoin(message):
+                return new FilterResult(null, Sender: GetSender(message), IsJoinRequest: true);
             case AkkaSystemMessages.ClusterSerializer when peer.Role == PeerRoles.Agent
-                && (AkkaSystemMessages.IsMemberTalk(message, remote) || AkkaSystemMessages.IsJoining(message, remote)):
-            case AkkaSystemMessages.MiscSerializer when AkkaSystemMessages.IsWatchersHeartbeat(message):
+                && (AkkaSystemMessages.IsMembershipMessage(message, remote) || AkkaSystemMessages.IsAgentJoin(message, remote)):
+            case AkkaSystemMessages.MiscSerializer when AkkaSystemMessages.IsRemoteWatcherHeartbeat(message):
             case AkkaSystemMessages.SystemSerializer when AkkaSystemMessages.IsWatch(message, remote):
                 return default;
             case AkkaSystemMessages.SystemSerializer:
-                // Akka numbers these and holds all that follow until each has come: to leave one out would block the rest for good.
-                return new FilterResult($"an order to an actor, which {PeerRoles.Called(peer.Role)} may not give", Breaks: true);
+                // System messages are sequenced, so dropping one would block all later ones permanently. Close the link instead.
+                return new FilterResult($"an order to an actor, which {PeerRoles.FormatWithArticle(peer.Role)} may not give", ShouldCloseLink: true);
             default:
-                // Asked all the same, as it notes what it refuses.
-                var no = judge(peer, PathOf(message.To), new AkkaInternalMessage(message.Serializer));
+                // Invoke the policy anyway so that it records the denial.
+                var denial = authorize(peer, ParsePath(message.LocalPath), new AkkaInternalMessage(message.Serializer));
                 return new FilterResult(
-                    no?.Why ?? $"{PeerRoles.Called(peer.Role)} may not send {nameof(AkkaInternalMessage)} there", no?.Answer, SenderOf(message));
+                    denial?.Reason ?? $"{PeerRoles.FormatWithArticle(peer.Role)} may not send {nameof(AkkaInternalMessage)} there", denial?.Response, GetSender(message));
         }
     }
 
-    private FilterResult LookAtOurs(in AkkaMessage message)
+    private FilterResult InspectMonitorMessage(in AkkaMessage message)
     {
         object content;
         try
@@ -111,18 +110,18 @@ public sealed class InboundMessageFilter(
             return new FilterResult("a message that can't be read here: does the peer run a newer release?");
         }
 
-        return judge(peer, PathOf(message.To), content) is { } no ? new FilterResult(no.Why, no.Answer, SenderOf(message)) : default;
+        return authorize(peer, ParsePath(message.LocalPath), content) is { } denial ? new FilterResult(denial.Reason, denial.Response, GetSender(message)) : default;
     }
 
-    private static string? SenderOf(in AkkaMessage message) => message.Sender.IsEmpty ? null : Encoding.UTF8.GetString(message.Sender);
+    private static string? GetSender(in AkkaMessage message) => message.Sender.IsEmpty ? null : Encoding.UTF8.GetString(message.Sender);
 
-    /// <summary>Parses a path. An agent sends almost everything to one actor, so the last one is cached.</summary>
-    private ActorPath? PathOf(ReadOnlySpan<byte> to)
+    /// <summary>Parses an actor path. The last result is cached because an agent sends most messages to the same actor.</summary>
+    private ActorPath? ParsePath(ReadOnlySpan<byte> path)
     {
-        if (!to.SequenceEqual(_lastTo))
+        if (!path.SequenceEqual(_lastPathBytes))
         {
-            _lastTo = to.ToArray();
-            _lastPath = to.IsEmpty ? null : new RootActorPath(own) / Encoding.UTF8.GetString(to[1..]).Split('/');
+            _lastPathBytes = path.ToArray();
+            _lastPath = path.IsEmpty ? null : new RootActorPath(local) / Encoding.UTF8.GetString(path[1..]).Split('/');
         }
 
         return _lastPath;

@@ -2,83 +2,89 @@ using System.Buffers.Binary;
 
 namespace ClusterMonitor.Hosting.Links;
 
-/// <param name="Left">The peer sent a goodbye; else the link was lost.</param>
-public readonly record struct LinkEnd(string Why, bool Left)
+/// <summary>Describes why a link ended.</summary>
+/// <param name="HasLeft">True if the peer announced that it is leaving; otherwise, false.</param>
+public readonly record struct LinkEnd(string Reason, bool HasLeft)
 {
-    /// <summary>The peer said that it comes back with another actor system.</summary>
-    public bool StartsAnew { get; init; }
+    /// <summary>Gets a value indicating whether the peer announced that it will reconnect with a new actor system.</summary>
+    public bool IsRestarting { get; init; }
 
-    /// <summary>The peer closed the link because it no longer accepts it, for example after a revocation.</summary>
-    public bool IsRefused { get; init; }
+    /// <summary>
+    /// Gets a value indicating whether the peer closed the link because it rejects this side, for example after a certificate revocation.
+    /// </summary>
+    public bool IsRejected { get; init; }
 }
 
 internal interface ILinkOwner
 {
-    /// <summary>Milliseconds on the clock that never steps.</summary>
+    /// <summary>Gets the monotonic time in milliseconds.</summary>
     long NowMs { get; }
 
-    /// <summary>Microseconds on the same clock.</summary>
+    /// <summary>Gets the monotonic time in microseconds.</summary>
     long NowUs { get; }
 
-    /// <summary>The peer opens a channel. Null: it leads to <paramref name="link"/>'s new end; else why it is refused.</summary>
-    string? Opened(Link link, int channel, string to, string from);
+    /// <summary>
+    /// Called when the peer opens a channel on <paramref name="link"/>. Returns null if the channel was accepted; otherwise, the rejection
+    /// reason.
+    /// </summary>
+    string? OnChannelOpened(Link link, int channel, string to, string from);
 
-    void Ended(Link link, LinkEnd end);
+    void OnLinkEnded(Link link, LinkEnd end);
 }
 
-/// <summary>One end of a channel: an association of this system, or the way on to another link.</summary>
+/// <summary>The local endpoint of a channel, which is either an Akka association or a relay to another link.</summary>
 internal interface IChannelEnd
 {
     /// <summary>
-    /// A frame of that channel: <see cref="FrameKind.Accept"/>, <see cref="FrameKind.Refuse"/>, <see cref="FrameKind.Data"/> or
-    /// <see cref="FrameKind.Close"/>.
+    /// Handles an <see cref="FrameKind.Accept"/>, <see cref="FrameKind.Reject"/>, <see cref="FrameKind.Data"/> or
+    /// <see cref="FrameKind.Close"/> frame for this channel.
     /// </summary>
-    void Take(FrameKind kind, ReadOnlyMemory<byte> content);
+    void HandleFrame(FrameKind kind, ReadOnlyMemory<byte> content);
 }
 
 /// <summary>
-/// One TLS stream between two machines, with channels in it. The dialling side gives its channels odd numbers, the other even ones, so both
-/// may open some at once.
+/// A TLS connection between two hosts that multiplexes channels. The dialing side uses odd channel IDs and the accepting side uses even
+/// IDs, so both can open channels concurrently.
 /// </summary>
 internal sealed class Link
 {
     /// <summary>
-    /// Channels that a peer may have open: one for every other agent, twice over, in clusters far larger than one seed can lead.
+    /// The maximum number of open channels per link. This allows two channels per agent in clusters far larger than a single seed supports.
     /// </summary>
-    public const int MostChannels = 16_384;
+    public const int MaxChannels = 16_384;
 
-    /// <summary>An answer that took longer was not ours.</summary>
-    private const long LongestRoundTripUs = 60_000_000;
+    /// <summary>Echoed timestamps older than this are not valid round-trip measurements.</summary>
+    private const long MaxRoundTripUs = 60_000_000;
 
-    /// <summary>Between two heartbeats that measure the round trip.</summary>
-    private const int MeasureEveryMs = 10_000;
+    /// <summary>The interval between heartbeats that measure the round-trip time.</summary>
+    private const int RoundTripIntervalMs = 10_000;
 
-    /// <summary>Bytes that may wait for a peer that reads too slowly; then senders have to wait.</summary>
-    private const int MostWaiting = 8 << 20;
+    /// <summary>The maximum number of bytes queued for a slow peer before backpressure is applied.</summary>
+    private const int MaxPendingBytes = 8 << 20;
 
     private readonly ILinkOwner _owner;
     private readonly LinkStream _stream;
     private readonly FrameWriter _writer;
     private readonly Dictionary<int, IChannelEnd> _channels = [];
-    private readonly RateLimit? _limit;
-    private int _last;
-    private long _heardMs;
-    private long _saidMs;
+    private readonly FrameRateLimiter? _rateLimiter;
+    private int _lastChannelId;
+    private long _lastReceivedMs;
+    private long _lastSentMs;
     private long _roundTripUs;
-    private long? _measuredMs;
-    private volatile bool _asks;
+    private long? _lastMeasuredMs;
+    private volatile bool _isEchoRequested;
     private bool _ended;
 
-    /// <summary>Makes a link whose hellos have been exchanged.</summary>
-    public Link(ILinkOwner owner, LinkStream stream, PeerIdentity peer, Address address, bool dialled)
+    /// <summary>Creates a link after the hello frames have been exchanged.</summary>
+    public Link(ILinkOwner owner, LinkStream stream, PeerIdentity peer, Address address, bool isOutbound)
     {
         _owner = owner;
         _stream = stream;
-        IsDialled = dialled;
-        _last = dialled ? -1 : 0;
-        MadeMs = _heardMs = owner.NowMs;
-        _limit = peer.Role == PeerRoles.Seed ? null : new RateLimit(owner.NowMs);
-        _writer = new FrameWriter(stream.Stream, why => _ = BreakAsync(why));
+        IsOutbound = isOutbound;
+        _lastChannelId = isOutbound ? -1 : 0;
+        CreatedMs = _lastReceivedMs = owner.NowMs;
+        _rateLimiter = peer.Role == PeerRoles.Seed ? null : new FrameRateLimiter(owner.NowMs);
+        _writer = new FrameWriter(stream.Stream, reason => _ = HandleWriteFailureAsync(reason));
         Peer = peer;
         Address = address;
     }
@@ -87,105 +93,103 @@ internal sealed class Link
 
     public Address Address { get; }
 
-    public bool IsDialled { get; }
+    public bool IsOutbound { get; }
 
-    /// <summary>Milliseconds on the owner's clock.</summary>
-    public long MadeMs { get; }
+    /// <summary>Gets the creation time, in milliseconds on the owner's clock.</summary>
+    public long CreatedMs { get; }
 
-    /// <summary>Time of the last frame; milliseconds on the owner's clock.</summary>
-    public long HeardMs => Volatile.Read(ref _heardMs);
+    /// <summary>Gets the time at which the last frame was received, in milliseconds on the owner's clock.</summary>
+    public long LastReceivedMs => Volatile.Read(ref _lastReceivedMs);
 
-    /// <summary>When data or a heartbeat was sent last; milliseconds on the owner's clock.</summary>
-    public long SaidMs => Volatile.Read(ref _saidMs);
+    /// <summary>Gets the time at which data or a heartbeat was last sent, in milliseconds on the owner's clock.</summary>
+    public long LastSentMs => Volatile.Read(ref _lastSentMs);
 
-    /// <summary>
-    /// Microseconds from here to the peer and back, as last measured; 0: not known, as on links that the peer has dialled.
-    /// </summary>
+    /// <summary>Gets the last measured round-trip time in microseconds, or 0 if it is unknown. Inbound links are not measured.</summary>
     public long RoundTripUs => Volatile.Read(ref _roundTripUs);
 
-    /// <summary>How often it was left unread for a moment, as it sent more than its share.</summary>
-    public long Pauses => _limit?.Pauses ?? 0;
+    /// <summary>Gets the number of times reading was paused because the peer exceeded the rate limit.</summary>
+    public long ThrottleCount => _rateLimiter?.ThrottleCount ?? 0;
 
-    public LinkTraffic Traffic => new(1, FramesIn, _writer.Frames, BytesIn, _writer.Bytes);
+    public LinkTraffic Traffic => new(1, FramesIn, _writer.FramesSent, BytesIn, _writer.BytesSent);
 
     private long FramesIn { get; set; }
 
     private long BytesIn { get; set; }
 
-    /// <param name="reader">May hold the first ones already.</param>
+    /// <param name="reader">The frame reader, which may already contain buffered frames.</param>
     public async Task RunAsync(FrameReader reader)
     {
-        var end = new LinkEnd("link closed by peer: process ended?", Left: false);
+        var end = new LinkEnd("link closed by peer: process ended?", HasLeft: false);
         try
         {
             do
             {
                 var frames = 0;
-                while (reader.TryTake(out var frame))
+                while (reader.TryReadFrame(out var frame))
                 {
                     frames++;
                     BytesIn += LinkFrame.HeaderSize + frame.Body.Length;
                     if (frame.Kind == FrameKind.Goodbye)
                     {
-                        end = GoodbyeOf(frame);
+                        end = ParseGoodbye(frame);
                         return;
                     }
 
-                    Take(frame);
+                    DispatchFrame(frame);
                 }
 
                 FramesIn += frames;
-                if (_limit?.Take(frames, _owner.NowMs) is { Ticks: > 0 } pause)
+                if (_rateLimiter?.Consume(frames, _owner.NowMs) is { Ticks: > 0 } delay)
                 {
-                    // Frames that it sends meanwhile wait in its own machine.
-                    using var timer = new PeriodicTimer(pause);
+                    // While reading is paused, TCP flow control applies backpressure to the peer.
+                    using var timer = new PeriodicTimer(delay);
                     await timer.WaitForNextTickAsync().ConfigureAwait(false);
                 }
 
-                Volatile.Write(ref _heardMs, _owner.NowMs);
+                Volatile.Write(ref _lastReceivedMs, _owner.NowMs);
             }
             while (await reader.FillAsync().ConfigureAwait(false));
         }
         catch (InvalidDataException e)
         {
-            end = new LinkEnd("link broken: it sent " + e.Message, Left: false);
-            await _stream.GoodbyeAsync(GoodbyeCode.ProtocolError, e.Message).ConfigureAwait(false);
+            end = new LinkEnd("link broken: it sent " + e.Message, HasLeft: false);
+            await _stream.SendGoodbyeAndCloseAsync(GoodbyeCode.ProtocolError, e.Message).ConfigureAwait(false);
         }
         catch (Exception e)
         {
-            // Any exception means that the link is broken; its owner gets the reason.
-            end = new LinkEnd("link broken: " + e.GetBaseException().Message, Left: false);
+            // Any exception breaks the link, and the reason is reported to the owner.
+            end = new LinkEnd("link broken: " + e.GetBaseException().Message, HasLeft: false);
         }
         finally
         {
             reader.Dispose();
-            End(end);
+            Terminate(end);
         }
     }
 
-    /// <param name="to">Host and port of its destination.</param>
-    /// <param name="from">Host and port of its origin.</param>
-    /// <returns>Its number; 0: the link has ended.</returns>
-    public int Open(IChannelEnd end, string to, string from)
+    /// <param name="to">The destination host and port.</param>
+    /// <param name="from">The source host and port.</param>
+    /// <returns>The channel ID, or 0 if the link has ended or the channel limit has been reached.</returns>
+    public int OpenChannel(IChannelEnd end, string to, string from)
     {
-        int number;
+        int channelId;
         lock (_channels)
         {
-            if (_ended || _channels.Count >= MostChannels)
+            if (_ended || _channels.Count >= MaxChannels)
             {
                 return 0;
             }
 
-            number = _last += 2;
-            _channels[number] = end;
+            channelId = _lastChannelId += 2;
+            _channels[channelId] = end;
         }
 
-        _writer.Send(LinkFrame.OfTexts(FrameKind.Open, BitConverter.GetBytes(number), to, from));
-        return number;
+        _writer.Send(LinkFrame.CreateWithStrings(FrameKind.Open, BitConverter.GetBytes(channelId), to, from));
+        return channelId;
     }
 
-    /// <summary>Puts an end to a channel that the peer has opened.</summary>
-    public void Accept(int channel, IChannelEnd end)
+    /// <summary>Registers the local endpoint of a channel that the peer opened.</summary>
+    public void AcceptChannel(int channel, IChannelEnd end)
     {
         lock (_channels)
         {
@@ -193,45 +197,45 @@ internal sealed class Link
         }
     }
 
-    /// <returns>False: it was not taken, as the peer reads too slowly.</returns>
+    /// <returns>False if the frame was not queued because the peer is reading too slowly.</returns>
     public bool Send(FrameKind kind, int channel, ReadOnlySpan<byte> content)
     {
-        if (kind == FrameKind.Data && _writer.Waiting > MostWaiting)
+        if (kind == FrameKind.Data && _writer.PendingBytes > MaxPendingBytes)
         {
             return false;
         }
 
-        Volatile.Write(ref _saidMs, _owner.NowMs);
+        Volatile.Write(ref _lastSentMs, _owner.NowMs);
         _writer.Send(kind, channel, content);
         return true;
     }
 
-    /// <summary>The next heartbeat asks the peer for an answer.</summary>
-    public void Ask() => _asks = true;
+    /// <summary>Requests an echo from the peer with the next heartbeat.</summary>
+    public void RequestEcho() => _isEchoRequested = true;
 
-    public void Beat()
+    public void SendHeartbeat()
     {
         var now = _owner.NowMs;
-        Volatile.Write(ref _saidMs, now);
-        if (_measuredMs is null || now - _measuredMs >= MeasureEveryMs)
+        Volatile.Write(ref _lastSentMs, now);
+        if (_lastMeasuredMs is null || now - _lastMeasuredMs >= RoundTripIntervalMs)
         {
-            _measuredMs = now;
-            Beat(_owner.NowUs);
+            _lastMeasuredMs = now;
+            SendHeartbeat(_owner.NowUs);
         }
-        else if (_asks)
+        else if (_isEchoRequested)
         {
-            Beat(_owner.NowUs - LongestRoundTripUs); // measures nothing, as each new round trip is a message to the seed
+            SendHeartbeat(_owner.NowUs - MaxRoundTripUs); // Backdated to skip the RTT update, which would be reported to the seed.
         }
         else
         {
             _writer.Send([1, 0, 0, 0, (byte)FrameKind.Heartbeat]);
         }
 
-        _asks = false;
+        _isEchoRequested = false;
     }
 
-    /// <param name="kind"><see cref="FrameKind.Close"/> or <see cref="FrameKind.Refuse"/>.</param>
-    public void Close(int channel, FrameKind kind = FrameKind.Close, ReadOnlySpan<byte> why = default)
+    /// <param name="kind">Either <see cref="FrameKind.Close"/> or <see cref="FrameKind.Reject"/>.</param>
+    public void CloseChannel(int channel, FrameKind kind = FrameKind.Close, ReadOnlySpan<byte> reason = default)
     {
         lock (_channels)
         {
@@ -241,117 +245,120 @@ internal sealed class Link
             }
         }
 
-        _writer.Send(kind, channel, why);
+        _writer.Send(kind, channel, reason);
     }
 
-    /// <summary>Sends waiting frames and the reason, and closes.</summary>
-    public async Task CloseAsync(GoodbyeCode code, string why)
+    /// <summary>Flushes pending frames, sends a goodbye frame with the reason, and closes the link.</summary>
+    public async Task CloseAsync(GoodbyeCode code, string reason)
     {
         await _writer.CloseAsync().ConfigureAwait(false);
-        await _stream.GoodbyeAsync(code, why).ConfigureAwait(false);
-        End(new LinkEnd(why, Left: false));
-        if (code == GoodbyeCode.Leaves && IsDialled)
+        await _stream.SendGoodbyeAndCloseAsync(code, reason).ConfigureAwait(false);
+        Terminate(new LinkEnd(reason, HasLeft: false));
+        if (code == GoodbyeCode.Leaving && IsOutbound)
         {
-            // A process that ends resets its connections, and a proxy or a lossy line then drops the goodbye.
+            // Wait for the peer to close. Process exit resets the connection, which can cause a proxy or a lossy network to drop the
+            // goodbye frame.
             await _stream.Drained.ConfigureAwait(false);
         }
     }
 
-    private static LinkEnd GoodbyeOf(LinkFrame frame)
+    private static LinkEnd ParseGoodbye(LinkFrame frame)
     {
         var code = (GoodbyeCode)(frame.Body.IsEmpty ? 0 : frame.Body.Span[0]);
-        return new LinkEnd(LinkFrame.Texts(frame.Body[1..], 1)[0], code == GoodbyeCode.Leaves)
+        return new LinkEnd(LinkFrame.ReadStrings(frame.Body[1..], 1)[0], code == GoodbyeCode.Leaving)
         {
-            StartsAnew = code == GoodbyeCode.StartsAnew,
-            IsRefused = code == GoodbyeCode.Refused,
+            IsRestarting = code == GoodbyeCode.Restarting,
+            IsRejected = code == GoodbyeCode.Rejected,
         };
     }
 
-    /// <summary>A write has failed. The peer's goodbye may have arrived before, so the reader gets a moment to find it.</summary>
-    private async Task BreakAsync(string why)
+    /// <summary>
+    /// Ends the link after a write failure. The delay gives the reader time to process a goodbye frame that may already have arrived.
+    /// </summary>
+    private async Task HandleWriteFailureAsync(string reason)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
         await timer.WaitForNextTickAsync().ConfigureAwait(false);
-        End(new LinkEnd("link broken: " + why, Left: false));
+        Terminate(new LinkEnd("link broken: " + reason, HasLeft: false));
     }
 
-    private void Take(LinkFrame frame)
+    private void DispatchFrame(LinkFrame frame)
     {
         switch (frame.Kind)
         {
             case FrameKind.Heartbeat:
-                TakeBeat(frame.Body.Span);
+                HandleHeartbeat(frame.Body.Span);
                 break;
             case FrameKind.Open:
-                Opened(frame.Channel, LinkFrame.Texts(frame.Content, 2));
+                HandleOpenFrame(frame.ChannelId, LinkFrame.ReadStrings(frame.Payload, 2));
                 break;
-            case FrameKind.Accept or FrameKind.Refuse or FrameKind.Data or FrameKind.Close:
+            case FrameKind.Accept or FrameKind.Reject or FrameKind.Data or FrameKind.Close:
                 IChannelEnd? end;
                 lock (_channels)
                 {
-                    _channels.TryGetValue(frame.Channel, out end);
-                    if (frame.Kind is FrameKind.Refuse or FrameKind.Close)
+                    _channels.TryGetValue(frame.ChannelId, out end);
+                    if (frame.Kind is FrameKind.Reject or FrameKind.Close)
                     {
-                        _channels.Remove(frame.Channel);
+                        _channels.Remove(frame.ChannelId);
                     }
                 }
 
-                // One that is unknown was closed here while this frame was on its way.
-                end?.Take(frame.Kind, frame.Content);
+                // The channel may have been closed locally while this frame was in flight.
+                end?.HandleFrame(frame.Kind, frame.Payload);
                 break;
             default:
                 throw new InvalidDataException($"a frame of kind {(int)frame.Kind}, which has no place here");
         }
     }
 
-    private void Beat(long timeUs)
+    private void SendHeartbeat(long timeUs)
     {
         Span<byte> frame = [1 + sizeof(long), 0, 0, 0, (byte)FrameKind.Heartbeat, 0, 0, 0, 0, 0, 0, 0, 0];
         BinaryPrimitives.WriteInt64LittleEndian(frame[LinkFrame.HeaderSize..], timeUs);
         _writer.Send(frame);
     }
 
-    private void TakeBeat(ReadOnlySpan<byte> body)
+    private void HandleHeartbeat(ReadOnlySpan<byte> body)
     {
         if (!BinaryPrimitives.TryReadInt64LittleEndian(body, out var timeUs))
         {
             return;
         }
 
-        if (!IsDialled)
+        if (!IsOutbound)
         {
-            Beat(timeUs);
+            SendHeartbeat(timeUs);
         }
-        else if (_owner.NowUs - timeUs is > 0 and < LongestRoundTripUs and var us)
+        else if (_owner.NowUs - timeUs is > 0 and < MaxRoundTripUs and var roundTripUs)
         {
-            Volatile.Write(ref _roundTripUs, us);
+            Volatile.Write(ref _roundTripUs, roundTripUs);
         }
     }
 
-    private void Opened(int channel, string[] ends)
+    private void HandleOpenFrame(int channel, string[] addresses)
     {
-        // The peer's numbers are even if this side dialled.
-        var isPeers = channel > 0 && (channel & 1) == (IsDialled ? 0 : 1);
-        bool isFree;
+        // The peer uses even channel IDs on an outbound link.
+        var isPeerChannelId = channel > 0 && (channel & 1) == (IsOutbound ? 0 : 1);
+        bool isAvailable;
         lock (_channels)
         {
-            isFree = _channels.Count < MostChannels && !_channels.ContainsKey(channel);
+            isAvailable = _channels.Count < MaxChannels && !_channels.ContainsKey(channel);
         }
 
-        if (!isPeers || !isFree)
+        if (!isPeerChannelId || !isAvailable)
         {
             throw new InvalidDataException($"a channel number that is not free ({channel}, {_channels.Count} are open)");
         }
 
-        if (_owner.Opened(this, channel, ends[0], ends[1]) is { } refusal)
+        if (_owner.OnChannelOpened(this, channel, addresses[0], addresses[1]) is { } rejection)
         {
-            _writer.Send(LinkFrame.OfTexts(FrameKind.Refuse, BitConverter.GetBytes(channel), refusal));
+            _writer.Send(LinkFrame.CreateWithStrings(FrameKind.Reject, BitConverter.GetBytes(channel), rejection));
         }
     }
 
-    private void End(LinkEnd end)
+    private void Terminate(LinkEnd end)
     {
-        IChannelEnd[] open;
+        IChannelEnd[] openChannels;
         lock (_channels)
         {
             if (_ended)
@@ -360,23 +367,23 @@ internal sealed class Link
             }
 
             _ended = true;
-            open = [.. _channels.Values];
+            openChannels = [.. _channels.Values];
             _channels.Clear();
         }
 
         _stream.Close();
 
-        // The link first: who hears of the end of an association asks whether there still is one.
-        _owner.Ended(this, end);
-        foreach (var channel in open)
+        // Notify the owner first, because handlers for a closed association check whether the link still exists.
+        _owner.OnLinkEnded(this, end);
+        foreach (var channel in openChannels)
         {
-            channel.Take(FrameKind.Close, default);
+            channel.HandleFrame(FrameKind.Close, default);
         }
     }
 }
 
-/// <param name="BytesIn">Received bytes, without encryption.</param>
-/// <param name="BytesOut">Sent bytes, without encryption.</param>
+/// <param name="BytesIn">The number of bytes received, excluding TLS overhead.</param>
+/// <param name="BytesOut">The number of bytes sent, excluding TLS overhead.</param>
 public readonly record struct LinkTraffic(int Links, long FramesIn, long FramesOut, long BytesIn, long BytesOut)
 {
     public static LinkTraffic operator +(LinkTraffic a, LinkTraffic b) =>
@@ -384,33 +391,32 @@ public readonly record struct LinkTraffic(int Links, long FramesIn, long FramesO
 }
 
 /// <summary>
-/// A token bucket: how much a peer that is no seed may send. An agent has a sample a second, and 50 blocks a second while it catches up;
-/// what is more waits unread, so that a peer that floods the seed harms only itself.
+/// A token bucket that limits the frame rate of non-seed peers. An agent sends one sample per second, or 50 blocks per second while
+/// catching up. Excess frames are left unread, so a peer that floods the seed slows down only its own link.
 /// </summary>
-internal sealed class RateLimit(long nowMs)
+internal sealed class FrameRateLimiter(long nowMs)
 {
-    /// <summary>Frames a second.</summary>
-    public const int Rate = 500;
+    public const int FramesPerSecond = 500;
 
-    /// <summary>Frames at once, after a second or two of silence.</summary>
-    public const int Burst = 1_000;
+    /// <summary>The bucket capacity, in frames.</summary>
+    public const int BurstSize = 1_000;
 
-    private double _tokens = Burst;
-    private long _lastMs = nowMs;
+    private double _tokens = BurstSize;
+    private long _lastRefillMs = nowMs;
 
-    public long Pauses { get; private set; }
+    public long ThrottleCount { get; private set; }
 
-    /// <returns>How long to wait before more is read.</returns>
-    public TimeSpan Take(int frames, long now)
+    /// <returns>The delay before more data may be read.</returns>
+    public TimeSpan Consume(int frames, long now)
     {
-        _tokens = Math.Min(Burst, _tokens + ((now - _lastMs) * Rate / 1000.0)) - frames;
-        _lastMs = now;
+        _tokens = Math.Min(BurstSize, _tokens + ((now - _lastRefillMs) * FramesPerSecond / 1000.0)) - frames;
+        _lastRefillMs = now;
         if (_tokens >= 0)
         {
             return TimeSpan.Zero;
         }
 
-        Pauses++;
-        return TimeSpan.FromMilliseconds(Math.Max(1, -_tokens * 1000 / Rate));
+        ThrottleCount++;
+        return TimeSpan.FromMilliseconds(Math.Max(1, -_tokens * 1000 / FramesPerSecond));
     }
 }

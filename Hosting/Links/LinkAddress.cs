@@ -1,18 +1,21 @@
 namespace ClusterMonitor.Hosting.Links;
 
-/// <summary>Host and port of an actor system's address, by which links are found: all systems have one name and one protocol.</summary>
-/// <param name="Host">In lower case; an IPv6 address with its brackets, as <see cref="Address"/> has it.</param>
+/// <summary>
+/// The host and port of an actor system, used to look up links. The system name and protocol are omitted because they are the same for all
+/// systems.
+/// </summary>
+/// <param name="Host">The lowercase host. IPv6 addresses include brackets, as in <see cref="Address"/>.</param>
 internal readonly record struct LinkAddress(string Host, int Port)
 {
-    /// <summary>Protocol of all addresses: there is no plaintext mode.</summary>
+    /// <summary>The protocol of all addresses. Plaintext connections are not supported.</summary>
     public const string Protocol = "akka.ssl.tcp";
 
-    public static LinkAddress Of(Address address) => new(address.Host ?? "", address.Port ?? 0);
+    public static LinkAddress From(Address address) => new(address.Host ?? "", address.Port ?? 0);
 
     public static LinkAddress Parse(string text) =>
-        HostPort.TryParse(text, null, out var value, out var problem)
-            ? Of(Address.Parse($"{Protocol}://{AkkaConfig.SystemName}@{value}"))
-            : throw new InvalidDataException($"an address that {problem}: {text}");
+        HostPort.TryParse(text, null, out var value, out var error)
+            ? From(Address.Parse($"{Protocol}://{AkkaConfig.SystemName}@{value}"))
+            : throw new InvalidDataException($"an address that {error}: {text}");
 
     public Address ToAddress(string protocol = Protocol) => new(protocol, AkkaConfig.SystemName, Host, Port);
 

@@ -3,115 +3,113 @@ using Google.Protobuf;
 
 namespace ClusterMonitor.Hosting.Links;
 
-/// <summary>An association of Akka.Remote, as a channel of a link.</summary>
-/// <param name="admit">Looks at what comes before Akka does; false: it is not handed on.</param>
+/// <summary>An Akka.Remote association carried over one channel of a link.</summary>
+/// <param name="filter">Inspects each inbound payload before Akka does. Returning false drops the payload.</param>
 internal sealed class LinkChannel(
-    Link link, Address local, Address remote, Func<ReadOnlyMemory<byte>, bool>? admit) : AssociationHandle(local, remote), IChannelEnd
+    Link link, Address local, Address remote, Func<ReadOnlyMemory<byte>, bool>? filter) : AssociationHandle(local, remote), IChannelEnd
 {
-    private readonly TaskCompletionSource<string?> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Lock _gate = new();
-    private List<IHandleEvent>? _early = [];
+    private readonly TaskCompletionSource<string?> _openResult = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _lock = new();
+    private List<IHandleEvent>? _bufferedEvents = [];
     private IHandleEventListener? _listener;
 
-    public int Number { get; set; }
+    public int Id { get; set; }
 
-    /// <summary>Called when the peer closes it, or its link ends; before Akka hears of that.</summary>
-    public Action Lost { get; init; } = () => { };
+    /// <summary>Gets the callback that is invoked when the peer closes the channel or the link ends, before Akka is notified.</summary>
+    public Action OnClosed { get; init; } = () => { };
 
-    /// <summary>Null: the peer has accepted it; else why it has not.</summary>
-    public Task<string?> Answer => _answer.Task;
+    /// <summary>Gets a task that completes with null if the peer accepts the channel, or with the rejection reason.</summary>
+    public Task<string?> OpenResult => _openResult.Task;
 
-    /// <summary>Delivers messages as soon as Akka has set their receiver.</summary>
+    /// <summary>Starts delivering messages once Akka has registered a listener.</summary>
     public LinkChannel Start()
     {
         ReadHandlerSource.Task.ContinueWith(
-            listener => Listen(listener.Result),
+            listener => SetListener(listener.Result),
             CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously,
             TaskScheduler.Default);
         return this;
     }
 
-    public void Take(FrameKind kind, ReadOnlyMemory<byte> content)
+    public void HandleFrame(FrameKind kind, ReadOnlyMemory<byte> content)
     {
         switch (kind)
         {
             case FrameKind.Accept:
-                _answer.TrySetResult(null);
+                _openResult.TrySetResult(null);
                 break;
-            case FrameKind.Refuse:
-                _answer.TrySetResult(LinkFrame.Texts(content, 1)[0]);
+            case FrameKind.Reject:
+                _openResult.TrySetResult(LinkFrame.ReadStrings(content, 1)[0]);
                 break;
-            case FrameKind.Data when admit?.Invoke(content) != false:
+            case FrameKind.Data when filter?.Invoke(content) != false:
                 Notify(new InboundPayload(ByteString.CopyFrom(content.Span)));
                 break;
             case FrameKind.Close:
-                Lost();
-                _answer.TrySetResult("the link ended");
+                OnClosed();
+                _openResult.TrySetResult("the link ended");
                 Notify(new Disassociated(DisassociateInfo.Unknown));
                 break;
         }
     }
 
-    /// <summary>Closes it on both sides.</summary>
-    public void End()
+    /// <summary>Closes the channel locally and notifies the peer.</summary>
+    public void Close()
     {
-        link.Close(Number);
-        Take(FrameKind.Close, default);
+        link.CloseChannel(Id);
+        HandleFrame(FrameKind.Close, default);
     }
 
-    public override bool Write(ByteString payload) => link.Send(FrameKind.Data, Number, payload.Span);
+    public override bool Write(ByteString payload) => link.Send(FrameKind.Data, Id, payload.Span);
 
     [Obsolete("Akka calls the overload with a reason, which calls this one.")]
-    public override void Disassociate() => link.Close(Number);
+    public override void Disassociate() => link.CloseChannel(Id);
 
-    private void Listen(IHandleEventListener listener)
+    private void SetListener(IHandleEventListener listener)
     {
-        lock (_gate)
+        lock (_lock)
         {
-            _early!.ForEach(listener.Notify);
-            _early = null;
+            _bufferedEvents!.ForEach(listener.Notify);
+            _bufferedEvents = null;
             _listener = listener;
         }
     }
 
-    private void Notify(IHandleEvent news)
+    private void Notify(IHandleEvent handleEvent)
     {
         if (Volatile.Read(ref _listener) is { } listener)
         {
-            listener.Notify(news);
+            listener.Notify(handleEvent);
             return;
         }
 
-        lock (_gate)
+        lock (_lock)
         {
-            if (_listener is { } now)
+            if (_listener is { } current)
             {
-                now.Notify(news);
+                current.Notify(handleEvent);
             }
             else
             {
-                _early!.Add(news);
+                _bufferedEvents!.Add(handleEvent);
             }
         }
     }
 }
 
-/// <summary>
-/// The way on from one agent's link to another's, which passes cluster gossip and heartbeats between them and nothing else.
-/// </summary>
-internal sealed class Relay(Link link, int number, Address from, Address to) : IChannelEnd
+/// <summary>Relays a channel from one agent's link to another. Only cluster membership traffic is forwarded.</summary>
+internal sealed class RelayChannel(Link link, int channelId, Address from, Address to) : IChannelEnd
 {
-    public void Take(FrameKind kind, ReadOnlyMemory<byte> content)
+    public void HandleFrame(FrameKind kind, ReadOnlyMemory<byte> content)
     {
-        if (kind is FrameKind.Close or FrameKind.Refuse)
+        if (kind is FrameKind.Close or FrameKind.Reject)
         {
-            link.Close(number, kind, content.Span);
+            link.CloseChannel(channelId, kind, content.Span);
         }
-        else if (kind != FrameKind.Data || InboundMessageFilter.MayRelay(content, from, to))
+        else if (kind != FrameKind.Data || InboundMessageFilter.CanRelay(content, from, to))
         {
-            // One that reads too slowly misses some: gossip and heartbeats come again.
-            link.Send(kind, number, content.Span);
+            // Frames for a slow peer may be dropped, which is safe because gossip and heartbeats are periodic.
+            link.Send(kind, channelId, content.Span);
         }
     }
 }

@@ -1,16 +1,16 @@
 namespace ClusterMonitor.Hosting.Links;
 
-/// <summary>An agent, the sender, asks whom to join.</summary>
+/// <summary>Sent on behalf of an agent that is requesting a cluster to join. The agent is the sender of the message.</summary>
 public sealed record JoinRequested
 {
-    /// <summary>The only one.</summary>
+    /// <summary>Gets the singleton instance.</summary>
     public static JoinRequested Instance { get; } = new();
 }
 
-/// <summary>On the event stream: a link to another machine was opened.</summary>
+/// <summary>Published on the event stream when a link to another host is established.</summary>
 public sealed record LinkEstablished(Address Address, PeerIdentity Peer);
 
-/// <summary>On the event stream: a link has ended, and no other one has taken its place.</summary>
-/// <param name="Address">Address of the peer's actor system.</param>
-/// <param name="End">The reason, and whether the peer sent a goodbye.</param>
+/// <summary>Published on the event stream when a link ends without being replaced.</summary>
+/// <param name="Address">The address of the peer's actor system.</param>
+/// <param name="End">The reason the link ended.</param>
 public sealed record LinkEnded(Address Address, PeerIdentity Peer, LinkEnd End);

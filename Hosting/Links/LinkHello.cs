@@ -1,28 +1,28 @@
 namespace ClusterMonitor.Hosting.Links;
 
-/// <summary>The first frame in either direction: who speaks.</summary>
-/// <param name="Own">Host and port that the sender's actor system has in its address.</param>
-/// <param name="Dialled">What the dialler dialled, for the other side's log; in the answer the dialler's own address.</param>
-internal sealed record LinkHello(string Own, string Dialled)
+/// <summary>The first frame in each direction, which identifies the sender.</summary>
+/// <param name="SenderAddress">The host and port of the sender's actor system.</param>
+/// <param name="TargetAddress">The address that was dialed, for logging. In the response, this is the dialer's address.</param>
+internal sealed record LinkHello(string SenderAddress, string TargetAddress)
 {
-    /// <summary>Larger than any hello: what a peer may send before one knows its address.</summary>
-    public const int LargestFrame = 4096;
+    /// <summary>The frame size limit in bytes that applies until the peer's hello has been received.</summary>
+    public const int MaxFrameSize = 4096;
 
-    private const byte Version = 1;
+    private const byte ProtocolVersion = 1;
 
-    public byte[] ToFrame() => LinkFrame.OfTexts(FrameKind.Hello, [Version], Own, Dialled);
+    public byte[] ToFrame() => LinkFrame.CreateWithStrings(FrameKind.Hello, [ProtocolVersion], SenderAddress, TargetAddress);
 
-    /// <summary>Reads the body of such a frame. Fields that a later version adds at the end are ignored.</summary>
+    /// <summary>Parses the body of a hello frame. Trailing fields added by later versions are ignored.</summary>
     public static LinkHello Read(ReadOnlyMemory<byte> body)
     {
-        if (body.IsEmpty || body.Span[0] != Version)
+        if (body.IsEmpty || body.Span[0] != ProtocolVersion)
         {
             throw new InvalidDataException(
-                $"it speaks version {(body.IsEmpty ? 0 : body.Span[0])} of the protocol, and this is version {Version}: install the same "
+                $"it speaks version {(body.IsEmpty ? 0 : body.Span[0])} of the protocol, and this is version {ProtocolVersion}: install the same "
                     + "release on both machines");
         }
 
-        var texts = LinkFrame.Texts(body[1..], 2);
-        return new LinkHello(texts[0], texts[1]);
+        var fields = LinkFrame.ReadStrings(body[1..], 2);
+        return new LinkHello(fields[0], fields[1]);
     }
 }

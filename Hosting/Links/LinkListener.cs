@@ -3,37 +3,37 @@ using System.Net.Security;
 namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>
-/// A seed's open port. A peer whose certificate is refused gets the reason, and nothing that it sends is read. One without a certificate
-/// may ask for one.
+/// Accepts connections on a seed's port. A peer with a rejected certificate receives the reason, and none of its data is processed. A peer
+/// without a certificate can only enroll.
 /// </summary>
 internal sealed class LinkListener : IDisposable
 {
-    private const int MostHandshakes = 256;
-    private const int MostHandshakesPerAddress = 128; // many agents behind one NAT share an address
+    private const int MaxHandshakes = 256;
+    private const int MaxHandshakesPerAddress = 128; // Agents behind NAT share an address.
 
     private readonly LinkSettings _settings;
     private readonly Func<DateTimeOffset> _now;
-    private readonly Action<string> _refused;
-    private readonly HandshakeLimiter _gate = new(MostHandshakes, MostHandshakesPerAddress);
-    private readonly EnrollmentProtocol _enrolment;
+    private readonly Action<string> _onRejected;
+    private readonly HandshakeLimiter _limiter = new(MaxHandshakes, MaxHandshakesPerAddress);
+    private readonly EnrollmentProtocol _enrollment;
     private readonly Socket _socket;
 
-    /// <summary>Takes the port; who connects waits until <see cref="AcceptAsync"/> runs.</summary>
-    /// <exception cref="UserError">It is not available; the message has the remedy.</exception>
-    public LinkListener(LinkSettings settings, Func<DateTimeOffset> now, Action<string> refused)
+    /// <summary>Binds the port. Incoming connections are queued until <see cref="AcceptAsync"/> is called.</summary>
+    /// <exception cref="UserError">The port is not available.</exception>
+    public LinkListener(LinkSettings settings, Func<DateTimeOffset> now, Action<string> onRejected)
     {
         _settings = settings;
         _now = now;
-        _refused = refused;
-        _enrolment = new EnrollmentProtocol(refused);
+        _onRejected = onRejected;
+        _enrollment = new EnrollmentProtocol(onRejected);
         _socket = PortBinder.Listen(new HostPort(settings.Host, settings.Port));
     }
 
     public int Port => ((IPEndPoint)_socket.LocalEndPoint!).Port;
 
-    /// <summary>Welcomes peers until it is disposed of.</summary>
-    /// <param name="welcome">Takes over a peer after its hello.</param>
-    public async Task AcceptAsync(Func<LinkTls> tls, LinkAuthorizer guard, Func<LinkStream, PeerIdentity, LinkHello, FrameReader, Task> welcome)
+    /// <summary>Accepts connections until the listener is disposed.</summary>
+    /// <param name="onAccepted">Takes ownership of a connection after the peer's hello has been received.</param>
+    public async Task AcceptAsync(Func<LinkTls> tls, LinkAuthorizer authorizer, Func<LinkStream, PeerIdentity, LinkHello, FrameReader, Task> onAccepted)
     {
         while (true)
         {
@@ -41,8 +41,8 @@ internal sealed class LinkListener : IDisposable
             {
                 var socket = await _socket.AcceptAsync().ConfigureAwait(false);
 
-                // When a seed starts, many waiting peers connect at once: their handshakes must not hold up accepting others.
-                _ = Task.Run(() => WelcomeAsync(socket, tls(), guard, welcome));
+                // Many peers reconnect at once when a seed starts, so handshakes must not block the accept loop.
+                _ = Task.Run(() => HandleConnectionAsync(socket, tls(), authorizer, onAccepted));
             }
             catch (Exception e) when (e is ObjectDisposedException
                 or SocketException { SocketErrorCode: SocketError.OperationAborted or SocketError.Interrupted })
@@ -51,66 +51,66 @@ internal sealed class LinkListener : IDisposable
             }
             catch (SocketException e)
             {
-                // Out of descriptors or memory, or a peer that left before it was accepted: others may still get through.
-                _refused($"a connection could not be accepted: {e.Message}");
-                using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-                await pause.WaitForNextTickAsync().ConfigureAwait(false);
+                // The error may be transient (descriptor or memory exhaustion, or an aborted connection), so keep accepting.
+                _onRejected($"a connection could not be accepted: {e.Message}");
+                using var delayTimer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+                await delayTimer.WaitForNextTickAsync().ConfigureAwait(false);
             }
         }
     }
 
     public void Dispose() => _socket.Dispose();
 
-    private async Task WelcomeAsync(
-        Socket socket, LinkTls tls, LinkAuthorizer guard, Func<LinkStream, PeerIdentity, LinkHello, FrameReader, Task> welcome)
+    private async Task HandleConnectionAsync(
+        Socket socket, LinkTls tls, LinkAuthorizer authorizer, Func<LinkStream, PeerIdentity, LinkHello, FrameReader, Task> onAccepted)
     {
-        var from = (socket.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
-        from = from.IsIPv4MappedToIPv6 ? from.MapToIPv4() : from;
-        if (!_gate.TryEnter(from))
+        var remoteAddress = (socket.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
+        remoteAddress = remoteAddress.IsIPv4MappedToIPv6 ? remoteAddress.MapToIPv4() : remoteAddress;
+        if (!_limiter.TryAcquire(remoteAddress))
         {
             socket.Dispose();
-            _refused($"connection from {from} refused: too many handshakes at once");
+            _onRejected($"connection from {remoteAddress} refused: too many handshakes at once");
             return;
         }
 
         LinkStream? stream = null;
         PeerIdentity? peer = null;
-        string? refusal;
-        (LinkHello Hello, FrameReader Reader)? said = null;
+        string? rejection;
+        (LinkHello Hello, FrameReader Reader)? handshake = null;
         try
         {
-            LinkSockets.Tune(socket);
-            using var late = new CancellationTokenSource(_settings.HandshakePatience);
-            if (await socket.ReceiveAsync(new byte[1], SocketFlags.Peek, late.Token).ConfigureAwait(false) == 0)
+            LinkSockets.Configure(socket);
+            using var timeoutSource = new CancellationTokenSource(_settings.HandshakeTimeout);
+            if (await socket.ReceiveAsync(new byte[1], SocketFlags.Peek, timeoutSource.Token).ConfigureAwait(false) == 0)
             {
-                socket.Dispose(); // a load balancer, or an agent that may move here, has checked that the port is open
+                socket.Dispose(); // Port probe from a load balancer or agent.
                 return;
             }
 
-            var secure = new SslStream(new NetworkStream(socket, ownsSocket: true));
-            (var shown, refusal) = await tls.AcceptAsync(secure, _now(), late.Token).ConfigureAwait(false);
-            stream = new LinkStream(socket, secure);
-            using (shown)
+            var sslStream = new SslStream(new NetworkStream(socket, ownsSocket: true));
+            (var peerCertificate, rejection) = await tls.AcceptAsync(sslStream, _now(), timeoutSource.Token).ConfigureAwait(false);
+            stream = new LinkStream(socket, sslStream);
+            using (peerCertificate)
             {
-                peer = shown is null ? null : PeerIdentity.OfCertificate(shown, from);
+                peer = peerCertificate is null ? null : PeerIdentity.FromCertificate(peerCertificate, remoteAddress);
             }
 
-            refusal ??= guard.Refuse(peer!);
-            if (refusal is null)
+            rejection ??= authorizer.AuthorizePeer(peer!);
+            if (rejection is null)
             {
-                said = await HelloAsync(secure, late.Token).ConfigureAwait(false);
+                handshake = await ReadHelloAsync(sslStream, timeoutSource.Token).ConfigureAwait(false);
             }
         }
         catch (Exception e)
         {
-            // Whatever a stranger's bytes do to the handshake, it ends here, is logged and counted.
-            var why = e is OperationCanceledException
-                ? $"no {(peer is null ? "TLS handshake" : "hello")} within {_settings.HandshakePatience.TotalSeconds:0.#} s"
+            // Untrusted input can cause any exception during the handshake, so catch and report all of them.
+            var reason = e is OperationCanceledException
+                ? $"no {(peer is null ? "TLS handshake" : "hello")} within {_settings.HandshakeTimeout.TotalSeconds:0.#} s"
                 : e.GetBaseException().Message;
-            _refused($"connection from {peer?.Name ?? ""}{(peer is null ? from : $" ({peer.Who})")} refused: {why}");
+            _onRejected($"connection from {peer?.Name ?? ""}{(peer is null ? remoteAddress : $" ({peer.Description})")} refused: {reason}");
             if (stream is not null && e is InvalidDataException)
             {
-                await stream.GoodbyeAsync(GoodbyeCode.Refused, why).ConfigureAwait(false);
+                await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, reason).ConfigureAwait(false);
             }
             else
             {
@@ -121,55 +121,57 @@ internal sealed class LinkListener : IDisposable
         }
         finally
         {
-            _gate.Leave(from);
+            _limiter.Release(remoteAddress);
         }
 
-        if (said is var (hello, reader))
+        if (handshake is var (hello, reader))
         {
             try
             {
-                await welcome(stream, peer!, hello, reader).ConfigureAwait(false);
+                await onAccepted(stream, peer!, hello, reader).ConfigureAwait(false);
             }
             catch (Exception e) when (e is IOException or InvalidDataException or ObjectDisposedException)
             {
-                // It calls itself by an address that is none, or is gone before it was greeted.
-                _refused($"connection from {peer!.Name} ({peer.Who}) refused: {e.Message}");
-                await stream.GoodbyeAsync(GoodbyeCode.Refused, e.Message).ConfigureAwait(false);
+                // The peer advertised an invalid address or disconnected before the hello response was sent.
+                _onRejected($"connection from {peer!.Name} ({peer.Description}) refused: {e.Message}");
+                await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, e.Message).ConfigureAwait(false);
             }
         }
         else if (peer is null)
         {
-            await _enrolment.ServeAsync(stream, guard.Desk, from).ConfigureAwait(false);
+            await _enrollment.ServeAsync(stream, authorizer.EnrollmentHandler, remoteAddress).ConfigureAwait(false);
         }
         else
         {
-            _refused($"connection from {peer.Name} ({peer.Who}) refused: {refusal}");
-            await stream.GoodbyeAsync(GoodbyeCode.Refused, refusal!).ConfigureAwait(false);
+            _onRejected($"connection from {peer.Name} ({peer.Description}) refused: {rejection}");
+            await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, rejection!).ConfigureAwait(false);
         }
     }
 
-    private async Task<(LinkHello Hello, FrameReader Reader)> HelloAsync(Stream stream, CancellationToken stop)
+    private async Task<(LinkHello Hello, FrameReader Reader)> ReadHelloAsync(Stream stream, CancellationToken cancellationToken)
     {
-        var reader = new FrameReader(stream, LinkHello.LargestFrame);
-        var frame = await reader.NextAsync(stop).ConfigureAwait(false);
+        var reader = new FrameReader(stream, LinkHello.MaxFrameSize);
+        var frame = await reader.ReadFrameAsync(cancellationToken).ConfigureAwait(false);
         var hello = frame.Kind switch
         {
             FrameKind.Hello => LinkHello.Read(frame.Body),
-            FrameKind.HelloOfOldRelease => throw new InvalidDataException(
+            FrameKind.LegacyHello => throw new InvalidDataException(
                 "this seed is of a newer release: install the new version on this machine; samples are kept until then"),
             _ => throw new InvalidDataException($"it starts with a frame of kind {(int)frame.Kind}"),
         };
-        reader.Largest = _settings.LargestFrame;
+        reader.MaxFrameSize = _settings.MaxFrameSize;
         return (hello, reader);
     }
 }
 
-/// <summary>Decides which peers may connect to a seed, and which messages they may send.</summary>
-/// <param name="Refuse">Null: the peer may connect. Called at each handshake, and for all links when <see cref="PeerLinks.Recheck"/>
-/// is called.</param>
-/// <param name="Judge">Null: this peer may send this message to that actor. Called for every message of peers that are no seeds.</param>
-/// <param name="Desk">Issues certificates to peers without one.</param>
+/// <summary>Determines which peers may connect to a seed and which messages they may send.</summary>
+/// <param name="AuthorizePeer">
+/// Returns null if the peer may connect; otherwise, the rejection reason. Invoked for each handshake, and for all links by
+/// <see cref="PeerLinks.ReauthorizeLinks"/>.
+/// </param>
+/// <param name="AuthorizeMessage">Returns null if the peer may send the message to the actor. Invoked for every message from a non-seed peer.</param>
+/// <param name="EnrollmentHandler">Issues certificates to peers that do not have one.</param>
 public sealed record LinkAuthorizer(
-    Func<PeerIdentity, string?> Refuse,
-    Func<PeerIdentity, ActorPath?, object, AccessDenied?> Judge,
-    IEnrollmentHandler Desk);
+    Func<PeerIdentity, string?> AuthorizePeer,
+    Func<PeerIdentity, ActorPath?, object, AccessDenied?> AuthorizeMessage,
+    IEnrollmentHandler EnrollmentHandler);

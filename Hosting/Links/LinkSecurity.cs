@@ -5,49 +5,52 @@ using ClusterMonitor.Hosting.Links.Managed;
 namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>
-/// This machine's keys, and TLS 1.3 towards seeds. Windows has TLS 1.3 only since Windows 11 and Server 2022, so there a library does both.
+/// Provides key generation and TLS 1.3 client connections. Windows supports TLS 1.3 only from Windows 11 and Server 2022, so a managed
+/// implementation is used on Windows.
 /// </summary>
 public abstract class LinkSecurity
 {
-    public static LinkSecurity OfThisSystem { get; } = OperatingSystem.IsWindows() ? new ManagedSecurity() : new SystemSecurity();
+    public static LinkSecurity Default { get; } = OperatingSystem.IsWindows() ? new ManagedSecurity() : new SystemSecurity();
 
-    /// <summary>Makes a key on the curve P-256.</summary>
-    public abstract LocalPrivateKey NewKey();
+    /// <summary>Generates a P-256 private key.</summary>
+    public abstract LocalPrivateKey CreateKey();
 
-    /// <summary>The certificate in a PKCS #12 file without password.</summary>
-    /// <exception cref="System.Security.Cryptography.CryptographicException">It is damaged.</exception>
-    public abstract X509Certificate2 CertificateIn(byte[] file);
+    /// <summary>Loads the certificate from an unencrypted PKCS #12 file.</summary>
+    /// <exception cref="System.Security.Cryptography.CryptographicException">The file is corrupt.</exception>
+    public abstract X509Certificate2 LoadCertificate(byte[] pkcs12);
 
-    /// <summary>Whether an authority issued a certificate; the dates are not checked.</summary>
-    public abstract bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 authority);
+    /// <summary>Determines whether a certificate was issued by the given CA. The validity period is not checked.</summary>
+    public abstract bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 caCertificate);
 
-    /// <param name="own">PKCS #12 file with the certificate to show and its key; null: none is shown.</param>
-    /// <param name="authorities">The issuers of the certificate.</param>
-    /// <exception cref="System.Security.Cryptography.CryptographicException">It is damaged, or has no key.</exception>
-    internal abstract TlsClient Client(byte[]? own, X509Certificate2Collection authorities);
+    /// <param name="pkcs12">The PKCS #12 data with the client certificate and key, or null to connect without a certificate.</param>
+    /// <param name="caCertificates">The issuers of the client certificate.</param>
+    /// <exception cref="System.Security.Cryptography.CryptographicException">
+    /// The data is corrupt or does not contain a private key.
+    /// </exception>
+    internal abstract TlsClient CreateClient(byte[]? pkcs12, X509Certificate2Collection caCertificates);
 }
 
-/// <summary>A private key that never leaves this machine.</summary>
+/// <summary>A private key that never leaves this host.</summary>
 public abstract class LocalPrivateKey : IDisposable
 {
-    /// <summary>A request for a certificate (PKCS #10, DER), signed by the key.</summary>
-    public abstract byte[] Request(string name);
+    /// <summary>Creates a DER-encoded PKCS #10 certificate signing request.</summary>
+    public abstract byte[] CreateSigningRequest(string name);
 
-    /// <summary>The key with its certificate, as a PKCS #12 file without password.</summary>
-    public abstract byte[] Store(X509Certificate2 certificate);
+    /// <summary>Exports the key and its certificate as an unencrypted PKCS #12 file.</summary>
+    public abstract byte[] ExportPkcs12(X509Certificate2 certificate);
 
     public abstract void Dispose();
 }
 
-/// <summary>The dialler's side of TLS 1.3.</summary>
+/// <summary>The client side of a TLS 1.3 connection.</summary>
 internal abstract class TlsClient
 {
-    /// <summary>The certificate for the side that listens. Only seeds do, and they run on Linux.</summary>
-    public virtual SslStreamCertificateContext Server => throw new PlatformNotSupportedException("seeds run on Linux");
+    /// <summary>Gets the server certificate context. Only seeds accept connections, and seeds run only on Linux.</summary>
+    public virtual SslStreamCertificateContext ServerContext => throw new PlatformNotSupportedException("seeds run on Linux");
 
-    /// <param name="policy">Rules for the chain of the peer's certificate; null: <paramref name="judge"/> gets none.</param>
-    /// <param name="judge">Called in the handshake; false ends it.</param>
+    /// <param name="policy">The chain policy for the peer's certificate, or null if <paramref name="validateCertificate"/> does not need a chain.</param>
+    /// <param name="validateCertificate">Invoked during the handshake. Returning false aborts the handshake.</param>
     /// <exception cref="System.Security.Authentication.AuthenticationException">The handshake failed.</exception>
     public abstract Task<Stream> ConnectAsync(
-        Stream socket, string host, X509ChainPolicy? policy, RemoteCertificateValidationCallback judge, CancellationToken stop);
+        Stream socket, string host, X509ChainPolicy? policy, RemoteCertificateValidationCallback validateCertificate, CancellationToken cancellationToken);
 }

@@ -1,37 +1,39 @@
 namespace ClusterMonitor.Hosting.Links;
 
-/// <summary>A socket with its TLS stream, and the way both end.</summary>
+/// <summary>Wraps a socket and its TLS stream and closes them gracefully.</summary>
 internal sealed class LinkStream(Socket socket, Stream stream)
 {
-    /// <summary>How long the peer has to read the last bytes and to close its side.</summary>
-    private static readonly TimeSpan s_linger = TimeSpan.FromSeconds(1);
+    /// <summary>The time the peer is given to read the remaining data and close its side.</summary>
+    private static readonly TimeSpan s_lingerTimeout = TimeSpan.FromSeconds(1);
 
     private int _closed;
 
     public Stream Stream => stream;
 
-    /// <summary>After <see cref="Close"/>: completes when the peer has closed its side too, or had its time.</summary>
+    /// <summary>
+    /// Gets a task that completes after <see cref="Close"/>, when the peer has closed its side or the linger timeout has elapsed.
+    /// </summary>
     public Task Drained { get; private set; } = Task.CompletedTask;
 
-    public ValueTask WriteAsync(ReadOnlyMemory<byte> frame, CancellationToken stop = default) => stream.WriteAsync(frame, stop);
+    public ValueTask WriteAsync(ReadOnlyMemory<byte> frame, CancellationToken cancellationToken = default) => stream.WriteAsync(frame, cancellationToken);
 
-    public async Task GoodbyeAsync(GoodbyeCode code, string why)
+    public async Task SendGoodbyeAndCloseAsync(GoodbyeCode code, string reason)
     {
         try
         {
-            await stream.WriteAsync(LinkFrame.OfTexts(FrameKind.Goodbye, [(byte)code], why)).ConfigureAwait(false);
+            await stream.WriteAsync(LinkFrame.CreateWithStrings(FrameKind.Goodbye, [(byte)code], reason)).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException or InvalidOperationException or NotSupportedException)
         {
-            // The peer is gone, or another write is still under way: no message can reach it.
+            // The goodbye frame is best effort. The peer has disconnected, or another write is still in progress.
         }
 
         Close();
     }
 
     /// <summary>
-    /// Ends the sending half and goes on reading (into nothing) for a moment: a socket closed with unread bytes sends a reset, which would
-    /// take the last frame from the peer.
+    /// Shuts down sending and briefly discards incoming data. Closing a socket with unread data sends a TCP reset, which could cause the
+    /// peer to lose the last frame.
     /// </summary>
     public void Close()
     {
@@ -46,7 +48,7 @@ internal sealed class LinkStream(Socket socket, Stream stream)
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // Already gone: closing was the aim.
+            // The socket is already closed.
         }
 
         Drained = DrainAsync();
@@ -54,17 +56,17 @@ internal sealed class LinkStream(Socket socket, Stream stream)
 
     private async Task DrainAsync()
     {
-        using var late = new CancellationTokenSource(s_linger);
+        using var timeoutSource = new CancellationTokenSource(s_lingerTimeout);
         try
         {
-            var rest = new byte[4096];
-            while (await socket.ReceiveAsync(rest, late.Token).ConfigureAwait(false) > 0)
+            var buffer = new byte[4096];
+            while (await socket.ReceiveAsync(buffer, timeoutSource.Token).ConfigureAwait(false) > 0)
             {
             }
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException)
         {
-            // The peer closed it, or its time is over.
+            // The peer closed the connection, or the linger timeout elapsed.
         }
 
         await stream.DisposeAsync().ConfigureAwait(false);

@@ -7,84 +7,86 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ClusterMonitor.Hosting.Links;
 
-/// <summary>
-/// This system's certificate, and whether a peer's is let in. TLS 1.3 on every link, both sides show a certificate of the cluster's own
-/// authority.
-/// </summary>
+/// <summary>Performs the mutual TLS 1.3 handshake for links. Both sides must present a certificate issued by the cluster CA.</summary>
 internal sealed class LinkTls
 {
-    private readonly X509Certificate2Collection _authorities;
-    private readonly TlsClient _own;
+    private readonly X509Certificate2Collection _caCertificates;
+    private readonly TlsClient _client;
 
-    private LinkTls(TlsClient own, X509Certificate2Collection authorities)
+    private LinkTls(TlsClient client, X509Certificate2Collection caCertificates)
     {
-        _authorities = authorities;
-        _own = own;
+        _caCertificates = caCertificates;
+        _client = client;
     }
 
-    /// <exception cref="UserError">One is missing or not what it should be.</exception>
+    /// <exception cref="UserError">A certificate file is missing or invalid.</exception>
     public static LinkTls Load(CertificateFiles files, LinkSecurity? security = null)
     {
-        var own = Read(files.Certificate, File.ReadAllBytes);
-        var authorities = Read(files.Authority, path =>
+        var pkcs12 = ReadFile(files.Certificate, File.ReadAllBytes);
+        var caCertificates = ReadFile(files.CaCertificate, path =>
         {
-            var found = new X509Certificate2Collection();
-            found.ImportFromPemFile(path);
-            return found.Count > 0 ? found : throw new CryptographicException("it holds no PEM certificate");
+            var certificates = new X509Certificate2Collection();
+            certificates.ImportFromPemFile(path);
+            return certificates.Count > 0 ? certificates : throw new CryptographicException("it holds no PEM certificate");
         });
         return new LinkTls(
-            Read(files.Certificate, _ => (security ?? LinkSecurity.OfThisSystem).Client(own, authorities)), authorities);
+            ReadFile(files.Certificate, _ => (security ?? LinkSecurity.Default).CreateClient(pkcs12, caCertificates)), caCertificates);
     }
 
-    /// <summary>The seed's side of a handshake. It completes for every peer, so that a refused one can get the reason.</summary>
-    /// <returns>The peer's certificate, if any, and the reason why it is refused; null: it is accepted.</returns>
-    public async Task<(X509Certificate2? Shown, string? Refusal)> AcceptAsync(SslStream tls, DateTimeOffset now, CancellationToken stop)
+    /// <summary>
+    /// Performs the server handshake. The handshake completes even for a rejected peer, so that the reason can be sent to the peer.
+    /// </summary>
+    /// <returns>The peer's certificate, if any, and the rejection reason, which is null if the peer is accepted.</returns>
+    public async Task<(X509Certificate2? Shown, string? Refusal)> AcceptAsync(SslStream tls, DateTimeOffset now, CancellationToken cancellationToken)
     {
         (X509Certificate2? Shown, string? Refusal) peer = (null, "no certificate was shown");
         var options = new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = _own.Server,
+            ServerCertificateContext = _client.ServerContext,
 
-            // Every link proves its key: sessions kept for resumption cost memory for each stranger, and more time than they save.
+            // Require a full handshake for every link. Cached sessions use memory for unauthenticated peers and cost more time than they
+            // save.
             AllowTlsResume = false,
             ClientCertificateRequired = true,
             EnabledSslProtocols = SslProtocols.Tls13,
             CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-            CertificateChainPolicy = Policy(now),
+            CertificateChainPolicy = CreateChainPolicy(now),
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             {
-                peer = Judge(certificate as X509Certificate2, chain, errors, now);
+                peer = ValidateCertificate(certificate as X509Certificate2, chain, errors, now);
                 return true;
             },
         };
-        await tls.AuthenticateAsServerAsync(options, stop).ConfigureAwait(false);
+        await tls.AuthenticateAsServerAsync(options, cancellationToken).ConfigureAwait(false);
         return peer;
     }
 
-    /// <summary>The dialler's side. Only seeds are spoken with.</summary>
-    /// <param name="host">What was dialled; certificates name roles, not hosts, so it is not compared.</param>
-    /// <exception cref="InvalidDataException">The peer is no seed of this cluster: why.</exception>
+    /// <summary>Performs the client handshake and verifies that the peer is a seed.</summary>
+    /// <param name="host">
+    /// The dialed host. It is not matched against the certificate, because certificates identify roles rather than hosts.
+    /// </param>
+    /// <exception cref="InvalidDataException">The peer is not a seed of this cluster.</exception>
     public async Task<(Stream Stream, X509Certificate2 Shown)> ConnectAsync(
-        Stream socket, string host, DateTimeOffset now, CancellationToken stop)
+        Stream socket, string host, DateTimeOffset now, CancellationToken cancellationToken)
     {
         (X509Certificate2? Shown, string? Refusal) peer = (null, "no certificate was shown");
         try
         {
-            var tls = await _own.ConnectAsync(
+            var tls = await _client.ConnectAsync(
                 socket,
                 host,
-                Policy(now),
+                CreateChainPolicy(now),
                 (_, certificate, chain, errors) =>
                 {
-                    peer = Judge(certificate as X509Certificate2, chain, errors, now);
-                    if (peer.Refusal is null && CertificateNames.Role(peer.Shown!) is var role && role != AkkaConfig.SeedRole)
+                    peer = ValidateCertificate(certificate as X509Certificate2, chain, errors, now);
+                    if (peer.Refusal is null && CertificateNames.GetRole(peer.Shown!) is var role && role != AkkaConfig.SeedRole)
                     {
                         peer.Refusal = $"its certificate is for the role '{role}', not '{AkkaConfig.SeedRole}'";
                     }
 
                     return peer.Refusal is null;
                 },
-                stop).ConfigureAwait(false);
+                cancellationToken).ConfigureAwait(false);
             return (tls, peer.Shown!);
         }
         catch (AuthenticationException) when (peer.Refusal is not null)
@@ -93,7 +95,7 @@ internal sealed class LinkTls
         }
     }
 
-    private static (X509Certificate2? Shown, string? Refusal) Judge(
+    private static (X509Certificate2? Shown, string? Refusal) ValidateCertificate(
         X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors, DateTimeOffset now)
     {
         if (certificate is null)
@@ -101,34 +103,34 @@ internal sealed class LinkTls
             return (null, "no certificate was shown");
         }
 
-        // The handshake disposes of the one it hands in.
-        var shown = X509CertificateLoader.LoadCertificate(certificate.RawData);
-        return (shown, (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None
+        // Copy the certificate, because the handshake disposes of the original.
+        var peerCertificate = X509CertificateLoader.LoadCertificate(certificate.RawData);
+        return (peerCertificate, (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None
             ? null
-            : ChainProblem(shown, chain, now));
+            : DescribeChainError(peerCertificate, chain, now));
     }
 
-    private static string ChainProblem(X509Certificate2 certificate, X509Chain? chain, DateTimeOffset now)
+    private static string DescribeChainError(X509Certificate2 certificate, X509Chain? chain, DateTimeOffset now)
     {
-        var from = certificate.NotBefore.ToUniversalTime();
-        var to = certificate.NotAfter.ToUniversalTime();
-        var when = now.UtcDateTime;
-        if (when < from || when > to)
+        var notBefore = certificate.NotBefore.ToUniversalTime();
+        var notAfter = certificate.NotAfter.ToUniversalTime();
+        var utcNow = now.UtcDateTime;
+        if (utcNow < notBefore || utcNow > notAfter)
         {
-            var state = when < from ? "not yet valid" : "expired";
-            return $"certificate {state}: valid from {from:yyyy-MM-dd HH:mm} to {to:yyyy-MM-dd HH:mm} UTC, and it is "
-                + $"{when:yyyy-MM-dd HH:mm} UTC here; is a clock wrong?";
+            var state = utcNow < notBefore ? "not yet valid" : "expired";
+            return $"certificate {state}: valid from {notBefore:yyyy-MM-dd HH:mm} to {notAfter:yyyy-MM-dd HH:mm} UTC, and it is "
+                + $"{utcNow:yyyy-MM-dd HH:mm} UTC here; is a clock wrong?";
         }
 
-        const X509ChainStatusFlags Foreign = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot
+        const X509ChainStatusFlags UntrustedFlags = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot
             | X509ChainStatusFlags.NotSignatureValid;
         var statuses = chain?.ChainStatus ?? [];
-        return statuses.Length == 0 || Array.Exists(statuses, s => (s.Status & Foreign) != 0)
+        return statuses.Length == 0 || Array.Exists(statuses, s => (s.Status & UntrustedFlags) != 0)
             ? "certificate not signed by this cluster's CA"
             : "certificate refused: " + string.Join(", ", statuses.Select(s => s.Status));
     }
 
-    private static T Read<T>(string path, Func<string, T> read)
+    private static T ReadFile<T>(string path, Func<string, T> read)
     {
         try
         {
@@ -140,8 +142,8 @@ internal sealed class LinkTls
         }
     }
 
-    /// <summary>The cluster's authority is the only root; a certificate's key usage does not matter.</summary>
-    private X509ChainPolicy Policy(DateTimeOffset now)
+    /// <summary>Creates a policy that trusts only the cluster CA and ignores key usage.</summary>
+    private X509ChainPolicy CreateChainPolicy(DateTimeOffset now)
     {
         var policy = new X509ChainPolicy
         {
@@ -152,26 +154,27 @@ internal sealed class LinkTls
             VerificationTimeIgnored = false,
             VerificationFlags = X509VerificationFlags.IgnoreWrongUsage,
         };
-        policy.CustomTrustStore.AddRange(_authorities);
+        policy.CustomTrustStore.AddRange(_caCertificates);
         return policy;
     }
 }
 
 internal static class LinkSockets
 {
-    private const int TcpUserTimeout = 18; // TCP_USER_TIMEOUT, tcp(7)
-    private const int TcpMaxRt = 5; // TCP_MAXRT of Windows, in seconds
-    private static readonly int s_patienceMs = 10_000;
+    private const int TcpUserTimeout = 18; // TCP_USER_TIMEOUT, see tcp(7)
+    private const int TcpMaxRt = 5; // Windows TCP_MAXRT, in seconds
+    private static readonly int s_userTimeoutMs = 10_000;
 
     /// <summary>
-    /// Sends at once, and notices a peer whose machine or line is gone after 10 s when there is something to send, after 35 s when not.
+    /// Disables Nagle's algorithm and configures dead peer detection, which takes 10 seconds with unacknowledged data and 35 seconds on an
+    /// idle connection.
     /// </summary>
-    public static void Tune(Socket socket)
+    public static void Configure(Socket socket)
     {
         socket.NoDelay = true;
         if (OperatingSystem.IsWindows())
         {
-            TuneOnWindows(socket);
+            ConfigureWindows(socket);
             return;
         }
 
@@ -181,24 +184,26 @@ internal static class LinkSockets
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
         if (OperatingSystem.IsLinux())
         {
-            // Instead of a quarter of an hour. A process that is merely paused keeps its link: its kernel goes on acknowledging.
-            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpUserTimeout, MemoryMarshal.AsBytes([s_patienceMs]));
+            // The default timeout is about 15 minutes. A paused process keeps its link because its kernel continues to acknowledge data.
+            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpUserTimeout, MemoryMarshal.AsBytes([s_userTimeoutMs]));
         }
     }
 
-    /// <summary>Server 2016 lacks the options for keep-alive. This control is on every version, and always asks ten times.</summary>
+    /// <summary>
+    /// Windows Server 2016 lacks the keep-alive socket options. This IOCTL is available on all versions and always sends 10 probes.
+    /// </summary>
     [SupportedOSPlatform("windows")]
-    private static void TuneOnWindows(Socket socket)
+    private static void ConfigureWindows(Socket socket)
     {
-        const int On = 1, AfterMs = 20_000, EveryMs = 1500;
-        socket.IOControl(IOControlCode.KeepAliveValues, [.. MemoryMarshal.AsBytes<int>([On, AfterMs, EveryMs])], null);
+        const int Enabled = 1, KeepAliveTimeMs = 20_000, KeepAliveIntervalMs = 1500;
+        socket.IOControl(IOControlCode.KeepAliveValues, [.. MemoryMarshal.AsBytes<int>([Enabled, KeepAliveTimeMs, KeepAliveIntervalMs])], null);
         try
         {
-            socket.SetSocketOption(SocketOptionLevel.Tcp, (SocketOptionName)TcpMaxRt, s_patienceMs / 1000);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, (SocketOptionName)TcpMaxRt, s_userTimeoutMs / 1000);
         }
         catch (SocketException e) when (e.SocketErrorCode is SocketError.ProtocolOption or SocketError.InvalidArgument)
         {
-            // Then a dead line is noticed later, when Windows gives up.
+            // The option is not supported, so the default Windows retransmission timeout applies.
         }
     }
 }

@@ -5,21 +5,21 @@ using Akka.Remote.Transport;
 namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>
-/// Akka.Remote over <see cref="PeerLinks"/>: each association is a channel inside the one link between two machines. Agents dial their seed
-/// and nobody else, and reach each other by way of it.
+/// An Akka.Remote transport over <see cref="PeerLinks"/>. Each association is a channel within the single link between two hosts. Agents
+/// connect only to their seed, which relays traffic between them.
 /// </summary>
 public sealed class LinkTransport : Transport
 {
-    /// <summary>Protocol of addresses, without Akka's own prefix.</summary>
+    /// <summary>The address scheme, without the <c>akka.</c> prefix.</summary>
     public const string Scheme = "ssl.tcp";
 
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new();
     private readonly ExtendedActorSystem _system;
-    private readonly ConcurrentDictionary<LinkAddress, LinkChannel> _toSeeds = new();
+    private readonly ConcurrentDictionary<LinkAddress, LinkChannel> _outboundSeedChannels = new();
     private PeerLinks? _links;
-    private LinkAddress _own;
+    private LinkAddress _localAddress;
 
-    /// <summary>Akka makes it, by its name in the configuration.</summary>
+    /// <summary>Initializes the transport. Akka instantiates this type by name from the configuration.</summary>
     public LinkTransport(ActorSystem system, Config config)
     {
         ArgumentNullException.ThrowIfNull(system);
@@ -27,23 +27,23 @@ public sealed class LinkTransport : Transport
         System = system;
         Config = config;
         SchemeIdentifier = Scheme;
-        MaximumPayloadBytes = LinkSettings.Read(config).LargestFrame - LinkFrame.HeaderSize - 4;
+        MaximumPayloadBytes = LinkSettings.Read(config).MaxFrameSize - LinkFrame.HeaderSize - 4;
     }
 
-    /// <summary>First used in <see cref="Listen"/>, where an unreadable certificate can be reported.</summary>
-    private PeerLinks Links => _links ??= PeerLinks.Of(_system);
+    /// <summary>Resolved lazily so that an unreadable certificate is reported from <see cref="Listen"/>.</summary>
+    private PeerLinks Links => _links ??= PeerLinks.Get(_system);
 
     /// <inheritdoc/>
     public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
         try
         {
-            _own = Links.Listen(Opened);
-            return Task.FromResult((_own.ToAddress(Scheme), _listener));
+            _localAddress = Links.Listen(OnChannelOpened);
+            return Task.FromResult((_localAddress.ToAddress(Scheme), _listener));
         }
         catch (Exception e)
         {
-            // Akka's start fails with a faulted task. After an exception from here or the constructor it waits forever.
+            // Return a faulted task to fail startup. Akka hangs if this method or the constructor throws synchronously.
             return Task.FromException<(Address, TaskCompletionSource<IAssociationEventListener>)>(e);
         }
     }
@@ -57,18 +57,18 @@ public sealed class LinkTransport : Transport
         ArgumentNullException.ThrowIfNull(remoteAddress);
         try
         {
-            var link = await Links.WayToAsync(remoteAddress).ConfigureAwait(false);
-            var channel = new LinkChannel(link, _own.ToAddress(Scheme), remoteAddress, Door(link, LinkAddress.Of(remoteAddress))).Start();
-            channel.Number = link.Open(channel, LinkAddress.Of(remoteAddress).ToString(), _own.ToString());
-            if (Links.Settings.Listens && link.Peer.Role == PeerRoles.Seed)
+            var link = await Links.GetRouteAsync(remoteAddress).ConfigureAwait(false);
+            var channel = new LinkChannel(link, _localAddress.ToAddress(Scheme), remoteAddress, CreateInboundFilter(link, LinkAddress.From(remoteAddress))).Start();
+            channel.Id = link.OpenChannel(channel, LinkAddress.From(remoteAddress).ToString(), _localAddress.ToString());
+            if (Links.Settings.IsListener && link.Peer.Role == PeerRoles.Seed)
             {
-                _toSeeds[LinkAddress.Of(remoteAddress)] = channel;
+                _outboundSeedChannels[LinkAddress.From(remoteAddress)] = channel;
             }
 
-            var refusal = channel.Number == 0
+            var rejection = channel.Id == 0
                 ? "the link ended"
-                : await channel.Answer.WaitAsync(Links.Settings.HandshakePatience).ConfigureAwait(false);
-            return refusal is null ? channel : throw new InvalidAssociationException($"{remoteAddress}: {refusal}");
+                : await channel.OpenResult.WaitAsync(Links.Settings.HandshakeTimeout).ConfigureAwait(false);
+            return rejection is null ? channel : throw new InvalidAssociationException($"{remoteAddress}: {rejection}");
         }
         catch (Exception e) when (e is LinkException or TimeoutException)
         {
@@ -79,102 +79,104 @@ public sealed class LinkTransport : Transport
     /// <inheritdoc/>
     public override async Task<bool> Shutdown()
     {
-        await Links.CloseAsync(_own).ConfigureAwait(false);
+        await Links.CloseAsync(_localAddress).ConfigureAwait(false);
         return true;
     }
 
-    /// <summary>A peer opens a channel to this system, or on a seed to another agent.</summary>
-    private string? Opened(Link link, int channel, LinkAddress to, LinkAddress from)
+    /// <summary>Handles a channel that a peer opens to this system or, on a seed, to another agent.</summary>
+    private string? OnChannelOpened(Link link, int channel, LinkAddress to, LinkAddress from)
     {
-        if (to == _own)
+        if (to == _localAddress)
         {
             if (!_listener.Task.IsCompletedSuccessfully)
             {
                 return "it has just started";
             }
 
-            var association = new LinkChannel(link, _own.ToAddress(Scheme), from.ToAddress(Scheme), Door(link, from))
+            var association = new LinkChannel(link, _localAddress.ToAddress(Scheme), from.ToAddress(Scheme), CreateInboundFilter(link, from))
             {
-                Number = channel,
-                Lost = () => EndOutbound(from),
+                Id = channel,
+                OnClosed = () => CloseOutboundChannel(from),
             }.Start();
-            link.Accept(channel, association);
+            link.AcceptChannel(channel, association);
             link.Send(FrameKind.Accept, channel, default);
             _listener.Task.Result.Notify(new InboundAssociation(association));
             return null;
         }
 
-        if (link.Peer.Role != PeerRoles.Agent || Links.Find(to) is not { Peer.Role: PeerRoles.Agent } other)
+        if (link.Peer.Role != PeerRoles.Agent || Links.Find(to) is not { Peer.Role: PeerRoles.Agent } targetLink)
         {
             return $"{to} has no link here";
         }
 
         var source = from.ToAddress();
         var target = to.ToAddress();
-        var back = new Relay(link, channel, target, source);
-        var number = other.Open(back, to.ToString(), from.ToString());
-        if (number == 0)
+        var returnRelay = new RelayChannel(link, channel, target, source);
+        var channelId = targetLink.OpenChannel(returnRelay, to.ToString(), from.ToString());
+        if (channelId == 0)
         {
             return "its link has just ended";
         }
 
-        link.Accept(channel, new Relay(other, number, source, target));
+        link.AcceptChannel(channel, new RelayChannel(targetLink, channelId, source, target));
         return null;
     }
 
     /// <summary>
-    /// Akka stops reading its outbound association when an inbound one comes, and never resumes. A seed that has given up the inbound one
-    /// writes to the other and would not be heard again, so both end together.
+    /// Closes the outbound association together with the inbound one. Akka permanently stops reading the outbound association once an
+    /// inbound one exists, so messages that the other seed sent over it would be lost.
     /// </summary>
-    private void EndOutbound(LinkAddress seed)
+    private void CloseOutboundChannel(LinkAddress seed)
     {
-        if (_toSeeds.TryRemove(seed, out var outbound))
+        if (_outboundSeedChannels.TryRemove(seed, out var outbound))
         {
-            outbound.End();
+            outbound.Close();
         }
     }
 
-    /// <summary>Filters the payloads of peers that are no seeds; null for seeds.</summary>
-    private Func<ReadOnlyMemory<byte>, bool>? Door(Link link, LinkAddress from)
+    /// <summary>Creates the payload filter for a non-seed peer. Returns null for seeds, which are trusted.</summary>
+    private Func<ReadOnlyMemory<byte>, bool>? CreateInboundFilter(Link link, LinkAddress from)
     {
         if (link.Peer.Role == PeerRoles.Seed)
         {
             return null;
         }
 
-        var door = new InboundMessageFilter(link.Peer, from.ToAddress(), _own.ToAddress(), _system.Serialization, Links.Judge);
+        var filter = new InboundMessageFilter(link.Peer, from.ToAddress(), _localAddress.ToAddress(), _system.Serialization, Links.AuthorizeMessage);
         return payload =>
         {
-            var verdict = door.Look(payload);
-            return verdict.Passes ? !verdict.AsksToJoin || !IsPlaced(verdict.Sender) : Refused(link, verdict);
+            var result = filter.Inspect(payload);
+            return result.IsAllowed ? !result.IsJoinRequest || !TryForwardJoinRequest(result.Sender) : HandleRejection(link, result);
         };
     }
 
-    /// <summary>Whether somebody else than this system's own cluster answers an agent that wants to join.</summary>
-    private bool IsPlaced(string? agent)
+    /// <summary>
+    /// Forwards an agent's join request to the registered join handler. Returns false if the local cluster should handle the request.
+    /// </summary>
+    private bool TryForwardJoinRequest(string? agentPath)
     {
-        if (agent is null || Links.Joins is not { } joins)
+        if (agentPath is null || Links.JoinHandler is not { } joinHandler)
         {
             return false;
         }
 
-        joins.Tell(JoinRequested.Instance, _system.Provider.ResolveActorRef(agent));
+        joinHandler.Tell(JoinRequested.Instance, _system.Provider.ResolveActorRef(agentPath));
         return true;
     }
 
-    /// <summary>Carries out the door's verdict on a refused payload.</summary>
-    /// <returns>False, always: it is not delivered.</returns>
-    private bool Refused(Link link, FilterResult verdict)
+    /// <summary>Logs a rejected payload and either replies to the sender or closes the link.</summary>
+    /// <returns>Always false, so that the payload is dropped.</returns>
+    private bool HandleRejection(Link link, FilterResult result)
     {
-        Links.Refusals.Add($"message from {link.Peer.Name} ({link.Peer.Who}) refused: {verdict.Why}");
-        if (verdict.Breaks)
+        Links.Rejections.Add($"message from {link.Peer.Name} ({link.Peer.Description}) refused: {result.Reason}");
+        if (result.ShouldCloseLink)
         {
-            throw new InvalidDataException(verdict.Why);
+            throw new InvalidDataException(result.Reason);
         }
 
-        if (verdict is { Answer: { } answer, Sender: { } sender })
+        if (result is { Response: { } response, Sender: { } sender })
         {
-            _system.Provider.ResolveActorRef(sender).Tell(answer);
+            _system.Provider.ResolveActorRef(sender).Tell(response);
         }
 
         return false;

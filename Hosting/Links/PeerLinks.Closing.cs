@@ -1,53 +1,55 @@
 namespace ClusterMonitor.Hosting.Links;
 
-// Whether peers live, and how the links end with their program.
+// Liveness probes and link shutdown.
 public sealed partial class PeerLinks
 {
-    /// <summary>An answer to each agent each second would take a tenth of a seed's processor time.</summary>
-    private const long AskAfterMs = 2_000;
+    /// <summary>Probes are throttled because replying to every agent each second would use about 10% of a seed's CPU time.</summary>
+    private const long ProbeAfterIdleMs = 2_000;
 
-    /// <summary>Asks a seed for a sign of life, if the last one is some seconds old.</summary>
-    /// <returns>Milliseconds since the last one; null: there is no link to it.</returns>
-    public long? Ask(Address seed)
+    /// <summary>Requests a heartbeat echo from a seed if nothing has been received recently.</summary>
+    /// <returns>The milliseconds since the last received frame, or null if there is no link to the seed.</returns>
+    public long? ProbeIfIdle(Address seed)
     {
-        var silent = SilentMs(seed);
-        if (silent >= AskAfterMs)
+        var idleMs = GetIdleMs(seed);
+        if (idleMs >= ProbeAfterIdleMs)
         {
-            Find(seed)?.Ask();
+            Find(seed)?.RequestEcho();
         }
 
-        return silent;
+        return idleMs;
     }
 
-    /// <summary>A seed that is about to end, while others go on: keeps only its links to these.</summary>
-    public Task SendAwayAsync()
+    /// <summary>
+    /// Stops listening and closes all links except those to other seeds. Called when this seed shuts down while other seeds keep running.
+    /// </summary>
+    public Task DisconnectNonSeedPeersAsync()
     {
         _listener?.Dispose();
         return Task.WhenAll(_links.Values
             .Where(link => link.Peer.Role != PeerRoles.Seed)
-            .Select(link => link.CloseAsync(GoodbyeCode.StartsAnew, "this seed ends, others go on")));
+            .Select(link => link.CloseAsync(GoodbyeCode.Restarting, "this seed ends, others go on")));
     }
 
-    /// <summary>The actor system of this address ends. If these links are its own, it says goodbye to all.</summary>
+    /// <summary>Unregisters an actor system. If that system owns the links, all links are closed gracefully.</summary>
     internal async Task CloseAsync(LinkAddress system)
     {
-        if (system != Own)
+        if (system != LocalAddress)
         {
             _systems.TryRemove(system, out _);
             return;
         }
 
-        lock (_gate)
+        lock (_lock)
         {
             _closed = true;
-            _nextBeat?.Cancel();
+            _nextHeartbeat?.Cancel();
         }
 
         _listener?.Dispose();
-        _reserved?.Dispose();
+        _reservedSocket?.Dispose();
         await Task.WhenAll(
-            _links.Values.Select(link => Leaves
-                ? link.CloseAsync(GoodbyeCode.Leaves, "it said goodbye")
-                : link.CloseAsync(GoodbyeCode.StartsAnew, "it restarts"))).ConfigureAwait(false);
+            _links.Values.Select(link => IsLeaving
+                ? link.CloseAsync(GoodbyeCode.Leaving, "it said goodbye")
+                : link.CloseAsync(GoodbyeCode.Restarting, "it restarts"))).ConfigureAwait(false);
     }
 }

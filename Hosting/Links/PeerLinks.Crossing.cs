@@ -2,56 +2,62 @@ using System.Collections.Concurrent;
 
 namespace ClusterMonitor.Hosting.Links;
 
-// Two seeds that dial each other at the same moment must open their channels on one link. Of two associations Akka reads only the inbound
-// one. If that one ends alone, with a link that was replaced, the peer goes on writing to the other one and is never heard.
+// Two seeds that dial each other simultaneously must agree on one link. Given two associations, Akka reads only the inbound one. If that
+// association closes with a replaced link, messages that the peer writes to the other one are lost.
 public sealed partial class PeerLinks
 {
-    /// <summary>A dial that takes longer may never get through: the peer's is accepted then.</summary>
-    private static readonly TimeSpan s_ownDialFirst = TimeSpan.FromSeconds(2);
+    /// <summary>
+    /// The maximum time to wait for the outbound dial. After that, the dial may never succeed, so the inbound connection is accepted.
+    /// </summary>
+    private static readonly TimeSpan s_outboundDialWait = TimeSpan.FromSeconds(2);
 
-    private readonly ConcurrentDictionary<LinkAddress, Task> _answering = new();
+    private readonly ConcurrentDictionary<LinkAddress, Task> _pendingAccepts = new();
 
-    /// <summary>Answers a hello, and makes the link that takes the place of the one before.</summary>
-    private async Task<(Link Made, Link? Before)> AnswerAsync(LinkStream stream, PeerIdentity peer, LinkAddress caller)
+    /// <summary>Responds to a hello and registers a new link in place of any existing one.</summary>
+    private async Task<(Link Made, Link? Before)> AcceptLinkAsync(LinkStream stream, PeerIdentity peer, LinkAddress remoteAddress)
     {
-        var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _answering[caller] = answered.Task;
+        var completion = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _pendingAccepts[remoteAddress] = completion.Task;
         try
         {
-            await stream.WriteAsync(new LinkHello(Own.ToString(), caller.ToString()).ToFrame()).ConfigureAwait(false);
-            var before = Find(caller);
-            return (_links[caller] = new Link(this, stream, peer, caller.ToAddress(), dialled: false), before);
+            await stream.WriteAsync(new LinkHello(LocalAddress.ToString(), remoteAddress.ToString()).ToFrame()).ConfigureAwait(false);
+            var previous = Find(remoteAddress);
+            return (_links[remoteAddress] = new Link(this, stream, peer, remoteAddress.ToAddress(), isOutbound: false), previous);
         }
         finally
         {
-            _answering.TryRemove(KeyValuePair.Create(caller, answered.Task));
-            answered.SetResult();
+            _pendingAccepts.TryRemove(KeyValuePair.Create(remoteAddress, completion.Task));
+            completion.SetResult();
         }
     }
 
-    /// <summary>The link that the other seed has dialled. Its refusal of our dial may arrive before that link is in the list.</summary>
-    private async Task<Link?> AcceptedAsync(HostPort seed)
+    /// <summary>
+    /// Returns the inbound link from a seed. The seed's rejection of the outbound dial can arrive before that link is registered.
+    /// </summary>
+    private async Task<Link?> FindAcceptedLinkAsync(HostPort seed)
     {
-        if (Dialled(seed) is not { } address)
+        if (FindDialedAddress(seed) is not { } address)
         {
             return null;
         }
 
-        await _answering.GetValueOrDefault(address, Task.CompletedTask).ConfigureAwait(false);
+        await _pendingAccepts.GetValueOrDefault(address, Task.CompletedTask).ConfigureAwait(false);
         return Find(address);
     }
 
-    /// <summary>Whether this seed has just dialled the one that calls. Only one of two waits for its own dial.</summary>
-    private async Task<bool> IsCrossedAsync(LinkAddress caller)
+    /// <summary>
+    /// Determines whether this seed has just dialed the connecting seed. Only the seed with the greater address waits for its own dial.
+    /// </summary>
+    private async Task<bool> IsSimultaneousDialAsync(LinkAddress remoteAddress)
     {
-        if (string.CompareOrdinal(Own.ToString(), caller.ToString()) > 0
-            && _dialled.TryGetValue(caller, out var seed)
-            && _dialling.TryGetValue(seed, out var dialling))
+        if (string.CompareOrdinal(LocalAddress.ToString(), remoteAddress.ToString()) > 0
+            && _dialTargets.TryGetValue(remoteAddress, out var seed)
+            && _pendingDials.TryGetValue(seed, out var pendingDial))
         {
-            // The caller of that dial gets its error.
-            await ((Task)dialling.Value).WaitAsync(s_ownDialFirst).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // Errors are observed by the caller that started the dial.
+            await ((Task)pendingDial.Value).WaitAsync(s_outboundDialWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        return Find(caller) is { IsDialled: true } link && NowMs - link.MadeMs < AliveMs;
+        return Find(remoteAddress) is { IsOutbound: true } link && NowMs - link.CreatedMs < LivenessTimeoutMs;
     }
 }

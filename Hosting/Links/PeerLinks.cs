@@ -4,43 +4,40 @@ using Akka.Actor.Setup;
 namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>
-/// The links of an actor system to other machines, one for each: what a program asks and decides about its peers.
-/// <see cref="LinkTransport"/> carries Akka's associations inside them. As the setup of another actor system in this process it
-/// shares the links with that one.
+/// Manages the links from an actor system to other hosts, with one link per peer. <see cref="LinkTransport"/> carries Akka associations
+/// over these links. Pass an instance as the setup of another actor system in the same process to share the links.
 /// </summary>
 public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
 {
     /// <summary>
-    /// Host of the addresses of systems that share these links. It comes before all others, as the first of a cluster's members leads it,
-    /// and no packet to it leaves a machine: agents of older releases dial it when their link has ended.
+    /// The host in the addresses of actor systems that share these links. It sorts before all other hosts, which makes the system its
+    /// cluster's leader. It is also not routable, which matters because older agents dial it after losing their link.
     /// </summary>
-    private const string SharingHost = "0.0.0.0";
+    private const string SharedSystemHost = "0.0.0.0";
 
-    /// <summary>Above the ports of registered services and those that Linux gives out.</summary>
-    private const int FirstSharingPort = 61_000;
+    /// <summary>Chosen to be above the registered ports and the Linux ephemeral port range.</summary>
+    private const int FirstSharedSystemPort = 61_000;
 
-    /// <summary>
-    /// How long the holder of an address must have been silent before another machine with the same certificate may take it over.
-    /// </summary>
-    private const int AliveMs = 2_000;
+    /// <summary>The time a link must be idle before another host with the same certificate can take over its address.</summary>
+    private const int LivenessTimeoutMs = 2_000;
 
-    /// <summary>How late a heartbeat may be: the sample of the next second often makes it needless.</summary>
-    private static readonly TimeSpan s_leeway = TimeSpan.FromMilliseconds(20);
+    /// <summary>Heartbeats are delayed by this amount because the next sample often makes them unnecessary.</summary>
+    private static readonly TimeSpan s_heartbeatSlack = TimeSpan.FromMilliseconds(20);
 
     private readonly ConcurrentDictionary<LinkAddress, Link> _links = new();
-    private readonly ConcurrentDictionary<LinkAddress, HostPort> _dialled = new();
-    private readonly ConcurrentDictionary<HostPort, Lazy<Task<Link>>> _dialling = new();
+    private readonly ConcurrentDictionary<LinkAddress, HostPort> _dialTargets = new();
+    private readonly ConcurrentDictionary<HostPort, Lazy<Task<Link>>> _pendingDials = new();
     private readonly ConcurrentDictionary<LinkAddress, Func<Link, int, LinkAddress, LinkAddress, string?>> _systems = new();
     private readonly ExtendedActorSystem _system;
-    private readonly LinkDialler _dialler;
-    private readonly Lock _gate = new();
+    private readonly LinkDialer _dialer;
+    private readonly Lock _lock = new();
     private volatile LinkTls _tls;
-    private volatile LinkAuthorizer? _guard;
-    private ICancelable? _nextBeat;
+    private volatile LinkAuthorizer? _authorizer;
+    private ICancelable? _nextHeartbeat;
     private LinkListener? _listener;
-    private Socket? _reserved;
-    private LinkTraffic _past;
-    private int _sharing;
+    private Socket? _reservedSocket;
+    private LinkTraffic _closedLinkTraffic;
+    private int _sharedSystemCount;
     private volatile bool _closed;
 
     private PeerLinks(ExtendedActorSystem system)
@@ -48,8 +45,8 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
         _system = system;
         Settings = LinkSettings.Read(system.Settings.Config.GetConfig(LinkSettings.Section));
         _tls = LinkTls.Load(Settings.Certificate);
-        _dialler = new LinkDialler(Settings, () => system.Scheduler.Now, peer => _guard?.Refuse(peer));
-        Refusals = new RefusalLog(() => NowMs, line => system.Log.Warning("{Text}", line));
+        _dialer = new LinkDialer(Settings, () => system.Scheduler.Now, peer => _authorizer?.AuthorizePeer(peer));
+        Rejections = new PeerRejectionLog(() => NowMs, line => system.Log.Warning("{Text}", line));
     }
 
     /// <inheritdoc/>
@@ -59,222 +56,222 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
     long ILinkOwner.NowUs => (long)_system.Scheduler.MonotonicClock.TotalMicroseconds;
 
     /// <summary>
-    /// Whether this program leaves when its actor system ends: its seeds then get a goodbye. Else it is back in a moment.
+    /// Gets or sets a value indicating whether peers are notified of a shutdown, rather than a restart, when the actor system terminates.
     /// </summary>
-    public bool Leaves { get; set; }
+    public bool IsLeaving { get; set; }
 
-    /// <summary>Sums over all links, those that have ended too.</summary>
-    public LinkTraffic Traffic => _links.Values.Aggregate(_past, (sum, link) => sum + link.Traffic);
+    /// <summary>Gets the total traffic of all links, including closed ones.</summary>
+    public LinkTraffic Traffic => _links.Values.Aggregate(_closedLinkTraffic, (sum, link) => sum + link.Traffic);
 
-    /// <summary>Microseconds to each peer that was dialled and back, by the name in its certificate.</summary>
+    /// <summary>Gets the round-trip time in microseconds of each outbound link, by peer certificate name.</summary>
     public IEnumerable<(string Peer, long Microseconds)> RoundTrips =>
         _links.Values.Where(l => l.RoundTripUs > 0).Select(l => (l.Peer.Name, l.RoundTripUs));
 
-    /// <summary>From the configuration.</summary>
     internal LinkSettings Settings { get; }
 
-    /// <summary>Tells the log of peers, and messages of theirs, that were turned away.</summary>
-    internal RefusalLog Refusals { get; }
+    /// <summary>Gets the log for rejected connections and messages.</summary>
+    internal PeerRejectionLog Rejections { get; }
 
-    /// <summary>Address of this actor system.</summary>
-    internal LinkAddress Own { get; private set; }
+    internal LinkAddress LocalAddress { get; private set; }
 
-    /// <summary>Null: this peer may send this message to that actor.</summary>
-    internal AccessDenied? Judge(PeerIdentity peer, ActorPath? to, object message) => _guard?.Judge(peer, to, message);
+    /// <summary>Returns null if the peer may send the message to the actor; otherwise, the denial.</summary>
+    internal AccessDenied? AuthorizeMessage(PeerIdentity peer, ActorPath? to, object message) => _authorizer?.AuthorizeMessage(peer, to, message);
 
     /// <summary>
-    /// Gets a <see cref="JoinRequested"/> from each agent that wants to join a cluster; null: the cluster of this system answers.
+    /// Gets or sets the actor that receives a <see cref="JoinRequested"/> message for each joining agent. If null, the local cluster
+    /// handles join requests.
     /// </summary>
-    public IActorRef? Joins { get; set; }
+    public IActorRef? JoinHandler { get; set; }
 
     private long NowMs => (long)_system.Scheduler.MonotonicClock.TotalMilliseconds;
 
-    /// <summary>The links of a system that was made with <see cref="AkkaConfig"/>.</summary>
-    public static PeerLinks Of(ActorSystem system) => new Id().Apply(system);
+    /// <summary>Returns the links of an actor system that was configured by <see cref="AkkaConfig"/>.</summary>
+    public static PeerLinks Get(ActorSystem system) => new Provider().Apply(system);
 
-    /// <summary>A seed: lets peers in from now on. Until then they wait at the door.</summary>
-    public void Open(LinkAuthorizer guard)
+    /// <summary>Starts accepting peers on a seed. Earlier connections wait in the listen backlog.</summary>
+    public void StartAccepting(LinkAuthorizer authorizer)
     {
-        if (_listener is not { } listener || _guard is not null)
+        if (_listener is not { } listener || _authorizer is not null)
         {
             throw new InvalidOperationException("only a seed opens its door, and only once");
         }
 
-        _guard = guard;
-        _ = listener.AcceptAsync(() => _tls, guard, WelcomeAsync);
+        _authorizer = authorizer;
+        _ = listener.AcceptAsync(() => _tls, authorizer, HandleInboundAsync);
     }
 
-    /// <summary>Asks again about every link that is open, and ends those that are refused now.</summary>
-    public void Recheck()
+    /// <summary>Authorizes all open links again and closes those that are rejected.</summary>
+    public void ReauthorizeLinks()
     {
         foreach (var link in _links.Values)
         {
-            if (_guard?.Refuse(link.Peer) is { } why)
+            if (_authorizer?.AuthorizePeer(link.Peer) is { } reason)
             {
-                _ = link.CloseAsync(GoodbyeCode.Refused, why);
+                _ = link.CloseAsync(GoodbyeCode.Rejected, reason);
             }
         }
     }
 
-    /// <summary>Shows the certificate that lies on disk now on links that are made from now on.</summary>
-    /// <exception cref="UserError">It can't be read; the old one still holds.</exception>
+    /// <summary>Reloads the certificate from disk. Only new links use the reloaded certificate.</summary>
+    /// <exception cref="UserError">The certificate cannot be read. The previous certificate remains in use.</exception>
     public void ReloadCertificate() => _tls = LinkTls.Load(Settings.Certificate);
 
-    /// <summary>A link to a seed: the one there is, or a new one.</summary>
-    /// <param name="seed">Where it is dialled; the seed may call itself otherwise, behind a name or a translation of addresses.</param>
-    /// <param name="stop">Ends the waiting; the link may come all the same.</param>
-    /// <returns>The address of the seed's actor system, by which its actors are found.</returns>
-    /// <exception cref="LinkException">There is none: why.</exception>
-    public async Task<Address> ConnectAsync(HostPort seed, CancellationToken stop) =>
-        (await DialAsync(seed).WaitAsync(stop).ConfigureAwait(false)).Address;
+    /// <summary>Connects to a seed, reusing the existing link if there is one.</summary>
+    /// <param name="seed">The address to dial, which can differ from the seed's advertised address because of DNS or NAT.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the connection attempt.</param>
+    /// <returns>The address of the seed's actor system.</returns>
+    /// <exception cref="LinkException">The link could not be established.</exception>
+    public async Task<Address> ConnectAsync(HostPort seed, CancellationToken cancellationToken) =>
+        (await DialAsync(seed).WaitAsync(cancellationToken).ConfigureAwait(false)).Address;
 
     /// <summary>
-    /// The own address of the seed that is dialled there, if known. From now on it is dialled when a message is sent to it.
+    /// Returns the seed's advertised address, or the dial address if that is not yet known. The seed is dialed on demand when a message is
+    /// sent to the returned address.
     /// </summary>
-    internal Address AddressOf(HostPort seed)
+    internal Address ResolveAddress(HostPort seed)
     {
-        if (Dialled(seed) is { } known)
+        if (FindDialedAddress(seed) is { } known)
         {
             return known.ToAddress();
         }
 
         var address = LinkAddress.Parse(seed.ToString());
-        _dialled.TryAdd(address, seed);
+        _dialTargets.TryAdd(address, seed);
         return address.ToAddress();
     }
 
-    /// <summary>The peer at that address; null: there is no link to it.</summary>
-    public PeerIdentity? Who(Address address) => Find(address)?.Peer;
+    /// <summary>Returns the identity of the peer at an address, or null if there is no link to it.</summary>
+    public PeerIdentity? GetPeer(Address address) => Find(address)?.Peer;
 
-    /// <summary>Milliseconds since anything came from there; null: there is no link to it.</summary>
-    public long? SilentMs(Address address) => Find(address) is { } link ? Math.Max(0, NowMs - link.HeardMs) : null;
+    /// <summary>Returns the milliseconds since data was last received from a peer, or null if there is no link to it.</summary>
+    public long? GetIdleMs(Address address) => Find(address) is { } link ? Math.Max(0, NowMs - link.LastReceivedMs) : null;
 
-    /// <summary>How often a peer was left unread for a moment, as it sent more than its share.</summary>
-    public long Pauses(Address address) => Find(address)?.Pauses ?? 0;
+    /// <summary>Returns the number of times reading from a peer was paused by the rate limit.</summary>
+    public long GetThrottleCount(Address address) => Find(address)?.ThrottleCount ?? 0;
 
-    /// <summary>Takes part in these links.</summary>
-    /// <param name="opened">Takes the channels that peers open; see <see cref="ILinkOwner.Opened"/>.</param>
-    /// <returns>The address of the actor system.</returns>
-    internal LinkAddress Listen(Func<Link, int, LinkAddress, LinkAddress, string?> opened)
+    /// <summary>Registers an actor system with these links.</summary>
+    /// <param name="onChannelOpened">Handles channels that peers open. See <see cref="ILinkOwner.OnChannelOpened"/>.</param>
+    /// <returns>The address assigned to the actor system.</returns>
+    internal LinkAddress Listen(Func<Link, int, LinkAddress, LinkAddress, string?> onChannelOpened)
     {
-        if (Own == default)
+        if (LocalAddress == default)
         {
-            Own = TakePort();
-            _systems[Own] = opened;
-            return Own;
+            LocalAddress = BindPort();
+            _systems[LocalAddress] = onChannelOpened;
+            return LocalAddress;
         }
 
-        lock (_gate)
+        lock (_lock)
         {
-            var address = new LinkAddress(SharingHost, FirstSharingPort + _sharing++);
-            _systems[address] = opened;
+            var address = new LinkAddress(SharedSystemHost, FirstSharedSystemPort + _sharedSystemCount++);
+            _systems[address] = onChannelOpened;
             return address;
         }
     }
 
     /// <summary>
-    /// One who only dials takes a free port too, without listening: by it the address differs from all others on this machine.
+    /// Binds the local port. A system that does not listen still reserves a port so that its address is unique on this host.
     /// </summary>
-    private LinkAddress TakePort()
+    private LinkAddress BindPort()
     {
         int port;
-        if (Settings.Listens)
+        if (Settings.IsListener)
         {
-            _listener = new LinkListener(Settings, () => _system.Scheduler.Now, Refusals.Add);
+            _listener = new LinkListener(Settings, () => _system.Scheduler.Now, Rejections.Add);
             port = _listener.Port;
         }
         else
         {
-            _reserved = PortBinder.Reserve(new IPEndPoint(IPAddress.Parse(Settings.Host), Settings.Port));
-            port = ((IPEndPoint)_reserved.LocalEndPoint!).Port;
+            _reservedSocket = PortBinder.Reserve(new IPEndPoint(IPAddress.Parse(Settings.Host), Settings.Port));
+            port = ((IPEndPoint)_reservedSocket.LocalEndPoint!).Port;
         }
 
         return LinkAddress.Parse(new HostPort(Settings.PublicHost.Length > 0 ? Settings.PublicHost : Settings.Host, port).ToString());
     }
 
-    /// <summary>The link to an address, or the one by which it is reached.</summary>
-    /// <exception cref="LinkException">There is none: why.</exception>
-    internal async Task<Link> WayToAsync(Address address)
+    /// <summary>Returns the direct link to an address, or the link through which the address is reachable.</summary>
+    /// <exception cref="LinkException">No link is available.</exception>
+    internal async Task<Link> GetRouteAsync(Address address)
     {
         if (Find(address) is { } link)
         {
             return link;
         }
 
-        if (_dialled.TryGetValue(LinkAddress.Of(address), out var seed))
+        if (_dialTargets.TryGetValue(LinkAddress.From(address), out var seed))
         {
-            var dialled = await DialAsync(seed).ConfigureAwait(false);
-            if (LinkAddress.Of(dialled.Address) == LinkAddress.Of(address))
+            var dialedLink = await DialAsync(seed).ConfigureAwait(false);
+            if (LinkAddress.From(dialedLink.Address) == LinkAddress.From(address))
             {
-                return dialled;
+                return dialedLink;
             }
 
-            _dialled.TryRemove(LinkAddress.Of(address), out _);
-            throw new LinkException($"the seed at {seed} calls itself {dialled.Address}, not {address}");
+            _dialTargets.TryRemove(LinkAddress.From(address), out _);
+            throw new LinkException($"the seed at {seed} calls itself {dialedLink.Address}, not {address}");
         }
 
-        if (Settings.Listens)
+        if (Settings.IsListener)
         {
             throw new LinkException($"{address} has no link here");
         }
 
-        if (address.Host == SharingHost && _links.IsEmpty)
+        if (address.Host == SharedSystemHost && _links.IsEmpty)
         {
             throw new LinkException($"the link by which {address} is reached has ended");
         }
 
-        // An agent reaches other agents by way of its seed, and whoever has no link yet speaks of a seed.
+        // An agent reaches other agents through its seed. If there is no link yet, the address must belong to a seed.
         return _links.Values.FirstOrDefault()
             ?? await DialAsync(new HostPort(address.Host!.Trim('[', ']'), address.Port!.Value)).ConfigureAwait(false);
     }
 
-    /// <summary>The link to an agent that is here; null: it is not.</summary>
+    /// <summary>Returns the direct link to an address, or null if there is none.</summary>
     internal Link? Find(LinkAddress address) => _links.GetValueOrDefault(address);
 
     /// <inheritdoc/>
-    string? ILinkOwner.Opened(Link link, int channel, string to, string from)
+    string? ILinkOwner.OnChannelOpened(Link link, int channel, string to, string from)
     {
         var source = LinkAddress.Parse(from);
         var target = LinkAddress.Parse(to);
-        return Settings.Listens && source != LinkAddress.Of(link.Address)
+        return Settings.IsListener && source != LinkAddress.From(link.Address)
             ? $"you are {link.Address}, not {source}"
-            : (_systems.GetValueOrDefault(target) ?? _systems[Own])(link, channel, target, source);
+            : (_systems.GetValueOrDefault(target) ?? _systems[LocalAddress])(link, channel, target, source);
     }
 
     /// <inheritdoc/>
-    void ILinkOwner.Ended(Link link, LinkEnd end)
+    void ILinkOwner.OnLinkEnded(Link link, LinkEnd end)
     {
-        lock (_gate)
+        lock (_lock)
         {
-            _past += link.Traffic with { Links = 0 };
+            _closedLinkTraffic += link.Traffic with { Links = 0 };
         }
 
-        if (_links.TryRemove(new KeyValuePair<LinkAddress, Link>(LinkAddress.Of(link.Address), link)))
+        if (_links.TryRemove(new KeyValuePair<LinkAddress, Link>(LinkAddress.From(link.Address), link)))
         {
             _system.EventStream.Publish(new LinkEnded(link.Address, link.Peer, end));
         }
     }
 
-    private Link? Find(Address address) => Find(LinkAddress.Of(address));
+    private Link? Find(Address address) => Find(LinkAddress.From(address));
 
-    private LinkAddress? Dialled(HostPort seed) => _dialled.FirstOrDefault(d => d.Value == seed).Key is { Port: > 0 } known ? known : null;
+    private LinkAddress? FindDialedAddress(HostPort seed) => _dialTargets.FirstOrDefault(d => d.Value == seed).Key is { Port: > 0 } known ? known : null;
 
-    /// <summary>Dials a seed, once at a time for all callers.</summary>
+    /// <summary>Dials a seed. Concurrent callers share a single attempt.</summary>
     private async Task<Link> DialAsync(HostPort seed)
     {
-        if (Dialled(seed) is { } known && Find(known) is { } link)
+        if (FindDialedAddress(seed) is { } known && Find(known) is { } link)
         {
             return link;
         }
 
-        var dialling = _dialling.GetOrAdd(seed, s => new Lazy<Task<Link>>(() => MakeLinkAsync(s)));
+        var pendingDial = _pendingDials.GetOrAdd(seed, s => new Lazy<Task<Link>>(() => CreateOutboundLinkAsync(s)));
         try
         {
-            return await dialling.Value.ConfigureAwait(false);
+            return await pendingDial.Value.ConfigureAwait(false);
         }
         catch (LinkException)
         {
-            if (await AcceptedAsync(seed).ConfigureAwait(false) is not { } accepted)
+            if (await FindAcceptedLinkAsync(seed).ConfigureAwait(false) is not { } accepted)
             {
                 throw;
             }
@@ -283,124 +280,124 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
         }
         finally
         {
-            _dialling.TryRemove(new KeyValuePair<HostPort, Lazy<Task<Link>>>(seed, dialling));
+            _pendingDials.TryRemove(new KeyValuePair<HostPort, Lazy<Task<Link>>>(seed, pendingDial));
         }
     }
 
-    private async Task<Link> MakeLinkAsync(HostPort seed)
+    private async Task<Link> CreateOutboundLinkAsync(HostPort seed)
     {
-        var (stream, peer, address, reader) = await _dialler.DialAsync(_tls, Own, seed, CancellationToken.None).ConfigureAwait(false);
-        if (address == Own || _closed)
+        var (stream, peer, address, reader) = await _dialer.DialAsync(_tls, LocalAddress, seed, CancellationToken.None).ConfigureAwait(false);
+        if (address == LocalAddress || _closed)
         {
             stream.Close();
             throw new LinkException(_closed ? "this system ends" : $"{seed} is this very process");
         }
 
-        var link = new Link(this, stream, peer, address.ToAddress(), dialled: true);
-        _dialled[address] = seed;
+        var link = new Link(this, stream, peer, address.ToAddress(), isOutbound: true);
+        _dialTargets[address] = seed;
         _links[address] = link;
         if (_closed)
         {
-            // The call that closed all links did not include this one.
-            await link.CloseAsync(GoodbyeCode.StartsAnew, "it restarts").ConfigureAwait(false);
+            // The links were closed before this one was registered.
+            await link.CloseAsync(GoodbyeCode.Restarting, "it restarts").ConfigureAwait(false);
             throw new LinkException("this system ends");
         }
 
-        BeatIn(Settings.HeartbeatEvery);
+        ScheduleHeartbeats(Settings.HeartbeatInterval);
         _ = link.RunAsync(reader);
         _system.EventStream.Publish(new LinkEstablished(link.Address, peer));
-        Recheck(); // a revocation during the handshake did not see this link
+        ReauthorizeLinks(); // Catch a revocation during the handshake.
         return link;
     }
 
-    /// <summary>Sends a heartbeat on each dialled link that has been silent for long enough.</summary>
-    private void Beat()
+    /// <summary>Sends a heartbeat on each outbound link that has been idle for the heartbeat interval.</summary>
+    private void SendHeartbeats()
     {
         var now = NowMs;
-        var every = (long)Settings.HeartbeatEvery.TotalMilliseconds;
-        var next = every;
-        foreach (var link in _links.Values.Where(l => l.IsDialled))
+        var intervalMs = (long)Settings.HeartbeatInterval.TotalMilliseconds;
+        var nextDueMs = intervalMs;
+        foreach (var link in _links.Values.Where(l => l.IsOutbound))
         {
-            // A timer may be early by what the clock rounds away.
-            var due = link.SaidMs + every - now;
-            if (due > 5)
+            // The timer can fire slightly early because of clock rounding.
+            var dueMs = link.LastSentMs + intervalMs - now;
+            if (dueMs > 5)
             {
-                next = Math.Min(next, due);
+                nextDueMs = Math.Min(nextDueMs, dueMs);
             }
             else
             {
-                link.Beat();
+                link.SendHeartbeat();
             }
         }
 
-        BeatIn(TimeSpan.FromMilliseconds(next));
+        ScheduleHeartbeats(TimeSpan.FromMilliseconds(nextDueMs));
     }
 
-    private void BeatIn(TimeSpan time)
+    private void ScheduleHeartbeats(TimeSpan delay)
     {
-        lock (_gate)
+        lock (_lock)
         {
-            _nextBeat?.Cancel();
+            _nextHeartbeat?.Cancel();
             if (!_closed)
             {
-                _nextBeat = _system.Scheduler.Advanced.ScheduleOnceCancelable(time + s_leeway, Beat);
+                _nextHeartbeat = _system.Scheduler.Advanced.ScheduleOnceCancelable(delay + s_heartbeatSlack, SendHeartbeats);
             }
         }
     }
 
-    /// <summary>A peer has dialled this seed and sent its hello.</summary>
-    private async Task WelcomeAsync(LinkStream stream, PeerIdentity peer, LinkHello hello, FrameReader reader)
+    /// <summary>Handles an inbound connection after the peer's hello has been received.</summary>
+    private async Task HandleInboundAsync(LinkStream stream, PeerIdentity peer, LinkHello hello, FrameReader reader)
     {
-        var address = LinkAddress.Parse(hello.Own);
-        if (Refusal(peer, address) is { } why)
+        var address = LinkAddress.Parse(hello.SenderAddress);
+        if (GetAddressConflict(peer, address) is { } reason)
         {
-            Refusals.Add($"connection from {peer.Name} ({peer.Who}) refused: {why}");
-            await stream.GoodbyeAsync(GoodbyeCode.Refused, why).ConfigureAwait(false);
+            Rejections.Add($"connection from {peer.Name} ({peer.Description}) refused: {reason}");
+            await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, reason).ConfigureAwait(false);
             return;
         }
 
-        if (peer.Role == PeerRoles.Seed && await IsCrossedAsync(address).ConfigureAwait(false))
+        if (peer.Role == PeerRoles.Seed && await IsSimultaneousDialAsync(address).ConfigureAwait(false))
         {
-            await stream.GoodbyeAsync(GoodbyeCode.Refused, "this seed has just dialled you").ConfigureAwait(false);
+            await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, "this seed has just dialled you").ConfigureAwait(false);
             return;
         }
 
-        var (link, before) = await AnswerAsync(stream, peer, address).ConfigureAwait(false);
-        if (before is not null)
+        var (link, previous) = await AcceptLinkAsync(stream, peer, address).ConfigureAwait(false);
+        if (previous is not null)
         {
-            await before.CloseAsync(GoodbyeCode.Refused, "a newer connection takes its place").ConfigureAwait(false);
+            await previous.CloseAsync(GoodbyeCode.Rejected, "a newer connection takes its place").ConfigureAwait(false);
         }
 
         _system.EventStream.Publish(new LinkEstablished(link.Address, peer));
 
-        // It may have been revoked during its hello.
-        if (_guard!.Refuse(peer) is { } revoked)
+        // The certificate may have been revoked during the hello exchange.
+        if (_authorizer!.AuthorizePeer(peer) is { } revocationReason)
         {
-            await link.CloseAsync(GoodbyeCode.Refused, revoked).ConfigureAwait(false);
+            await link.CloseAsync(GoodbyeCode.Rejected, revocationReason).ConfigureAwait(false);
         }
 
         await link.RunAsync(reader).ConfigureAwait(false);
     }
 
-    /// <summary>Null: a peer may have this address.</summary>
-    private string? Refusal(PeerIdentity peer, LinkAddress address)
+    /// <summary>Returns the reason a peer may not use an address, or null if the address is available.</summary>
+    private string? GetAddressConflict(PeerIdentity peer, LinkAddress address)
     {
-        if (address == Own)
+        if (address == LocalAddress)
         {
             return $"{address} is this seed's own address";
         }
 
-        if (Find(address) is not { } holder)
+        if (Find(address) is not { } existing)
         {
             return null;
         }
 
-        var isSame = (holder.Peer.Name, holder.Peer.Role, holder.Peer.NodeId) == (peer.Name, peer.Role, peer.NodeId);
-        var isThere = Equals(holder.Peer.Address, peer.Address) || NowMs - holder.HeardMs > AliveMs;
-        return isSame && isThere ? null : $"the address {address} is in use by {holder.Peer.Name} ({holder.Peer.Who}), which is alive";
+        var isSameIdentity = (existing.Peer.Name, existing.Peer.Role, existing.Peer.NodeId) == (peer.Name, peer.Role, peer.NodeId);
+        var canTakeOver = Equals(existing.Peer.Address, peer.Address) || NowMs - existing.LastReceivedMs > LivenessTimeoutMs;
+        return isSameIdentity && canTakeOver ? null : $"the address {address} is in use by {existing.Peer.Name} ({existing.Peer.Description}), which is alive";
     }
 
-    private sealed class Id : ExtensionIdProvider<PeerLinks>
+    private sealed class Provider : ExtensionIdProvider<PeerLinks>
     {
         public override PeerLinks CreateExtension(ExtendedActorSystem system) =>
             system.Settings.Setup.Get<PeerLinks>() is { HasValue: true, Value: var shared } ? shared : new(system);

@@ -2,28 +2,28 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ClusterMonitor.Hosting.Links;
 
-/// <summary>The rights that a certificate gives; the organisational unit of its subject.</summary>
+/// <summary>The roles that a certificate can grant. The role is stored in the organizational unit of the subject.</summary>
 public static class PeerRoles
 {
-    /// <summary>Judges, stores, answers.</summary>
+    /// <summary>The role of a server that stores data, evaluates rules and serves queries.</summary>
     public const string Seed = AkkaConfig.SeedRole;
 
-    /// <summary>Sends its own node's samples.</summary>
+    /// <summary>The role of an agent, which may send samples for its own node.</summary>
     public const string Agent = AkkaConfig.AgentRole;
 
-    /// <summary>May read, and change nothing.</summary>
+    /// <summary>The role of a client with read-only access.</summary>
     public const string Dashboard = AkkaConfig.DashboardRole;
 
-    /// <summary>Reads, sets maintenance, acknowledges, forgets.</summary>
+    /// <summary>The role of a client that may also start maintenance, acknowledge alerts and remove nodes.</summary>
     public const string Operator = AkkaConfig.OperatorRole;
 
     public static IReadOnlyList<string> All { get; } = [Seed, Agent, Dashboard, Operator];
 
-    /// <summary>In a sentence: "an agent".</summary>
-    public static string Called(string role) =>
+    /// <summary>Formats a role with its indefinite article, such as "an agent".</summary>
+    public static string FormatWithArticle(string role) =>
         !All.Contains(role) ? "a peer of an unknown role" : role is Agent or Operator ? $"an {role}" : $"a {role}";
 
-    public static void Check(string role)
+    public static void Validate(string role)
     {
         if (!All.Contains(role))
         {
@@ -31,7 +31,7 @@ public static class PeerRoles
         }
     }
 
-    /// <summary>The role in a certificate; null when it names none or more than one.</summary>
-    public static string? Of(X509Certificate2 certificate) =>
-        CertificateNames.Role(certificate) is { } role && All.Contains(role) ? role : null;
+    /// <summary>Returns the role in a certificate, or null unless the certificate has exactly one known role.</summary>
+    public static string? FromCertificate(X509Certificate2 certificate) =>
+        CertificateNames.GetRole(certificate) is { } role && All.Contains(role) ? role : null;
 }

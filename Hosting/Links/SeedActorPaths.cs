@@ -3,18 +3,18 @@ namespace ClusterMonitor.Hosting.Links;
 public static class SeedActorPaths
 {
     /// <summary>
-    /// The path of an actor of a seed, with the seed's own address; until there is a link, with the dialled one.
+    /// Returns the path of an actor on a seed. The path uses the dial address until a link has provided the seed's advertised address.
     /// </summary>
-    /// <param name="actor">Its name below <c>/user</c>.</param>
-    public static string Of(ActorSystem system, HostPort seed, string actor) => $"{PeerLinks.Of(system).AddressOf(seed)}/user/{actor}";
+    /// <param name="actorName">The actor name under <c>/user</c>.</param>
+    public static string GetPath(ActorSystem system, HostPort seed, string actorName) => $"{PeerLinks.Get(system).ResolveAddress(seed)}/user/{actorName}";
 
-    /// <summary>The same, once there is a link.</summary>
-    /// <exception cref="TimeoutException">The seed does not answer.</exception>
-    public static async Task<string> FindAsync(ActorSystem system, HostPort seed, string actor)
+    /// <summary>Connects to a seed and returns the path of one of its actors.</summary>
+    /// <exception cref="TimeoutException">The seed did not respond.</exception>
+    public static async Task<string> ResolveAsync(ActorSystem system, HostPort seed, string actorName)
     {
         try
         {
-            return $"{await PeerLinks.Of(system).ConnectAsync(seed, CancellationToken.None).ConfigureAwait(false)}/user/{actor}";
+            return $"{await PeerLinks.Get(system).ConnectAsync(seed, CancellationToken.None).ConfigureAwait(false)}/user/{actorName}";
         }
         catch (LinkException e)
         {

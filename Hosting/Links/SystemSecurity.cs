@@ -5,81 +5,81 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ClusterMonitor.Hosting.Links;
 
-/// <summary>Keys and TLS of the system, by .NET.</summary>
+/// <summary>Implements key generation and TLS with the platform cryptography in .NET.</summary>
 internal sealed class SystemSecurity : LinkSecurity
 {
-    public override LocalPrivateKey NewKey() => new SystemKey(ECDsa.Create(ECCurve.NamedCurves.nistP256));
+    public override LocalPrivateKey CreateKey() => new SystemKey(ECDsa.Create(ECCurve.NamedCurves.nistP256));
 
-    public override X509Certificate2 CertificateIn(byte[] file) =>
-        X509CertificateLoader.LoadPkcs12(file, "", X509KeyStorageFlags.EphemeralKeySet);
+    public override X509Certificate2 LoadCertificate(byte[] pkcs12) =>
+        X509CertificateLoader.LoadPkcs12(pkcs12, "", X509KeyStorageFlags.EphemeralKeySet);
 
-    public override bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 authority)
+    public override bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 caCertificate)
     {
         using var chain = new X509Chain();
         chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.Add(authority);
+        chain.ChainPolicy.CustomTrustStore.Add(caCertificate);
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
         chain.ChainPolicy.DisableCertificateDownloads = true;
         chain.ChainPolicy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
         return chain.Build(certificate) && chain.ChainElements.Count == 2;
     }
 
-    internal override TlsClient Client(byte[]? own, X509Certificate2Collection authorities)
+    internal override TlsClient CreateClient(byte[]? pkcs12, X509Certificate2Collection caCertificates)
     {
-        if (own is null)
+        if (pkcs12 is null)
         {
-            return new SystemTls(null);
+            return new SystemTlsClient(null);
         }
 
-        var certificate = X509CertificateLoader.LoadPkcs12(own, null);
+        var certificate = X509CertificateLoader.LoadPkcs12(pkcs12, null);
         if (!certificate.HasPrivateKey)
         {
             throw new CryptographicException("it holds no private key; remove it and join again");
         }
 
-        // The authority signs every certificate itself: there is nothing between to send along or to look for in the machine's trust store.
-        return new SystemTls(SslStreamCertificateContext.Create(
-            certificate, null, offline: true, SslCertificateTrust.CreateForX509Collection(authorities)));
+        // The CA signs all certificates directly, so there are no intermediates to send or to look up in the system trust store.
+        return new SystemTlsClient(SslStreamCertificateContext.Create(
+            certificate, null, offline: true, SslCertificateTrust.CreateForX509Collection(caCertificates)));
     }
 }
 
-/// <summary>A key of .NET's. It is disposed of with this.</summary>
+/// <summary>A private key backed by <see cref="ECDsa"/>. This instance owns and disposes of the key.</summary>
 public sealed class SystemKey(ECDsa key) : LocalPrivateKey
 {
-    // Without a password there is nothing to stretch: one round, so that programs start at once. The file's mode protects the key.
-    private static readonly PbeParameters s_noPassword = new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1);
+    // The password is empty, so key stretching would only slow down startup. File permissions protect the key.
+    private static readonly PbeParameters s_pbeParameters = new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1);
 
-    public override byte[] Request(string name) => CertificateNames.Request(key, name);
+    public override byte[] CreateSigningRequest(string name) => CertificateNames.CreateSigningRequest(key, name);
 
-    public override byte[] Store(X509Certificate2 certificate)
+    public override byte[] ExportPkcs12(X509Certificate2 certificate)
     {
-        using var both = certificate.CopyWithPrivateKey(key);
-        return both.ExportPkcs12(s_noPassword, "");
+        using var certificateWithKey = certificate.CopyWithPrivateKey(key);
+        return certificateWithKey.ExportPkcs12(s_pbeParameters, "");
     }
 
     public override void Dispose() => key.Dispose();
 }
 
-internal sealed class SystemTls(SslStreamCertificateContext? own) : TlsClient
+internal sealed class SystemTlsClient(SslStreamCertificateContext? certificateContext) : TlsClient
 {
-    public override SslStreamCertificateContext Server => own!;
+    public override SslStreamCertificateContext ServerContext => certificateContext!;
 
     public override async Task<Stream> ConnectAsync(
-        Stream socket, string host, X509ChainPolicy? policy, RemoteCertificateValidationCallback judge, CancellationToken stop)
+        Stream socket, string host, X509ChainPolicy? policy, RemoteCertificateValidationCallback validateCertificate, CancellationToken cancellationToken)
     {
         var tls = new SslStream(socket);
         await tls.AuthenticateAsClientAsync(
             new SslClientAuthenticationOptions
             {
                 TargetHost = host,
-                ClientCertificateContext = own,
+                ClientCertificateContext = certificateContext,
                 AllowTlsResume = false,
                 EnabledSslProtocols = SslProtocols.Tls13,
                 CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
                 CertificateChainPolicy = policy,
-                RemoteCertificateValidationCallback = judge,
+                RemoteCertificateValidationCallback = validateCertificate,
             },
-            stop).ConfigureAwait(false);
+            cancellationToken).ConfigureAwait(false);
         return tls;
     }
 }

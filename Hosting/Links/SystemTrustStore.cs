@@ -3,26 +3,26 @@ using System.Runtime.InteropServices;
 namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>
-/// The certificate authorities that a machine trusts. .NET reads all of them before it looks at its first certificate (a megabyte, 50 to
-/// 100 ms), though links trust their cluster's own authority only.
+/// Controls loading of the system trust store. .NET reads the entire store (about 1 MB, taking 50 to 100 ms) before validating the first
+/// certificate, although links trust only the cluster CA.
 /// </summary>
 public static class SystemTrustStore
 {
     /// <summary>
-    /// Hides them from .NET in this process. It asks the C library where they are, so they have to be hidden there;
-    /// <see cref="Environment"/> and the programs that are started from here still have the variables as they were.
+    /// Prevents .NET from loading the system trust store in this process. The variables are set in the native environment, where .NET reads
+    /// them, so <see cref="Environment"/> and child processes still see the original values.
     /// </summary>
-    public static void Hide()
+    public static void Disable()
     {
         if (OperatingSystem.IsLinux())
         {
-            var nowhere = "/dev/null\0"u8.ToArray();
-            _ = SetVariable("SSL_CERT_DIR\0"u8.ToArray(), nowhere, 1);
-            _ = SetVariable("SSL_CERT_FILE\0"u8.ToArray(), nowhere, 1);
+            var devNull = "/dev/null\0"u8.ToArray();
+            _ = SetVariable("SSL_CERT_DIR\0"u8.ToArray(), devNull, 1);
+            _ = SetVariable("SSL_CERT_FILE\0"u8.ToArray(), devNull, 1);
         }
     }
 
-    // Blittable: bytes and numbers.
+    // All parameters are blittable, so no marshalling code is needed.
 #pragma warning disable SYSLIB1054
     [DllImport("libc", EntryPoint = "setenv")]
     private static extern int SetVariable(byte[] name, byte[] value, int overwrite);

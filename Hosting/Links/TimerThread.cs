@@ -1,74 +1,74 @@
 namespace ClusterMonitor.Hosting.Links;
 
-/// <param name="Run">Must be quick and must not throw: all others wait for it.</param>
-/// <param name="Every">From one run to the next; null: it runs once.</param>
-/// <param name="IsCancelled">Asked before each run.</param>
-internal sealed record TimerEntry(Action Run, TimeSpan? Every, Func<bool> IsCancelled);
+/// <param name="Callback">The callback. It runs on the shared timer thread, so it must be fast and must not throw.</param>
+/// <param name="Interval">The interval between runs, or null to run once.</param>
+/// <param name="IsCanceled">Checked before each run.</param>
+internal sealed record TimerEntry(Action Callback, TimeSpan? Interval, Func<bool> IsCanceled);
 
 /// <summary>
-/// Runs alarms on one thread, which sleeps until the next one is due. Those that repeat run on whole quarters or else tenths of a second,
-/// so that ten of them wake this thread, and the threads that do the work, once instead of ten times.
+/// Runs timers on a single thread that sleeps until the next timer is due. Periodic timers are aligned to multiples of 250 ms or 100 ms to
+/// coalesce wake-ups.
 /// </summary>
 internal sealed class TimerThread(TimeProvider time)
 {
-    private const long QuarterTicks = 250 * TimeSpan.TicksPerMillisecond;
-    private const long TenthTicks = 100 * TimeSpan.TicksPerMillisecond;
+    private const long QuarterSecondTicks = 250 * TimeSpan.TicksPerMillisecond;
+    private const long TenthSecondTicks = 100 * TimeSpan.TicksPerMillisecond;
 
-    private static readonly TimeSpan s_longestSleep = TimeSpan.FromHours(1);
+    private static readonly TimeSpan s_maxSleep = TimeSpan.FromHours(1);
 
-    private readonly object _gate = new();
-    private readonly long _began = time.GetTimestamp();
+    private readonly object _lock = new();
+    private readonly long _startTimestamp = time.GetTimestamp();
 
-    /// <summary>The next one first; of those that are due together, the one that was set first.</summary>
-    private readonly PriorityQueue<TimerEntry, (TimeSpan Due, long Order)> _alarms = new();
-    private long _order;
+    /// <summary>Ordered by due time, and then by insertion order.</summary>
+    private readonly PriorityQueue<TimerEntry, (TimeSpan Due, long Order)> _timers = new();
+    private long _nextSequence;
     private bool _hasThread;
-    private TimeSpan _sleepsUntil;
+    private TimeSpan _wakeTime;
 
-    /// <summary>Time since this clock was made.</summary>
-    public TimeSpan Now => time.GetElapsedTime(_began);
+    /// <summary>Gets the time elapsed since this instance was created.</summary>
+    public TimeSpan Now => time.GetElapsedTime(_startTimestamp);
 
-    /// <summary>Sets an alarm, from any thread.</summary>
-    public void Set(TimerEntry alarm, TimeSpan delay) => Enqueue(alarm, DueAfter(Now, delay, alarm.Every));
+    /// <summary>Schedules a timer. This method is thread-safe.</summary>
+    public void Schedule(TimerEntry timer, TimeSpan delay) => Enqueue(timer, GetDueTime(Now, delay, timer.Interval));
 
-    /// <summary>Drops cancelled alarms before they are due, which may be in a day: each keeps its actor system in memory.</summary>
-    public void DropCancelled()
+    /// <summary>Removes canceled timers early, because each one keeps its actor system alive and may not be due for a day.</summary>
+    public void RemoveCanceled()
     {
-        lock (_gate)
+        lock (_lock)
         {
-            var kept = _alarms.UnorderedItems.Where(entry => !entry.Element.IsCancelled()).ToList();
-            _alarms.Clear();
-            _alarms.EnqueueRange(kept);
+            var active = _timers.UnorderedItems.Where(entry => !entry.Element.IsCanceled()).ToList();
+            _timers.Clear();
+            _timers.EnqueueRange(active);
         }
     }
 
     /// <summary>
-    /// An await continues on the thread that wakes it, so Akka's channel-executor runs actors on this one. That saves half of all wake-ups,
-    /// but no alarm rings until the actors are idle. From this call on, they run on the pool.
+    /// Forces continuations onto the thread pool. By default, Akka's channel executor runs actors inline on the timer thread, which halves
+    /// the number of wake-ups but delays timers until the actors are idle.
     /// </summary>
     public void StopInlining() =>
-        Set(new TimerEntry(() => SynchronizationContext.SetSynchronizationContext(new NoInlining()), null, () => false), TimeSpan.Zero);
+        Schedule(new TimerEntry(() => SynchronizationContext.SetSynchronizationContext(new NonInliningContext()), null, () => false), TimeSpan.Zero);
 
-    /// <param name="every">Null: it runs once, exactly then.</param>
-    internal static TimeSpan DueAfter(TimeSpan from, TimeSpan delay, TimeSpan? every)
+    /// <param name="interval">The repeat interval, or null for a one-shot timer, which is not aligned.</param>
+    internal static TimeSpan GetDueTime(TimeSpan from, TimeSpan delay, TimeSpan? interval)
     {
-        var beat = every?.Ticks % QuarterTicks == 0 ? QuarterTicks : every?.Ticks % TenthTicks == 0 ? TenthTicks : 1;
-        return new TimeSpan(((from + delay).Ticks + beat - 1) / beat * beat);
+        var granularity = interval?.Ticks % QuarterSecondTicks == 0 ? QuarterSecondTicks : interval?.Ticks % TenthSecondTicks == 0 ? TenthSecondTicks : 1;
+        return new TimeSpan(((from + delay).Ticks + granularity - 1) / granularity * granularity);
     }
 
-    private void Enqueue(TimerEntry alarm, TimeSpan due)
+    private void Enqueue(TimerEntry timer, TimeSpan due)
     {
-        lock (_gate)
+        lock (_lock)
         {
-            _alarms.Enqueue(alarm, (due, _order++));
+            _timers.Enqueue(timer, (due, _nextSequence++));
             if (!_hasThread)
             {
                 _hasThread = true;
                 new Thread(Run) { IsBackground = true, Name = "alarms" }.UnsafeStart();
             }
-            else if (due < _sleepsUntil)
+            else if (due < _wakeTime)
             {
-                Monitor.Pulse(_gate);
+                Monitor.Pulse(_lock);
             }
         }
     }
@@ -77,47 +77,47 @@ internal sealed class TimerThread(TimeProvider time)
     {
         while (true)
         {
-            var (alarm, due) = Next();
-            if (alarm.IsCancelled())
+            var (timer, due) = WaitForNext();
+            if (timer.IsCanceled())
             {
                 continue;
             }
 
-            alarm.Run();
-            if (alarm.Every is { } every)
+            timer.Callback();
+            if (timer.Interval is { } interval)
             {
-                // Runs that were missed, as the machine slept, are left out.
-                var earliest = Now - every;
-                Enqueue(alarm, DueAfter(due > earliest ? due : earliest, every, every));
+                // Skip runs that were missed while the host was suspended.
+                var earliest = Now - interval;
+                Enqueue(timer, GetDueTime(due > earliest ? due : earliest, interval, interval));
             }
         }
     }
 
-    /// <summary>Waits for the next alarm that is due, or was cancelled.</summary>
-    private (TimerEntry Alarm, TimeSpan Due) Next()
+    /// <summary>Blocks until the next timer is due or is found to be canceled.</summary>
+    private (TimerEntry Alarm, TimeSpan Due) WaitForNext()
     {
-        lock (_gate)
+        lock (_lock)
         {
             while (true)
             {
-                var sleep = s_longestSleep;
-                if (_alarms.TryPeek(out var alarm, out var place))
+                var sleep = s_maxSleep;
+                if (_timers.TryPeek(out var timer, out var priority))
                 {
-                    var left = place.Due - Now;
-                    if (left <= TimeSpan.Zero || alarm.IsCancelled())
+                    var remaining = priority.Due - Now;
+                    if (remaining <= TimeSpan.Zero || timer.IsCanceled())
                     {
-                        return (_alarms.Dequeue(), place.Due);
+                        return (_timers.Dequeue(), priority.Due);
                     }
 
-                    sleep = left < sleep ? left : sleep;
+                    sleep = remaining < sleep ? remaining : sleep;
                 }
 
-                _sleepsUntil = Now + sleep;
-                Monitor.Wait(_gate, (int)Math.Ceiling(sleep.TotalMilliseconds));
-                _sleepsUntil = TimeSpan.Zero; // awake: it will see alarms that are set now
+                _wakeTime = Now + sleep;
+                Monitor.Wait(_lock, (int)Math.Ceiling(sleep.TotalMilliseconds));
+                _wakeTime = TimeSpan.Zero; // No pulse is needed while awake.
             }
         }
     }
 
-    private sealed class NoInlining : SynchronizationContext;
+    private sealed class NonInliningContext : SynchronizationContext;
 }

@@ -1,44 +1,42 @@
 namespace ClusterMonitor.Hosting.Manual;
 
-/// <summary>
-/// Scripts by which shells complete a program's verbs and options. They know them by heart, so that no key press starts the program.
-/// </summary>
+/// <summary>Generates static shell completion scripts, so that completion does not have to start the program on each key press.</summary>
 internal static class ShellCompletion
 {
     public static readonly string[] Shells = ["bash", "zsh", "fish"];
 
-    public static string Write(string shell, IReadOnlyList<string> names, IReadOnlyList<CommandText> commands) => shell switch
+    public static string Generate(string shell, IReadOnlyList<string> names, IReadOnlyList<CommandHelp> commands) => shell switch
     {
-        "bash" => Bash(names, commands),
-        "zsh" => Zsh(names, commands),
-        _ => Fish(names, commands),
+        "bash" => GenerateBash(names, commands),
+        "zsh" => GenerateZsh(names, commands),
+        _ => GenerateFish(names, commands),
     };
 
-    private static string Bash(IReadOnlyList<string> names, IReadOnlyList<CommandText> commands)
+    private static string GenerateBash(IReadOnlyList<string> names, IReadOnlyList<CommandHelp> commands)
     {
-        var function = FunctionOf(names);
+        var function = GetFunctionName(names);
         var script = new StringBuilder();
         script.Append($$"""
             {{function}}() {
                 local at='' word words=''
                 for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
                     case "$at $word" in
-                        {{Paths(commands, " | ")}}) at="$at $word" ;;
+                        {{JoinCommandKeys(commands, " | ")}}) at="$at $word" ;;
                     esac
                 done
                 case "${COMP_WORDS[COMP_CWORD-1]}" in
-                    {{string.Join(" | ", ValueOptions(commands))}}) return ;;
+                    {{string.Join(" | ", GetOptionsWithValues(commands))}}) return ;;
                 esac
                 case "$at" in
 
             """);
         foreach (var command in commands)
         {
-            var words = command.Verbs.Select(v => v.Name).Concat(command.Options.Select(o => o.Name));
-            script.Append($"        {ShellQuoting.Quote(At(command))}) words={ShellQuoting.Quote(string.Join(' ', words))} ;;\n");
+            var words = command.Subcommands.Select(v => v.Name).Concat(command.Options.Select(o => o.Name));
+            script.Append($"        {ShellQuoting.Quote(GetCommandKey(command))}) words={ShellQuoting.Quote(string.Join(' ', words))} ;;\n");
         }
 
-        // A word that is neither verb nor option may be a file.
+        // Fall back to file name completion if no command or option matches.
         script.Append($$"""
                 esac
                 COMPREPLY=($(compgen -W "$words" -- "${COMP_WORDS[COMP_CWORD]}"))
@@ -49,7 +47,7 @@ internal static class ShellCompletion
         return script.ToString();
     }
 
-    private static string Zsh(IReadOnlyList<string> names, IReadOnlyList<CommandText> commands)
+    private static string GenerateZsh(IReadOnlyList<string> names, IReadOnlyList<CommandHelp> commands)
     {
         var script = new StringBuilder();
         script.Append($$"""
@@ -58,21 +56,21 @@ internal static class ShellCompletion
             local -a verbs options
             for word in "${(@)words[2,CURRENT-1]}"; do
                 case "$at $word" in
-                    ({{Paths(commands, "|")}}) at="$at $word" ;;
+                    ({{JoinCommandKeys(commands, "|")}}) at="$at $word" ;;
                 esac
             done
             case "${words[CURRENT-1]}" in
-                ({{string.Join('|', ValueOptions(commands))}}) _files; return ;;
+                ({{string.Join('|', GetOptionsWithValues(commands))}}) _files; return ;;
             esac
             case "$at" in
 
             """);
         foreach (var command in commands)
         {
-            var verbs = command.Verbs.Select(v => ShellQuoting.Quote($"{v.Name}:{v.Description}"));
+            var subcommands = command.Subcommands.Select(v => ShellQuoting.Quote($"{v.Name}:{v.Description}"));
             var options = command.Options.Select(o => ShellQuoting.Quote($"{o.Name}:{o.Description}"));
             script.Append(
-                $"    ({ShellQuoting.Quote(At(command))})\n        verbs=({string.Join(' ', verbs)})\n"
+                $"    ({ShellQuoting.Quote(GetCommandKey(command))})\n        verbs=({string.Join(' ', subcommands)})\n"
                     + $"        options=({string.Join(' ', options)}) ;;\n");
         }
 
@@ -90,15 +88,15 @@ internal static class ShellCompletion
         return script.ToString();
     }
 
-    private static string Fish(IReadOnlyList<string> names, IReadOnlyList<CommandText> commands)
+    private static string GenerateFish(IReadOnlyList<string> names, IReadOnlyList<CommandHelp> commands)
     {
-        var function = FunctionOf(names);
+        var function = GetFunctionName(names);
         var script = new StringBuilder();
         script.Append($$"""
             function {{function}}
                 set -l at ''
                 for word in (commandline -opc)[2..-1]
-                    if contains -- "$at $word" {{Paths(commands, " ")}}
+                    if contains -- "$at $word" {{JoinCommandKeys(commands, " ")}}
                         set at "$at $word"
                     end
                 end
@@ -110,17 +108,17 @@ internal static class ShellCompletion
         {
             foreach (var command in commands)
             {
-                var when = $"complete -c {name} -n \"{function} {ShellQuoting.Quote(At(command))}\"";
-                foreach (var verb in command.Verbs)
+                var completePrefix = $"complete -c {name} -n \"{function} {ShellQuoting.Quote(GetCommandKey(command))}\"";
+                foreach (var subcommand in command.Subcommands)
                 {
-                    script.Append($"{when} -f -a {verb.Name} -d {FishQuote(verb.Description)}\n");
+                    script.Append($"{completePrefix} -f -a {subcommand.Name} -d {FishQuote(subcommand.Description)}\n");
                 }
 
                 foreach (var option in command.Options)
                 {
                     var kind = option.Name.StartsWith("--", StringComparison.Ordinal) ? "-l" : "-s";
                     script.Append(
-                        $"{when} {kind} {option.Name.TrimStart('-')}{(option.Value is null ? "" : " -r")} -d "
+                        $"{completePrefix} {kind} {option.Name.TrimStart('-')}{(option.ValueName is null ? "" : " -r")} -d "
                             + $"{FishQuote(option.Description)}\n");
                 }
             }
@@ -129,16 +127,16 @@ internal static class ShellCompletion
         return script.ToString();
     }
 
-    private static string FunctionOf(IReadOnlyList<string> names) => "_" + names[^1].Replace('-', '_');
+    private static string GetFunctionName(IReadOnlyList<string> names) => "_" + names[^1].Replace('-', '_');
 
-    /// <summary>How the scripts write down where they are: each verb behind a space.</summary>
-    private static string At(CommandText command) => command.Path.Length == 0 ? "" : " " + command.Path;
+    /// <summary>Returns the key that the scripts use for a command, in which each subcommand name is preceded by a space.</summary>
+    private static string GetCommandKey(CommandHelp command) => command.Path.Length == 0 ? "" : " " + command.Path;
 
-    private static string Paths(IReadOnlyList<CommandText> commands, string between) =>
-        string.Join(between, commands.Skip(1).Select(c => ShellQuoting.Quote(At(c))));
+    private static string JoinCommandKeys(IReadOnlyList<CommandHelp> commands, string separator) =>
+        string.Join(separator, commands.Skip(1).Select(c => ShellQuoting.Quote(GetCommandKey(c))));
 
-    private static IEnumerable<string> ValueOptions(IReadOnlyList<CommandText> commands) =>
-        commands.SelectMany(c => c.Options).Where(o => o.Value is not null).Select(o => o.Name).Distinct();
+    private static IEnumerable<string> GetOptionsWithValues(IReadOnlyList<CommandHelp> commands) =>
+        commands.SelectMany(c => c.Options).Where(o => o.ValueName is not null).Select(o => o.Name).Distinct();
 
     private static string FishQuote(string text) =>
         $"'{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("'", "\\'", StringComparison.Ordinal)}'";

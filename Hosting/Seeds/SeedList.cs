@@ -1,35 +1,35 @@
 namespace ClusterMonitor.Hosting;
 
-/// <summary>The seeds as a running program knows them now. Thread-safe.</summary>
+/// <summary>Holds the seeds currently known to a running program. This type is thread-safe.</summary>
 public sealed class SeedList(SeedRoster roster)
 {
     private readonly Lock _lock = new();
-    private TaskCompletionSource _changed = New();
+    private TaskCompletionSource _changed = CreateCompletionSource();
 
-    public SeedRoster Now { get; private set; } = roster;
+    public SeedRoster Current { get; private set; } = roster;
 
     public Task Changed => Volatile.Read(ref _changed).Task;
 
-    public void Learn(Func<SeedRoster, SeedRoster> change)
+    public void Update(Func<SeedRoster, SeedRoster> update)
     {
         TaskCompletionSource changed;
         lock (_lock)
         {
-            var next = change(Now);
-            if (ReferenceEquals(next, Now))
+            var next = update(Current);
+            if (ReferenceEquals(next, Current))
             {
                 return;
             }
 
-            Now = next;
+            Current = next;
             changed = _changed;
-            Volatile.Write(ref _changed, New());
+            Volatile.Write(ref _changed, CreateCompletionSource());
         }
 
         changed.SetResult();
     }
 
-    /// <summary>Reads a program's stored list; empty when the file is missing or not readable.</summary>
+    /// <summary>Reads a saved seed list. Returns an empty roster if the file is missing or cannot be read.</summary>
     public static SeedRoster Read(string file)
     {
         try
@@ -51,5 +51,5 @@ public sealed class SeedList(SeedRoster roster)
         FileModes.WriteAtomically(file, Encoding.UTF8.GetBytes(text), mode);
     }
 
-    private static TaskCompletionSource New() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateCompletionSource() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

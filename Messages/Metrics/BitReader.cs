@@ -2,27 +2,27 @@ using System.Buffers.Binary;
 
 namespace ClusterMonitor.Messages.Metrics;
 
-/// <summary>Reads what <see cref="BitWriter"/> wrote; reading past the end is malformed input.</summary>
+/// <summary>Reads bits written by <see cref="BitWriter"/>. Reading past the end throws <see cref="InvalidDataException"/>.</summary>
 internal ref struct BitReader
 {
     private readonly ReadOnlySpan<byte> _bytes;
-    private readonly long _end;
+    private readonly long _bitLength;
 
     public BitReader(ReadOnlySpan<byte> bytes, long position = 0)
     {
         _bytes = bytes;
-        _end = (long)bytes.Length * 8;
+        _bitLength = (long)bytes.Length * 8;
         Position = position;
-        if (position < 0 || position > _end)
+        if (position < 0 || position > _bitLength)
         {
-            throw Truncated();
+            throw CreateTruncatedException();
         }
     }
 
-    /// <summary>The next bit to be read.</summary>
+    /// <summary>Gets the offset of the next bit to read.</summary>
     public long Position { get; private set; }
 
-    /// <summary>Reads 0 to 64 bits.</summary>
+    /// <summary>Reads between 0 and 64 bits.</summary>
     public ulong Read(int count)
     {
         if (count > 56)
@@ -31,9 +31,9 @@ internal ref struct BitReader
             return low | (Read(count - 32) << 32);
         }
 
-        if (Position + count > _end)
+        if (Position + count > _bitLength)
         {
-            throw Truncated();
+            throw CreateTruncatedException();
         }
 
         var value = Peek() & ((1UL << count) - 1);
@@ -41,11 +41,11 @@ internal ref struct BitReader
         return value;
     }
 
-    /// <summary>Reads what <see cref="BitWriter.WriteNumber"/> wrote.</summary>
+    /// <summary>Reads a value written by <see cref="BitWriter.WriteNumber"/>.</summary>
     public long ReadNumber() => ZigZag.Decode(Read(BitWidth.FromCode((int)Read(6))));
 
-    /// <summary>Counts the zero bits up to the next one bit, and passes that too.</summary>
-    public int ReadUnary(int limit)
+    /// <summary>Returns the number of zero bits before the next set bit, and advances past the set bit.</summary>
+    public int ReadUnary(int maxZeros)
     {
         var zeros = 0;
         while (true)
@@ -53,10 +53,10 @@ internal ref struct BitReader
             var window = Peek() & ((1UL << 56) - 1);
             if (window != 0)
             {
-                var here = System.Numerics.BitOperations.TrailingZeroCount(window);
-                zeros += here;
-                Skip(here + 1);
-                return zeros <= limit ? zeros : throw new InvalidDataException($"a run of {zeros} zero bits where at most {limit} can be");
+                var trailingZeros = System.Numerics.BitOperations.TrailingZeroCount(window);
+                zeros += trailingZeros;
+                Skip(trailingZeros + 1);
+                return zeros <= maxZeros ? zeros : throw new InvalidDataException($"a run of {zeros} zero bits where at most {maxZeros} can be");
             }
 
             zeros += 56;
@@ -65,16 +65,15 @@ internal ref struct BitReader
     }
 
     /// <summary>
-    /// Reads exponential Golomb codes of this order, as long as each is there at one look; the next one is longer than that, or near the
-    /// end.
+    /// Reads exponential Golomb codes of the given order. Stops at the first code that exceeds 56 bits or is near the end of the buffer.
     /// </summary>
-    /// <returns>How many were read.</returns>
-    public int ReadGolomb(int order, Span<long> into)
+    /// <returns>The number of codes read.</returns>
+    public int ReadGolomb(int order, Span<long> destination)
     {
         var position = Position;
-        var low = (1UL << order) - 1;
-        var read = 0;
-        for (; read < into.Length; read++)
+        var lowMask = (1UL << order) - 1;
+        var readCount = 0;
+        for (; readCount < destination.Length; readCount++)
         {
             var index = (int)(position >> 3);
             if (index + sizeof(ulong) > _bytes.Length)
@@ -92,21 +91,21 @@ internal ref struct BitReader
 
             window >>= prefix + 1;
             var quotient = (1UL << prefix) | (window & ((1UL << prefix) - 1));
-            into[read] = (long)(((quotient - 1) << order) | ((window >> prefix) & low));
+            destination[readCount] = (long)(((quotient - 1) << order) | ((window >> prefix) & lowMask));
             position += length;
         }
 
         Position = position;
-        return read;
+        return readCount;
     }
 
-    /// <summary>Passes such codes in the same way.</summary>
-    /// <returns>How many were passed.</returns>
+    /// <summary>Skips exponential Golomb codes, with the same stop conditions as <see cref="ReadGolomb"/>.</summary>
+    /// <returns>The number of codes skipped.</returns>
     public int SkipGolomb(int order, int count)
     {
         var position = Position;
-        var passed = 0;
-        for (; passed < count; passed++)
+        var skipped = 0;
+        for (; skipped < count; skipped++)
         {
             var index = (int)(position >> 3);
             if (index + sizeof(ulong) > _bytes.Length)
@@ -125,24 +124,23 @@ internal ref struct BitReader
         }
 
         Position = position;
-        return passed;
+        return skipped;
     }
 
-    /// <summary>Passes bits without looking at them.</summary>
     public void Skip(long count)
     {
-        if (count < 0 || Position + count > _end)
+        if (count < 0 || Position + count > _bitLength)
         {
-            throw Truncated();
+            throw CreateTruncatedException();
         }
 
         Position += count;
     }
 
-    /// <summary>Goes to a bit, forwards or back.</summary>
-    public void Seek(long position) => Position = position >= 0 && position <= _end ? position : throw Truncated();
+    /// <summary>Moves to an absolute bit offset.</summary>
+    public void Seek(long position) => Position = position >= 0 && position <= _bitLength ? position : throw CreateTruncatedException();
 
-    /// <summary>Reads whole bytes from the next byte boundary on.</summary>
+    /// <summary>Reads whole bytes, starting at the next byte boundary.</summary>
     public ReadOnlySpan<byte> ReadBytes(int count)
     {
         Position = (Position + 7) & ~7L;
@@ -151,27 +149,27 @@ internal ref struct BitReader
         return _bytes.Slice(start, count);
     }
 
-    // At least 57 valid bits, or as many as there are; zeros behind the end.
+    // Returns at least the next 57 bits, padded with zeros past the end of the buffer.
     private readonly ulong Peek()
     {
         var index = (int)(Position >> 3);
-        var rest = _bytes[index..];
+        var remaining = _bytes[index..];
         ulong word;
-        if (rest.Length >= 8)
+        if (remaining.Length >= 8)
         {
-            word = BinaryPrimitives.ReadUInt64LittleEndian(rest);
+            word = BinaryPrimitives.ReadUInt64LittleEndian(remaining);
         }
         else
         {
             word = 0;
-            for (var i = 0; i < rest.Length; i++)
+            for (var i = 0; i < remaining.Length; i++)
             {
-                word |= (ulong)rest[i] << (8 * i);
+                word |= (ulong)remaining[i] << (8 * i);
             }
         }
 
         return word >> (int)(Position & 7);
     }
 
-    private static InvalidDataException Truncated() => new("a sample block ends before its data does");
+    private static InvalidDataException CreateTruncatedException() => new("a sample block ends before its data does");
 }

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Messages.Metrics;
 
-/// <summary>Appends bits to a buffer that grows; the first bit written is the lowest of the first byte.</summary>
+/// <summary>Appends bits to a growable buffer, least significant bit first.</summary>
 internal sealed class BitWriter
 {
     private byte[] _bytes = new byte[4096];
@@ -8,10 +8,9 @@ internal sealed class BitWriter
     private int _pendingBits;
     private int _length;
 
-    /// <summary>Bits written so far.</summary>
-    public long Bits => ((long)_length * 8) + _pendingBits;
+    public long BitCount => ((long)_length * 8) + _pendingBits;
 
-    /// <summary>Forgets everything and keeps the buffer.</summary>
+    /// <summary>Resets the writer without releasing the buffer.</summary>
     public void Clear()
     {
         _pending = 0;
@@ -19,77 +18,73 @@ internal sealed class BitWriter
         _length = 0;
     }
 
-    /// <summary>Writes the low <paramref name="count"/> (0 to 64) bits of a value.</summary>
+    /// <summary>Writes the low <paramref name="count"/> bits of a value. The count must be between 0 and 64.</summary>
     public void Write(ulong value, int count)
     {
         if (count > 32)
         {
-            WriteShort((uint)value, 32);
-            WriteShort((uint)(value >> 32), count - 32);
+            WriteUpTo32Bits((uint)value, 32);
+            WriteUpTo32Bits((uint)(value >> 32), count - 32);
         }
         else
         {
-            WriteShort((uint)value, count);
+            WriteUpTo32Bits((uint)value, count);
         }
     }
 
-    /// <summary>
-    /// Writes a number as the length of its zigzag form (6 bits, where 63 means 64) and then that many bits:
-    /// small numbers are short, and none takes more than 70 bits.
-    /// </summary>
+    /// <summary>Writes a zigzag-encoded value with a 6-bit length prefix, where 63 means 64. The encoding takes at most 70 bits.</summary>
     public void WriteNumber(long value)
     {
         var zigzag = ZigZag.Encode(value);
-        var width = BitWidth.Of(zigzag);
+        var width = BitWidth.GetBitLength(zigzag);
         Write((ulong)BitWidth.ToCode(width), 6);
         Write(zigzag, BitWidth.FromCode(BitWidth.ToCode(width)));
     }
 
-    /// <summary>Fills the last byte with zeros, so that bytes can follow.</summary>
+    /// <summary>Pads with zeros to the next byte boundary.</summary>
     public void Align() => Write(0, (8 - (_pendingBits & 7)) & 7);
 
-    /// <summary>Writes bytes at a byte boundary.</summary>
+    /// <summary>Writes bytes, starting at the next byte boundary.</summary>
     public void WriteBytes(ReadOnlySpan<byte> bytes)
     {
         Align();
         Flush();
-        Grow(bytes.Length);
+        EnsureCapacity(bytes.Length);
         bytes.CopyTo(_bytes.AsSpan(_length));
         _length += bytes.Length;
     }
 
-    /// <summary>Writes all bits of another writer behind those of this one.</summary>
     public void Append(BitWriter other)
     {
         for (var i = 0; i < other._length; i++)
         {
-            WriteShort(other._bytes[i], 8);
+            WriteUpTo32Bits(other._bytes[i], 8);
         }
 
         Write(other._pending, other._pendingBits);
     }
 
-    /// <summary>Everything written, in whole bytes; valid until the next write.</summary>
-    public ReadOnlySpan<byte> WrittenBytes()
+    /// <summary>Returns the written data, padded to a whole byte. The span is valid until the next write.</summary>
+    public ReadOnlySpan<byte> GetWrittenBytes()
     {
         Align();
         Flush();
         return _bytes.AsSpan(0, _length);
     }
 
-    private void WriteShort(uint value, int count)
+    private void WriteUpTo32Bits(uint value, int count)
     {
         if (count == 0)
         {
             return;
         }
 
-        // At most 31 bits are pending here, so 32 more always fit.
+        // At most 31 bits are pending here, so another 32 always fit.
         _pending |= (value & (uint.MaxValue >> (32 - count))) * (1UL << _pendingBits);
         _pendingBits += count;
         if (_pendingBits >= 32)
         {
-            Grow(4);
+            EnsureCapacity(4);
             System.Buffers.Binary.BinaryPrimitives.WriteUInt32LittleEndian(_bytes.AsSpan(_length), (uint)_pending);
             _length += 4;
             _pending >>= 32;
@@ -101,23 +96,23 @@ internal sealed class BitWriter
     {
         while (_pendingBits >= 8)
         {
-            Grow(1);
+            EnsureCapacity(1);
             _bytes[_length++] = (byte)_pending;
             _pending >>= 8;
             _pendingBits -= 8;
         }
     }
 
-    private void Grow(int more)
+    private void EnsureCapacity(int additionalBytes)
     {
-        if (_length + more > _bytes.Length)
+        if (_length + additionalBytes > _bytes.Length)
         {
-            Array.Resize(ref _bytes, Math.Max(_bytes.Length * 2, _length + more));
+            Array.Resize(ref _bytes, Math.Max(_bytes.Length * 2, _length + additionalBytes));
         }
     }
 }
 
-/// <summary>Signed numbers as unsigned ones, small magnitudes first: 0, -1, 1, -2, 2, …</summary>
+/// <summary>Maps signed integers to unsigned integers in order of magnitude: 0, -1, 1, -2, 2, and so on.</summary>
 internal static class ZigZag
 {
     public static ulong Encode(long value) => (ulong)((value << 1) ^ (value >> 63));
@@ -125,10 +120,10 @@ internal static class ZigZag
     public static long Decode(ulong value) => (long)(value >> 1) ^ -(long)(value & 1);
 }
 
-/// <summary>Widths of 0 to 64 bits in 6 bits: a width of 63 is rounded up to 64.</summary>
+/// <summary>Encodes a bit width from 0 to 64 in 6 bits. A width of 63 is rounded up to 64.</summary>
 internal static class BitWidth
 {
-    public static int Of(ulong value) => 64 - System.Numerics.BitOperations.LeadingZeroCount(value);
+    public static int GetBitLength(ulong value) => 64 - System.Numerics.BitOperations.LeadingZeroCount(value);
 
     public static int ToCode(int width) => Math.Min(width, 63);
 

@@ -1,34 +1,39 @@
 namespace ClusterMonitor.Messages.Metrics;
 
-/// <summary>
-/// The coding of one column of integers, lossless for every value of a <see cref="long"/>; an empty column takes nothing. The writer tries
-/// each form and keeps the shortest:
-/// <code>
-/// column   = 00                                      every value is zero
-///          | 10 number                               every value is this one
-///          | 11 bitmap(count) column                 some are missing (bit 0); the rest as a column without missing ones; nothing when all
-/// are missing | 01 model(2) signed(1) golomb(1) scaled(1) width(6) [number: scale] numbers… residual*
-/// model    = 0 level:  residual = value - least
-///            1 delta:  first value; residual = delta - least delta
-///            2 delta of delta: first value, first delta; residual = change of delta - least change
-/// signed   = 1: nothing is subtracted, the residual is zigzag coded, and the "least" number is absent
-/// scaled   = 1: every value was divided by the scale, their greatest common divisor (kB as bytes, sectors as bytes)
-/// residual = golomb 0: `width` bits (63 means 64); golomb 1: exponential Golomb code of order `width`
-/// </code>
-/// Bits are written lowest first; the two bits of the first line above are in the order in which they are written.
-/// Exponential Golomb codes keep rare spikes from widening the whole column (Teuhola 1978); differences of differences are
-/// what Gorilla does for time stamps (Pelkonen et al., VLDB 2015).
-/// </summary>
+/// <summary>Encodes a column of <see cref="long"/> values losslessly. The writer tries each encoding and keeps the shortest.</summary>
+/// <remarks>
+/// <para>
+/// An empty column takes no space. Otherwise, a column starts with a 2-bit tag, shown here in write order (least significant bit first).
+/// Tag <c>00</c> means that all values are zero. Tag <c>10</c> is followed by one number, the constant value. Tag <c>11</c> is followed by
+/// a bitmap with one bit per value (0 if missing) and a column of the present values, which is omitted if all values are missing. Tag
+/// <c>01</c> is followed by <c>model(2) signed(1) golomb(1) scaled(1) width(6)</c>, an optional scale, the model parameters and the
+/// residuals.
+/// </para>
+/// <para>
+/// Model 0 (level) encodes the values. Model 1 (delta) stores the first value and encodes the deltas. Model 2 (delta of delta) stores the
+/// first value and the first delta, and encodes the changes in delta.
+/// </para>
+/// <para>
+/// If <c>signed</c> is set, residuals are zigzag-encoded. Otherwise, their minimum is stored and subtracted from each. If <c>scaled</c> is
+/// set, all values are divided by their greatest common divisor, which helps when kilobytes or sectors are reported as bytes. If
+/// <c>golomb</c> is set, residuals are exponential Golomb codes of order <c>width</c>. Otherwise, each takes <c>width</c> bits, where 63
+/// means 64.
+/// </para>
+/// <para>
+/// Exponential Golomb codes (Teuhola 1978) prevent rare spikes from widening the whole column. Delta-of-delta encoding follows the
+/// timestamp compression in Gorilla (Pelkonen et al., VLDB 2015).
+/// </para>
+/// </remarks>
 internal sealed class IntegerColumn
 {
     // An order-k code of a residual below 2^62 has a prefix of at most 62 zeros.
     private const int MaxGolombPrefix = 62;
 
-    private long[] _present = [];
-    private long[] _work = [];
+    private long[] _presentValues = [];
+    private long[] _scratch = [];
 
-    /// <summary>Writes a column; <see cref="MetricValue.Missing"/> marks what is not there.</summary>
-    public void Write(BitWriter to, ReadOnlySpan<long> values)
+    /// <summary>Writes a column. Absent values must be set to <see cref="MetricValue.Missing"/>.</summary>
+    public void Write(BitWriter writer, ReadOnlySpan<long> values)
     {
         if (values.IsEmpty)
         {
@@ -37,296 +42,296 @@ internal sealed class IntegerColumn
 
         if (!values.Contains(MetricValue.Missing))
         {
-            WritePresent(to, values);
+            WritePresent(writer, values);
             return;
         }
 
-        to.Write(0b11, 2);
+        writer.Write(0b11, 2);
         foreach (var value in values)
         {
-            to.Write(value == MetricValue.Missing ? 0UL : 1UL, 1);
+            writer.Write(value == MetricValue.Missing ? 0UL : 1UL, 1);
         }
 
-        Grow(ref _present, values.Length);
+        EnsureCapacity(ref _presentValues, values.Length);
         var count = 0;
         foreach (var value in values)
         {
             if (value != MetricValue.Missing)
             {
-                _present[count++] = value;
+                _presentValues[count++] = value;
             }
         }
 
         if (count > 0)
         {
-            WritePresent(to, _present.AsSpan(0, count));
+            WritePresent(writer, _presentValues.AsSpan(0, count));
         }
     }
 
-    /// <summary>Reads a column of <c>into.Length</c> values.</summary>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
-    public static void Read(ref BitReader from, Span<long> into)
+    /// <summary>Reads a column of <c>destination.Length</c> values.</summary>
+    /// <exception cref="InvalidDataException">The column is malformed.</exception>
+    public static void Read(ref BitReader reader, Span<long> destination)
     {
-        if (into.IsEmpty)
+        if (destination.IsEmpty)
         {
             return;
         }
 
-        var head = from.Read(2);
-        if (head != 0b11)
+        var header = reader.Read(2);
+        if (header != 0b11)
         {
-            ReadPresent(ref from, (int)head, into);
+            ReadPresent(ref reader, (int)header, destination);
             return;
         }
 
-        var bitmap = from.Position;
+        var bitmapPosition = reader.Position;
         var count = 0;
-        for (var i = 0; i < into.Length; i++)
+        for (var i = 0; i < destination.Length; i++)
         {
-            count += (int)from.Read(1);
+            count += (int)reader.Read(1);
         }
 
         if (count == 0)
         {
-            into.Fill(MetricValue.Missing);
+            destination.Fill(MetricValue.Missing);
             return;
         }
 
-        head = from.Read(2);
-        if (head == 0b11)
+        header = reader.Read(2);
+        if (header == 0b11)
         {
             throw new InvalidDataException("a column marks missing values twice");
         }
 
-        // The present values go to the end, and are then moved forward to their places.
-        ReadPresent(ref from, (int)head, into[^count..]);
-        Spread(ref from, bitmap, into, count);
+        // Decode into the end of the span so that the values can be expanded in place.
+        ReadPresent(ref reader, (int)header, destination[^count..]);
+        ExpandMissingValues(ref reader, bitmapPosition, destination, count);
     }
 
-    /// <summary>Passes a column of <paramref name="count"/> values without decoding it.</summary>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
-    public static void Skip(ref BitReader from, int count)
+    /// <summary>Skips a column of <paramref name="count"/> values without decoding it.</summary>
+    /// <exception cref="InvalidDataException">The column is malformed.</exception>
+    public static void Skip(ref BitReader reader, int count)
     {
         if (count == 0)
         {
             return;
         }
 
-        var head = from.Read(2);
-        if (head == 0b11)
+        var header = reader.Read(2);
+        if (header == 0b11)
         {
-            var present = 0;
+            var presentCount = 0;
             for (var i = 0; i < count; i++)
             {
-                present += (int)from.Read(1);
+                presentCount += (int)reader.Read(1);
             }
 
-            if (present == 0)
+            if (presentCount == 0)
             {
                 return;
             }
 
-            count = present;
-            head = from.Read(2);
+            count = presentCount;
+            header = reader.Read(2);
         }
 
-        if (head == 0b00)
+        if (header == 0b00)
         {
             return;
         }
 
-        if (head == 0b01)
+        if (header == 0b01)
         {
-            from.ReadNumber();
+            reader.ReadNumber();
             return;
         }
 
-        var form = ColumnForm.Read(ref from, count);
-        if (!form.Golomb)
+        var encoding = ColumnEncoding.Read(ref reader, count);
+        if (!encoding.UsesGolomb)
         {
-            from.Skip((long)form.Residuals(count) * BitWidth.FromCode(form.Width));
+            reader.Skip((long)encoding.GetResidualCount(count) * BitWidth.FromCode(encoding.Width));
             return;
         }
 
-        for (var i = 0; i < form.Residuals(count); i++)
+        for (var i = 0; i < encoding.GetResidualCount(count); i++)
         {
-            i += from.SkipGolomb(form.Width, form.Residuals(count) - i);
-            if (i < form.Residuals(count))
+            i += reader.SkipGolomb(encoding.Width, encoding.GetResidualCount(count) - i);
+            if (i < encoding.GetResidualCount(count))
             {
-                from.Skip(from.ReadUnary(MaxGolombPrefix) + form.Width);
+                reader.Skip(reader.ReadUnary(MaxGolombPrefix) + encoding.Width);
             }
         }
     }
 
-    private static void Spread(ref BitReader from, long bitmap, Span<long> into, int count)
+    private static void ExpandMissingValues(ref BitReader reader, long bitmapPosition, Span<long> destination, int count)
     {
-        var end = from.Position;
-        from.Seek(bitmap);
-        var next = into.Length - count;
-        for (var i = 0; i < into.Length; i++)
+        var end = reader.Position;
+        reader.Seek(bitmapPosition);
+        var next = destination.Length - count;
+        for (var i = 0; i < destination.Length; i++)
         {
-            into[i] = from.Read(1) == 1 ? into[next++] : MetricValue.Missing;
+            destination[i] = reader.Read(1) == 1 ? destination[next++] : MetricValue.Missing;
         }
 
-        from.Seek(end);
+        reader.Seek(end);
     }
 
-    private static void ReadPresent(ref BitReader from, int head, Span<long> into)
+    private static void ReadPresent(ref BitReader reader, int header, Span<long> destination)
     {
-        switch (head)
+        switch (header)
         {
             case 0b00:
-                into.Clear();
+                destination.Clear();
                 return;
             case 0b01:
-                into.Fill(from.ReadNumber());
+                destination.Fill(reader.ReadNumber());
                 return;
         }
 
-        var form = ColumnForm.Read(ref from, into.Length);
-        var residuals = into[^form.Residuals(into.Length)..];
-        if (form.Golomb)
+        var encoding = ColumnEncoding.Read(ref reader, destination.Length);
+        var residuals = destination[^encoding.GetResidualCount(destination.Length)..];
+        if (encoding.UsesGolomb)
         {
             for (var i = 0; i < residuals.Length; i++)
             {
-                i += from.ReadGolomb(form.Width, residuals[i..]);
+                i += reader.ReadGolomb(encoding.Width, residuals[i..]);
                 if (i < residuals.Length)
                 {
-                    residuals[i] = (long)ReadLongGolomb(ref from, form.Width);
+                    residuals[i] = (long)ReadLongGolomb(ref reader, encoding.Width);
                 }
             }
         }
         else
         {
-            var width = BitWidth.FromCode(form.Width);
+            var width = BitWidth.FromCode(encoding.Width);
             foreach (ref var residual in residuals)
             {
-                residual = (long)from.Read(width);
+                residual = (long)reader.Read(width);
             }
         }
 
         foreach (ref var residual in residuals)
         {
-            residual = form.Signed ? ZigZag.Decode((ulong)residual) : unchecked(form.Least + residual);
+            residual = encoding.IsSigned ? ZigZag.Decode((ulong)residual) : unchecked(encoding.Minimum + residual);
         }
 
-        form.Integrate(into);
-        if (form.Scale != 1)
+        encoding.Integrate(destination);
+        if (encoding.Scale != 1)
         {
-            for (var i = 0; i < into.Length; i++)
+            for (var i = 0; i < destination.Length; i++)
             {
-                into[i] = unchecked(into[i] * form.Scale);
+                destination[i] = unchecked(destination[i] * encoding.Scale);
             }
         }
     }
 
-    private static ulong ReadLongGolomb(ref BitReader from, int order)
+    private static ulong ReadLongGolomb(ref BitReader reader, int order)
     {
-        var prefix = from.ReadUnary(MaxGolombPrefix);
-        var quotient = ((1UL << prefix) | from.Read(prefix)) - 1;
-        return (quotient << order) | from.Read(order);
+        var prefix = reader.ReadUnary(MaxGolombPrefix);
+        var quotient = ((1UL << prefix) | reader.Read(prefix)) - 1;
+        return (quotient << order) | reader.Read(order);
     }
 
-    private static void WriteGolomb(BitWriter to, ulong residual, int order)
+    private static void WriteGolomb(BitWriter writer, ulong residual, int order)
     {
         var quotient = (residual >> order) + 1;
-        var prefix = BitWidth.Of(quotient) - 1;
-        to.Write(0, prefix);
-        to.Write(1, 1);
-        to.Write(quotient, prefix);
-        to.Write(residual, order);
+        var prefix = BitWidth.GetBitLength(quotient) - 1;
+        writer.Write(0, prefix);
+        writer.Write(1, 1);
+        writer.Write(quotient, prefix);
+        writer.Write(residual, order);
     }
 
-    private void WritePresent(BitWriter to, ReadOnlySpan<long> values)
+    private void WritePresent(BitWriter writer, ReadOnlySpan<long> values)
     {
         if (!values.ContainsAnyExcept(values[0]))
         {
             if (values[0] == 0)
             {
-                to.Write(0b00, 2);
+                writer.Write(0b00, 2);
             }
             else
             {
-                to.Write(0b01, 2);
-                to.WriteNumber(values[0]);
+                writer.Write(0b01, 2);
+                writer.WriteNumber(values[0]);
             }
 
             return;
         }
 
-        to.Write(0b10, 2);
-        Grow(ref _work, 2 * values.Length);
-        var scaled = _work.AsSpan(0, values.Length);
-        var scale = CommonDivisor(values);
+        writer.Write(0b10, 2);
+        EnsureCapacity(ref _scratch, 2 * values.Length);
+        var scaled = _scratch.AsSpan(0, values.Length);
+        var scale = GreatestCommonDivisor(values);
         for (var i = 0; i < scaled.Length; i++)
         {
             scaled[i] = scale == 1 ? values[i] : values[i] / scale;
         }
 
-        var best = default(ColumnForm);
+        var best = default(ColumnEncoding);
         var bestBits = long.MaxValue;
-        for (var model = ColumnForm.Level; model <= ColumnForm.DeltaOfDelta && model < values.Length; model++)
+        for (var model = ColumnEncoding.Level; model <= ColumnEncoding.DeltaOfDelta && model < values.Length; model++)
         {
-            var residuals = _work.AsSpan(values.Length, values.Length - model);
+            var residuals = _scratch.AsSpan(values.Length, values.Length - model);
             Differentiate(scaled, residuals, model);
-            Consider(ColumnForm.SignedForm(model, scale, scaled), residuals, ref best, ref bestBits);
-            Consider(ColumnForm.FromLeast(model, scale, scaled, residuals), residuals, ref best, ref bestBits);
+            EvaluateEncoding(ColumnEncoding.CreateSigned(model, scale, scaled), residuals, ref best, ref bestBits);
+            EvaluateEncoding(ColumnEncoding.CreateUnsigned(model, scale, scaled, residuals), residuals, ref best, ref bestBits);
         }
 
-        best.Write(to);
-        var chosen = _work.AsSpan(values.Length, values.Length - best.Model);
-        Differentiate(scaled, chosen, best.Model);
-        foreach (var value in chosen)
+        best.Write(writer);
+        var bestResiduals = _scratch.AsSpan(values.Length, values.Length - best.Model);
+        Differentiate(scaled, bestResiduals, best.Model);
+        foreach (var value in bestResiduals)
         {
-            if (best.Golomb)
+            if (best.UsesGolomb)
             {
-                WriteGolomb(to, best.Residual(value), best.Width);
+                WriteGolomb(writer, best.EncodeResidual(value), best.Width);
             }
             else
             {
-                to.Write(best.Residual(value), BitWidth.FromCode(best.Width));
+                writer.Write(best.EncodeResidual(value), BitWidth.FromCode(best.Width));
             }
         }
     }
 
-    // Fixed width, and Golomb codes of the orders around the typical size of a residual.
-    private static void Consider(ColumnForm form, ReadOnlySpan<long> residuals, ref ColumnForm best, ref long bestBits)
+    // Tries a fixed width, then Golomb orders close to the bit length of the mean residual.
+    private static void EvaluateEncoding(ColumnEncoding encoding, ReadOnlySpan<long> residuals, ref ColumnEncoding best, ref long bestBits)
     {
-        ulong all = 0;
+        ulong combinedBits = 0;
         double sum = 0;
         foreach (var value in residuals)
         {
-            var residual = form.Residual(value);
-            all |= residual;
+            var residual = encoding.EncodeResidual(value);
+            combinedBits |= residual;
             sum += residual;
         }
 
-        var header = form.HeaderBits();
-        var width = BitWidth.ToCode(BitWidth.Of(all));
-        Keep(form with { Width = width }, header + ((long)BitWidth.FromCode(width) * residuals.Length), ref best, ref bestBits);
+        var headerBits = encoding.GetHeaderBitCount();
+        var width = BitWidth.ToCode(BitWidth.GetBitLength(combinedBits));
+        UpdateBest(encoding with { Width = width }, headerBits + ((long)BitWidth.FromCode(width) * residuals.Length), ref best, ref bestBits);
         if (width >= MaxGolombPrefix)
         {
             return;
         }
 
-        var typical = BitWidth.Of((ulong)(sum / residuals.Length));
-        for (var order = Math.Max(0, typical - 3); order <= Math.Min(typical + 1, width); order++)
+        var meanBitLength = BitWidth.GetBitLength((ulong)(sum / residuals.Length));
+        for (var order = Math.Max(0, meanBitLength - 3); order <= Math.Min(meanBitLength + 1, width); order++)
         {
-            var bits = header;
+            var bits = headerBits;
             foreach (var value in residuals)
             {
-                bits += (2 * BitWidth.Of((form.Residual(value) >> order) + 1)) - 1 + order;
+                bits += (2 * BitWidth.GetBitLength((encoding.EncodeResidual(value) >> order) + 1)) - 1 + order;
             }
 
-            Keep(form with { Width = order, Golomb = true }, bits, ref best, ref bestBits);
+            UpdateBest(encoding with { Width = order, UsesGolomb = true }, bits, ref best, ref bestBits);
         }
     }
 
-    private static void Keep(ColumnForm form, long bits, ref ColumnForm best, ref long bestBits)
+    private static void UpdateBest(ColumnEncoding encoding, long bits, ref ColumnEncoding best, ref long bestBits)
     {
         if (bits < bestBits)
         {
-            best = form;
+            best = encoding;
             bestBits = bits;
         }
     }
@@ -339,23 +344,23 @@ internal sealed class IntegerColumn
             {
                 residuals[i] = model switch
                 {
-                    ColumnForm.Level => values[i],
-                    ColumnForm.Delta => values[i + 1] - values[i],
+                    ColumnEncoding.Level => values[i],
+                    ColumnEncoding.Delta => values[i + 1] - values[i],
                     _ => values[i + 2] - (2 * values[i + 1]) + values[i],
                 };
             }
         }
     }
 
-    private static long CommonDivisor(ReadOnlySpan<long> values)
+    private static long GreatestCommonDivisor(ReadOnlySpan<long> values)
     {
         ulong divisor = 0;
         foreach (var value in values)
         {
-            var rest = (ulong)Math.Abs(value);
-            while (rest != 0)
+            var remainder = (ulong)Math.Abs(value);
+            while (remainder != 0)
             {
-                (divisor, rest) = (rest, divisor % rest);
+                (divisor, remainder) = (remainder, divisor % remainder);
             }
 
             if (divisor == 1)
@@ -367,7 +372,7 @@ internal sealed class IntegerColumn
         return divisor is 0 ? 1 : (long)divisor;
     }
 
-    private static void Grow(ref long[] array, int length)
+    private static void EnsureCapacity(ref long[] array, int length)
     {
         if (array.Length < length)
         {

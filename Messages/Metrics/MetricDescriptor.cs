@@ -1,24 +1,24 @@
 namespace ClusterMonitor.Messages.Metrics;
 
-/// <summary>How the numbers of a metric behave over time.</summary>
+/// <summary>Specifies how the value of a metric behaves over time.</summary>
 public enum MetricKind
 {
-    /// <summary>A level.</summary>
+    /// <summary>A value that can go up and down.</summary>
     Gauge,
 
-    /// <summary>A running total, monotonic until its source restarts; what people want is its rate.</summary>
+    /// <summary>A cumulative value that only increases until its source restarts. Usually displayed as a rate.</summary>
     Counter,
 }
 
 /// <summary>
-/// One column of a sample: an OpenTelemetry metric name with one set of attributes.
-/// Every source that is read gives integers or fixed decimals, so a value is an integer times a power of ten, and nothing is lost.
+/// Describes one series by its OpenTelemetry metric name and attributes. All sources report integers or fixed-point decimals, so values are
+/// stored losslessly as an integer times a power of ten.
 /// </summary>
-/// <param name="Name">OpenTelemetry semantic-convention name, such as <c>system.cpu.utilization</c>.</param>
-/// <param name="Unit">UCUM unit as OpenTelemetry writes it: <c>1</c>, <c>By</c>, <c>s</c>, <c>Cel</c>, <c>{packet}</c>.</param>
-/// <param name="Kind">Gauge or counter.</param>
-/// <param name="Scale">Decimal exponent: value = stored integer × 10^<paramref name="Scale"/>.</param>
-/// <param name="Attributes">Attribute keys and values, in the order of the keys.</param>
+/// <param name="Name">The OpenTelemetry semantic convention name, such as <c>system.cpu.utilization</c>.</param>
+/// <param name="Unit">The UCUM unit, such as <c>1</c>, <c>By</c>, <c>s</c>, <c>Cel</c> or <c>{packet}</c>.</param>
+/// <param name="Kind">The metric type.</param>
+/// <param name="Scale">The decimal exponent. The value is the stored integer × 10^<paramref name="Scale"/>.</param>
+/// <param name="Attributes">The attributes, sorted by key.</param>
 public sealed record MetricDescriptor(
     string Name,
     string Unit,
@@ -26,7 +26,7 @@ public sealed record MetricDescriptor(
     int Scale,
     ImmutableArray<KeyValuePair<string, string>> Attributes)
 {
-    /// <summary>Makes a descriptor; the attributes are put in the order of their keys.</summary>
+    /// <summary>Creates a descriptor with the attributes sorted by key.</summary>
     public static MetricDescriptor Of(
         string name, string unit, MetricKind kind, int scale, params ReadOnlySpan<(string Key, string Value)> attributes)
     {
@@ -37,10 +37,10 @@ public sealed record MetricDescriptor(
         return new MetricDescriptor(name, unit, kind, scale, sorted);
     }
 
-    /// <summary>The stored integer as a number in <see cref="Unit"/>; NaN for <see cref="MetricValue.Missing"/>.</summary>
+    /// <summary>Converts a stored integer to a value in <see cref="Unit"/>. Returns NaN for <see cref="MetricValue.Missing"/>.</summary>
     public double ToDouble(long stored) => MetricValue.ToDouble(stored, Scale);
 
-    /// <summary>The value of an attribute, or null.</summary>
+    /// <summary>Returns the value of an attribute, or null if the attribute is not present.</summary>
     public string? Attribute(string key)
     {
         foreach (var attribute in Attributes)
@@ -72,20 +72,22 @@ public sealed record MetricDescriptor(
         return hash.ToHashCode();
     }
 
-    /// <summary><c>name{key=value,…}</c>.</summary>
+    /// <summary>Formats the descriptor as <c>name{key=value,…}</c>.</summary>
     public override string ToString() =>
         Attributes.IsEmpty ? Name : $"{Name}{{{string.Join(",", Attributes.Select(a => $"{a.Key}={a.Value}"))}}}";
 }
 
-/// <summary>The stored form of one value.</summary>
+/// <summary>Provides helpers for the stored integer representation of metric values.</summary>
 public static class MetricValue
 {
-    /// <summary>Stands for "not measured at this time".</summary>
+    /// <summary>The sentinel for a value that was not measured.</summary>
     public const long Missing = long.MinValue;
 
     private static readonly double[] PowersOfTen = [1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12];
 
-    /// <summary>The stored integer × 10^<paramref name="scale"/> (−12…12); NaN for <see cref="Missing"/>.</summary>
+    /// <summary>
+    /// Returns the stored integer × 10^<paramref name="scale"/>, or NaN for <see cref="Missing"/>. The scale must be between -12 and 12.
+    /// </summary>
     public static double ToDouble(long stored, int scale)
     {
         if (stored == Missing)
@@ -93,7 +95,7 @@ public static class MetricValue
             return double.NaN;
         }
 
-        // Dividing by an exact power gives the nearest double to the decimal; multiplying by 0.01 would not.
+        // Dividing by an exact power of ten yields the nearest double, whereas multiplying by 0.01 does not.
         return scale < 0 ? stored / PowersOfTen[-scale] : stored * PowersOfTen[scale];
     }
 }

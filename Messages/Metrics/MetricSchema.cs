@@ -4,17 +4,16 @@ using System.Text;
 
 namespace ClusterMonitor.Messages.Metrics;
 
-/// <summary>The columns of a sample, in order. Two schemas with the same columns have the same <see cref="Hash"/>.</summary>
+/// <summary>The ordered columns of a sample. Schemas with identical columns have the same <see cref="Hash"/>.</summary>
 public sealed class MetricSchema
 {
-    /// <summary>The most columns a schema may have; more is refused as hostile.</summary>
+    /// <summary>The maximum number of columns in a schema. The limit protects against malicious input.</summary>
     public const int MaxColumns = 20_000;
 
     private readonly Dictionary<MetricDescriptor, int> _index;
 
-    /// <summary>Makes a schema of these columns.</summary>
-    /// <exception cref="ArgumentException">Two columns have the same name and attributes, or there are more than
-    /// <see cref="MaxColumns"/>.</exception>
+    /// <summary>Initializes a schema with the specified columns.</summary>
+    /// <exception cref="ArgumentException">A column is duplicated, or the number of columns exceeds <see cref="MaxColumns"/>.</exception>
     public MetricSchema(IEnumerable<MetricDescriptor> descriptors)
     {
         Descriptors = [.. descriptors];
@@ -41,33 +40,34 @@ public sealed class MetricSchema
         Hash = ComputeHash(Descriptors);
     }
 
-    /// <summary>A schema without columns.</summary>
+    /// <summary>Gets a schema with no columns.</summary>
     public static MetricSchema Empty { get; } = new([]);
 
-    /// <summary>Describes each column, in the order of a sample's values.</summary>
+    /// <summary>Gets the column descriptors, in the same order as the values of a sample.</summary>
     public ImmutableArray<MetricDescriptor> Descriptors { get; }
 
-    /// <summary>Number of columns.</summary>
+    /// <summary>Gets the number of columns.</summary>
     public int Count => Descriptors.Length;
 
     /// <summary>
-    /// The first 8 bytes (little endian) of the SHA-256 of the columns' canonical text; what blocks and live samples name.
+    /// Gets the hash that identifies this schema in blocks and live samples. It is the first 8 bytes (little-endian) of the SHA-256 of the
+    /// canonical column text.
     /// </summary>
     public ulong Hash { get; }
 
-    /// <summary>The columns that hold the rates of slow counters.</summary>
+    /// <summary>Gets the mapping from slow counters to their rate columns.</summary>
     public RateColumns Rates => field ??= new RateColumns(this);
 
-    /// <summary>The column of this descriptor, or -1.</summary>
+    /// <summary>Returns the column index of the descriptor, or -1 if it is not found.</summary>
     public int IndexOf(MetricDescriptor descriptor) => _index.GetValueOrDefault(descriptor, -1);
 
-    /// <summary>Converts a sample of another schema to this one. Columns that the other schema lacks are missing.</summary>
+    /// <summary>Converts a sample from another schema to this one. Columns absent from the source schema are marked as missing.</summary>
     public Sample Convert(Sample sample, MetricSchema from) => sample with
     {
         Values = [.. Descriptors.Select(from.IndexOf).Select(column => column < 0 ? MetricValue.Missing : sample.Values[column])],
     };
 
-    /// <summary>The schema for wire and journal.</summary>
+    /// <summary>Converts the schema to the protobuf message used on the wire and in the journal.</summary>
     public SchemaAnnounced ToProto()
     {
         var proto = new SchemaAnnounced { Hash = Hash };
@@ -79,8 +79,8 @@ public sealed class MetricSchema
         return proto;
     }
 
-    /// <summary>Reads a schema that came over the wire.</summary>
-    /// <exception cref="InvalidDataException">It is malformed, or its hash is not that of its columns.</exception>
+    /// <summary>Creates a schema from its protobuf message.</summary>
+    /// <exception cref="InvalidDataException">The message is malformed, or its hash does not match its columns.</exception>
     public static MetricSchema FromProto(SchemaAnnounced proto)
     {
         MetricSchema schema;
@@ -98,7 +98,7 @@ public sealed class MetricSchema
             : throw new InvalidDataException($"schema hash {proto.Hash:x16} is not that of its columns, {schema.Hash:x16}");
     }
 
-    /// <summary>One column for the wire.</summary>
+    /// <summary>Converts a descriptor to its protobuf message.</summary>
     public static MetricDescriptorProto ToProto(MetricDescriptor descriptor)
     {
         var proto = new MetricDescriptorProto
@@ -116,7 +116,7 @@ public sealed class MetricSchema
         return proto;
     }
 
-    /// <summary>One column from the wire.</summary>
+    /// <summary>Creates a descriptor from its protobuf message.</summary>
     public static MetricDescriptor FromProto(MetricDescriptorProto proto) => new(
         proto.Name,
         proto.Unit,

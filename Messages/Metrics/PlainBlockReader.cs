@@ -1,38 +1,38 @@
 namespace ClusterMonitor.Messages.Metrics;
 
 /// <summary>
-/// An opened block of version 1. Without an index it walks from column to column, and remembers only its position: a reader of an hour
-/// opens hundreds.
+/// Reads a version 1 block. If the block has no index, the reader scans the columns sequentially and stores only its position, because a
+/// one-hour query opens hundreds of blocks.
 /// </summary>
 internal sealed class PlainBlockReader : SampleBlockReader
 {
     private ReadOnlyMemory<byte> _body;
 
-    // Start of each column in bits; the last entry is the end. Empty without an index.
-    private long[] _starts = [];
-    private long _first;
+    // The bit offset of each column, followed by the end offset. Empty if the block has no index.
+    private long[] _columnOffsets = [];
+    private long _firstColumnOffset;
     private bool _hasProcesses;
-    private int _next;
-    private long _nextStart;
+    private int _nextColumn;
+    private long _nextColumnOffset;
 
-    /// <summary>Begins with a block, whatever was read before.</summary>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
+    /// <summary>Resets the reader and opens the specified block.</summary>
+    /// <exception cref="InvalidDataException">The block is malformed.</exception>
     public PlainBlockReader Open(ReadOnlyMemory<byte> body)
     {
         _body = body;
-        var bits = new BitReader(body.Span);
-        bits.Skip(8);
-        var options = (byte)bits.Read(8);
+        var reader = new BitReader(body.Span);
+        reader.Skip(8);
+        var options = (byte)reader.Read(8);
         if ((options & ~(SampleBlock.HasFlags | SampleBlock.HasIndex | SampleBlock.HasProcesses)) != 0)
         {
             throw new InvalidDataException($"a sample block has options {options:x2}, which this program does not know");
         }
 
-        SchemaHash = bits.Read(64);
-        var count = bits.ReadNumber();
-        var columns = bits.ReadNumber();
+        SchemaHash = reader.Read(64);
+        var count = reader.ReadNumber();
+        var columns = reader.ReadNumber();
 
-        // Before anything is allocated: within the limits, and a column takes at least two bits.
+        // Validate the sizes before allocating. Each column takes at least two bits.
         if (count is < 1 or > SampleBlock.MaxSamples || columns is < 0 or > MetricSchema.MaxColumns
             || count * columns > SampleBlock.MaxValues || columns * 2 > body.Length * 8L)
         {
@@ -41,19 +41,19 @@ internal sealed class PlainBlockReader : SampleBlockReader
 
         Count = (int)count;
         Columns = (int)columns;
-        var numbers = RoomForTimes(Count);
-        IntegerColumn.Read(ref bits, numbers);
-        TakeTimes(numbers);
+        var timestamps = GetTimestampBuffer(Count);
+        IntegerColumn.Read(ref reader, timestamps);
+        SetTimestamps(timestamps);
         if ((options & SampleBlock.HasFlags) != 0)
         {
             var flags = new long[Count];
-            IntegerColumn.Read(ref bits, flags);
-            TakeFlags(flags);
+            IntegerColumn.Read(ref reader, flags);
+            SetFlags(flags);
         }
 
-        _starts = (options & SampleBlock.HasIndex) != 0 ? ReadIndex(ref bits) : [];
-        _first = _nextStart = bits.Position;
-        _next = 0;
+        _columnOffsets = (options & SampleBlock.HasIndex) != 0 ? ReadIndex(ref reader) : [];
+        _firstColumnOffset = _nextColumnOffset = reader.Position;
+        _nextColumn = 0;
         _hasProcesses = (options & SampleBlock.HasProcesses) != 0;
         return this;
     }
@@ -61,11 +61,11 @@ internal sealed class PlainBlockReader : SampleBlockReader
     /// <inheritdoc/>
     public override void ReadColumn(int column, Span<long> into)
     {
-        Check(column, into);
-        var bits = At(column);
-        IntegerColumn.Read(ref bits, into[..Count]);
-        _next = column + 1;
-        _nextStart = bits.Position;
+        ValidateReadArguments(column, into);
+        var reader = CreateReaderAt(column);
+        IntegerColumn.Read(ref reader, into[..Count]);
+        _nextColumn = column + 1;
+        _nextColumnOffset = reader.Position;
     }
 
     /// <inheritdoc/>
@@ -76,39 +76,39 @@ internal sealed class PlainBlockReader : SampleBlockReader
             return [];
         }
 
-        var bits = At(Columns);
-        return ProcessTable.Read(ref bits, Count);
+        var reader = CreateReaderAt(Columns);
+        return ProcessTable.Read(ref reader, Count);
     }
 
-    private BitReader At(int column)
+    private BitReader CreateReaderAt(int column)
     {
-        if (_starts.Length > 0)
+        if (_columnOffsets.Length > 0)
         {
-            return new BitReader(_body.Span, _starts[column]);
+            return new BitReader(_body.Span, _columnOffsets[column]);
         }
 
-        var (from, start) = column < _next ? (0, _first) : (_next, _nextStart);
-        var bits = new BitReader(_body.Span, start);
-        for (var c = from; c < column; c++)
+        var (startColumn, start) = column < _nextColumn ? (0, _firstColumnOffset) : (_nextColumn, _nextColumnOffset);
+        var reader = new BitReader(_body.Span, start);
+        for (var c = startColumn; c < column; c++)
         {
-            IntegerColumn.Skip(ref bits, Count);
+            IntegerColumn.Skip(ref reader, Count);
         }
 
-        _next = column;
-        _nextStart = bits.Position;
-        return bits;
+        _nextColumn = column;
+        _nextColumnOffset = reader.Position;
+        return reader;
     }
 
-    private long[] ReadIndex(ref BitReader bits)
+    private long[] ReadIndex(ref BitReader reader)
     {
-        var starts = new long[Columns + 1];
-        IntegerColumn.Read(ref bits, starts.AsSpan(0, Columns));
-        var start = bits.Position;
+        var offsets = new long[Columns + 1];
+        IntegerColumn.Read(ref reader, offsets.AsSpan(0, Columns));
+        var start = reader.Position;
         var end = _body.Length * 8L;
         for (var c = 0; c < Columns; c++)
         {
-            var length = starts[c];
-            starts[c] = start;
+            var length = offsets[c];
+            offsets[c] = start;
             if (length < 0 || length > end - start)
             {
                 throw new InvalidDataException($"column {c} of a sample block claims {length} bits, more than there are");
@@ -117,7 +117,7 @@ internal sealed class PlainBlockReader : SampleBlockReader
             start += length;
         }
 
-        starts[Columns] = start;
-        return starts;
+        offsets[Columns] = start;
+        return offsets;
     }
 }

@@ -3,38 +3,39 @@ using System.Text;
 
 namespace ClusterMonitor.Messages.Metrics;
 
-/// <summary>The busiest processes of samples as columns. The same few come again and again, so each is named once.</summary>
-/// <param name="Counts">Entries per sample.</param>
-/// <param name="Names">UTF-8, each once.</param>
+/// <summary>
+/// Stores the top processes of a set of samples in columnar form. The same processes recur across samples, so each name is stored once.
+/// </summary>
+/// <param name="Counts">The number of entries in each sample.</param>
+/// <param name="Names">The distinct process names, encoded as UTF-8.</param>
 internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
 {
-    /// <summary>The most entries of one sample.</summary>
     public const int MaxPerSample = 8;
 
-    /// <summary>The longest name, bytes of UTF-8.</summary>
+    /// <summary>The maximum length of a process name, in UTF-8 bytes.</summary>
     public const int MaxNameBytes = 255;
 
-    /// <summary>Process id of each process.</summary>
+    /// <summary>Gets the PID of each distinct process.</summary>
     public required long[] Pids { get; init; }
 
-    /// <summary>Place of its name in <see cref="Names"/>.</summary>
-    public required long[] NameOf { get; init; }
+    /// <summary>Gets the index into <see cref="Names"/> for each distinct process.</summary>
+    public required long[] NameIndexes { get; init; }
 
-    /// <summary>Process of each entry, in the order of samples.</summary>
-    public required long[] Ids { get; init; }
+    /// <summary>Gets the process index of each entry, in sample order.</summary>
+    public required long[] ProcessIndexes { get; init; }
 
-    /// <summary>CPU of each entry, in the order of processes, then samples; so too the following.</summary>
+    /// <summary>Gets the CPU usage of each entry, ordered by process and then by sample.</summary>
     public required long[] Cpu { get; init; }
 
-    /// <summary>Resident memory of each process, in bytes.</summary>
-    public required long[] Resident { get; init; }
+    /// <summary>Gets the resident set size of each entry, in the same order as <see cref="Cpu"/>.</summary>
+    public required long[] ResidentBytes { get; init; }
 
-    /// <summary>Number of threads of each process.</summary>
-    public required long[] Threads { get; init; }
+    /// <summary>Gets the thread count of each entry, in the same order as <see cref="Cpu"/>.</summary>
+    public required long[] ThreadCounts { get; init; }
 
-    /// <summary>Takes the processes of each sample apart.</summary>
-    /// <exception cref="ArgumentException">Too many in one sample, or a name that is too long.</exception>
-    public static ProcessColumns Of(IReadOnlyList<ImmutableArray<ProcessSample>> samples)
+    /// <summary>Converts per-sample process lists to columns.</summary>
+    /// <exception cref="ArgumentException">A sample has too many processes, or a name is too long.</exception>
+    public static ProcessColumns FromSamples(IReadOnlyList<ImmutableArray<ProcessSample>> samples)
     {
         var counts = samples.Select(s => s.IsDefault ? 0L : s.Length).ToArray();
         if (counts.Any(c => c > MaxPerSample))
@@ -45,14 +46,14 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
         var entries = samples.Where(s => !s.IsDefault).SelectMany(s => s).ToArray();
         var names = new Dictionary<string, int>(StringComparer.Ordinal);
         var processes = new Dictionary<(int Pid, int Name), int>();
-        var ids = new long[entries.Length];
+        var processIndexes = new long[entries.Length];
         for (var i = 0; i < entries.Length; i++)
         {
-            ref var name = ref CollectionsMarshal.GetValueRefOrAddDefault(names, entries[i].Name, out var known);
-            name = known ? name : names.Count - 1;
-            ref var process = ref CollectionsMarshal.GetValueRefOrAddDefault(processes, (entries[i].Pid, name), out known);
-            process = known ? process : processes.Count - 1;
-            ids[i] = process;
+            ref var name = ref CollectionsMarshal.GetValueRefOrAddDefault(names, entries[i].Name, out var exists);
+            name = exists ? name : names.Count - 1;
+            ref var process = ref CollectionsMarshal.GetValueRefOrAddDefault(processes, (entries[i].Pid, name), out exists);
+            process = exists ? process : processes.Count - 1;
+            processIndexes[i] = process;
         }
 
         var bytes = names.Keys.Select(Encoding.UTF8.GetBytes).ToArray();
@@ -61,57 +62,58 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
             throw new ArgumentException($"a process name has at most {MaxNameBytes} bytes, not {tooLong.Length}", nameof(samples));
         }
 
-        var byProcess = Order(ids, processes.Count);
+        var byProcess = SortByProcess(processIndexes, processes.Count);
         return new ProcessColumns(counts, bytes)
         {
             Pids = [.. processes.Keys.Select(p => (long)p.Pid)],
-            NameOf = [.. processes.Keys.Select(p => (long)p.Name)],
-            Ids = ids,
+            NameIndexes = [.. processes.Keys.Select(p => (long)p.Name)],
+            ProcessIndexes = processIndexes,
             Cpu = [.. byProcess.Select(i => (long)entries[i].CpuPermyriad)],
-            Resident = [.. byProcess.Select(i => entries[i].ResidentBytes)],
-            Threads = [.. byProcess.Select(i => (long)entries[i].Threads)],
+            ResidentBytes = [.. byProcess.Select(i => entries[i].ResidentBytes)],
+            ThreadCounts = [.. byProcess.Select(i => (long)entries[i].Threads)],
         };
     }
 
-    /// <summary>How many entries these samples have.</summary>
-    /// <exception cref="InvalidDataException">One has too many.</exception>
-    public static int Entries(ReadOnlySpan<long> counts)
+    /// <summary>Returns the total number of entries across all samples.</summary>
+    /// <exception cref="InvalidDataException">A sample has too many entries.</exception>
+    public static int CountEntries(ReadOnlySpan<long> counts)
     {
         var total = 0;
         foreach (var count in counts)
         {
-            total += Within(count, 0, MaxPerSample);
+            total += CheckRange(count, 0, MaxPerSample);
         }
 
         return total;
     }
 
-    /// <summary>A value that must lie between these.</summary>
-    /// <exception cref="InvalidDataException">It does not.</exception>
-    public static int Within(long value, long least, long most) => value >= least && value <= most
+    /// <summary>Validates that a value is within an inclusive range and returns it.</summary>
+    /// <exception cref="InvalidDataException">The value is out of range.</exception>
+    public static int CheckRange(long value, long min, long max) => value >= min && value <= max
         ? (int)value
-        : throw new InvalidDataException($"the process table of a sample block has {value} where {least} to {most} can be");
+        : throw new InvalidDataException($"the process table of a sample block has {value} where {min} to {max} can be");
 
-    /// <exception cref="InvalidDataException">A column has what can't be.</exception>
+    /// <summary>Converts the columns to per-sample process lists.</summary>
+    /// <exception cref="InvalidDataException">A column contains an out-of-range value.</exception>
     public ImmutableArray<ImmutableArray<ProcessSample>> ToProcesses()
     {
         var names = Names.Select(Encoding.UTF8.GetString).ToArray();
-        var entries = new ProcessSample[Ids.Length];
-        foreach (var id in Ids)
+        var entries = new ProcessSample[ProcessIndexes.Length];
+        foreach (var id in ProcessIndexes)
         {
-            Within(id, 0, Pids.Length - 1);
+            CheckRange(id, 0, Pids.Length - 1);
         }
 
-        var byProcess = Order(Ids, Pids.Length);
+        var byProcess = SortByProcess(ProcessIndexes, Pids.Length);
         for (var k = 0; k < byProcess.Length; k++)
         {
-            var process = Ids[byProcess[k]];
+            var process = ProcessIndexes[byProcess[k]];
             entries[byProcess[k]] = new ProcessSample(
-                Within(Pids[process], int.MinValue, int.MaxValue),
-                names[Within(NameOf[process], 0, names.Length - 1)],
-                Within(Cpu[k], int.MinValue, int.MaxValue),
-                Resident[k],
-                Within(Threads[k], int.MinValue, int.MaxValue));
+                CheckRange(Pids[process], int.MinValue, int.MaxValue),
+                names[CheckRange(NameIndexes[process], 0, names.Length - 1)],
+                CheckRange(Cpu[k], int.MinValue, int.MaxValue),
+                ResidentBytes[k],
+                CheckRange(ThreadCounts[k], int.MinValue, int.MaxValue));
         }
 
         var result = ImmutableArray.CreateBuilder<ImmutableArray<ProcessSample>>(Counts.Length);
@@ -125,24 +127,24 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
         return result.MoveToImmutable();
     }
 
-    // A stable counting sort: the entries of process 0, of process 1, …
-    private static int[] Order(long[] ids, int processes)
+    // Returns the entry indexes grouped by process, using a stable counting sort.
+    private static int[] SortByProcess(long[] processIndexes, int processCount)
     {
-        var next = new int[processes + 1];
-        foreach (var id in ids)
+        var next = new int[processCount + 1];
+        foreach (var id in processIndexes)
         {
             next[id + 1]++;
         }
 
-        for (var p = 1; p <= processes; p++)
+        for (var p = 1; p <= processCount; p++)
         {
             next[p] += next[p - 1];
         }
 
-        var order = new int[ids.Length];
-        for (var i = 0; i < ids.Length; i++)
+        var order = new int[processIndexes.Length];
+        for (var i = 0; i < processIndexes.Length; i++)
         {
-            order[next[ids[i]]++] = i;
+            order[next[processIndexes[i]]++] = i;
         }
 
         return order;

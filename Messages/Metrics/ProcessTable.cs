@@ -1,76 +1,78 @@
 namespace ClusterMonitor.Messages.Metrics;
 
-/// <summary>
-/// The busiest processes of the samples of a block. The same few come again and again, so each is named once:
-/// <code>
-/// processes = column: entries per sample
-///             number: names, column: bytes per name, padding to a byte, the names (UTF-8)
-///             number: processes, column: pid of each, column: name of each
-///             column: process of each entry, in the order of samples
-///             column: CPU, column: resident bytes, column: threads of each entry, in the order of processes, then samples
-/// </code>
-/// </summary>
+/// <summary>Encodes the top processes of a version 1 block. The same processes recur across samples, so each name is stored once.</summary>
+/// <remarks>
+/// <para>
+/// The table starts with a column of entry counts per sample. The name section follows, with the number of names, a column of name lengths,
+/// padding to a byte boundary and the UTF-8 names. The process section contains the number of processes, a PID column and a name index
+/// column.
+/// </para>
+/// <para>
+/// The entry section starts with a column of process indexes in sample order. It ends with the CPU, resident bytes and thread count
+/// columns, ordered by process and then by sample.
+/// </para>
+/// </remarks>
 internal static class ProcessTable
 {
-    public static void Write(BitWriter to, IntegerColumn column, ProcessColumns table)
+    public static void Write(BitWriter writer, IntegerColumn encoder, ProcessColumns table)
     {
-        column.Write(to, table.Counts);
-        to.WriteNumber(table.Names.Length);
-        column.Write(to, [.. table.Names.Select(n => (long)n.Length)]);
+        encoder.Write(writer, table.Counts);
+        writer.WriteNumber(table.Names.Length);
+        encoder.Write(writer, [.. table.Names.Select(n => (long)n.Length)]);
         foreach (var name in table.Names)
         {
-            to.WriteBytes(name);
+            writer.WriteBytes(name);
         }
 
-        to.WriteNumber(table.Pids.Length);
-        foreach (var values in new[] { table.Pids, table.NameOf, table.Ids, table.Cpu, table.Resident, table.Threads })
+        writer.WriteNumber(table.Pids.Length);
+        foreach (var values in new[] { table.Pids, table.NameIndexes, table.ProcessIndexes, table.Cpu, table.ResidentBytes, table.ThreadCounts })
         {
-            column.Write(to, values);
+            encoder.Write(writer, values);
         }
     }
 
-    public static ImmutableArray<ImmutableArray<ProcessSample>> Read(ref BitReader from, int samples)
+    public static ImmutableArray<ImmutableArray<ProcessSample>> Read(ref BitReader reader, int sampleCount)
     {
-        var counts = new long[samples];
-        IntegerColumn.Read(ref from, counts);
-        var total = ProcessColumns.Entries(counts);
-        var names = ReadNames(ref from, total);
-        var processes = ReadCount(ref from, total, "processes");
+        var counts = new long[sampleCount];
+        IntegerColumn.Read(ref reader, counts);
+        var entryCount = ProcessColumns.CountEntries(counts);
+        var names = ReadNames(ref reader, entryCount);
+        var processCount = ReadCount(ref reader, entryCount, "processes");
         return new ProcessColumns(counts, names)
         {
-            Pids = ReadColumn(ref from, processes),
-            NameOf = ReadColumn(ref from, processes),
-            Ids = ReadColumn(ref from, total),
-            Cpu = ReadColumn(ref from, total),
-            Resident = ReadColumn(ref from, total),
-            Threads = ReadColumn(ref from, total),
+            Pids = ReadColumn(ref reader, processCount),
+            NameIndexes = ReadColumn(ref reader, processCount),
+            ProcessIndexes = ReadColumn(ref reader, entryCount),
+            Cpu = ReadColumn(ref reader, entryCount),
+            ResidentBytes = ReadColumn(ref reader, entryCount),
+            ThreadCounts = ReadColumn(ref reader, entryCount),
         }.ToProcesses();
     }
 
-    private static byte[][] ReadNames(ref BitReader from, int atMost)
+    private static byte[][] ReadNames(ref BitReader reader, int maxCount)
     {
-        var names = new byte[ReadCount(ref from, atMost, "names")][];
-        var lengths = ReadColumn(ref from, names.Length);
+        var names = new byte[ReadCount(ref reader, maxCount, "names")][];
+        var lengths = ReadColumn(ref reader, names.Length);
         for (var i = 0; i < names.Length; i++)
         {
-            names[i] = from.ReadBytes(ProcessColumns.Within(lengths[i], 0, ProcessColumns.MaxNameBytes)).ToArray();
+            names[i] = reader.ReadBytes(ProcessColumns.CheckRange(lengths[i], 0, ProcessColumns.MaxNameBytes)).ToArray();
         }
 
         return names;
     }
 
-    private static long[] ReadColumn(ref BitReader from, int count)
+    private static long[] ReadColumn(ref BitReader reader, int count)
     {
         var values = new long[count];
-        IntegerColumn.Read(ref from, values);
+        IntegerColumn.Read(ref reader, values);
         return values;
     }
 
-    private static int ReadCount(ref BitReader from, int most, string what)
+    private static int ReadCount(ref BitReader reader, int maxCount, string fieldName)
     {
-        var count = from.ReadNumber();
-        return count >= 0 && count <= most
+        var count = reader.ReadNumber();
+        return count >= 0 && count <= maxCount
             ? (int)count
-            : throw new InvalidDataException($"the process table of a sample block claims {count} {what} for {most} entries");
+            : throw new InvalidDataException($"the process table of a sample block claims {count} {fieldName} for {maxCount} entries");
     }
 }

@@ -1,30 +1,30 @@
 namespace ClusterMonitor.Messages.Metrics;
 
-/// <summary>Peculiarities of a sample.</summary>
+/// <summary>Flags that describe how a sample was collected.</summary>
 [Flags]
 public enum SampleFlags : byte
 {
-    /// <summary>An ordinary sample.</summary>
+    /// <summary>No flags are set.</summary>
     None = 0,
 
-    /// <summary>It was taken more than 100 ms after its second.</summary>
+    /// <summary>The sample was collected more than 100 ms after its scheduled time.</summary>
     Late = 1,
 
-    /// <summary>It is the mean of 10 s: the outbox was full and thinned out its oldest samples.</summary>
+    /// <summary>The sample is a 10-second mean, produced when the full outbox downsampled its oldest samples.</summary>
     Thinned = 2,
 }
 
-/// <summary>One of the busiest processes at the time of a sample.</summary>
-/// <param name="Pid">Its process id.</param>
-/// <param name="Name">The kernel's <c>comm</c>, at most 15 bytes, not to be trusted.</param>
-/// <param name="CpuPermyriad">CPU time since the last sample in 1/10000 of one core.</param>
-/// <param name="ResidentBytes">Resident set size, bytes.</param>
-/// <param name="Threads">Number of threads.</param>
+/// <summary>Represents one of the top processes in a sample.</summary>
+/// <param name="Pid">The process ID.</param>
+/// <param name="Name">The kernel's <c>comm</c> value, at most 15 bytes long. Treat it as untrusted input.</param>
+/// <param name="CpuPermyriad">The CPU usage since the previous sample, in units of 1/10000 of a core.</param>
+/// <param name="ResidentBytes">The resident set size, in bytes.</param>
+/// <param name="Threads">The number of threads.</param>
 public readonly record struct ProcessSample(int Pid, string Name, int CpuPermyriad, long ResidentBytes, int Threads);
 
-/// <summary>The measurements of a machine at one second.</summary>
-/// <param name="TimeMs">Its second, Unix milliseconds by the agent's clock.</param>
-/// <param name="Values">One per column of the schema; <see cref="MetricValue.Missing"/> where nothing was measured.</param>
-/// <param name="Processes">The busiest, at most 5, by CPU.</param>
-/// <param name="Flags">Its peculiarities.</param>
+/// <summary>Represents the metric values of a node for one second.</summary>
+/// <param name="TimeMs">The timestamp in Unix milliseconds, according to the agent's clock.</param>
+/// <param name="Values">One value per schema column, or <see cref="MetricValue.Missing"/> if the value was not measured.</param>
+/// <param name="Processes">Up to five processes with the highest CPU usage.</param>
+/// <param name="Flags">Flags that describe how the sample was collected.</param>
 public sealed record Sample(long TimeMs, long[] Values, ImmutableArray<ProcessSample> Processes, SampleFlags Flags = SampleFlags.None);

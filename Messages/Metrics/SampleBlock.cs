@@ -5,24 +5,30 @@ using ClusterMonitor.Messages.Metrics.Dense;
 namespace ClusterMonitor.Messages.Metrics;
 
 /// <summary>
-/// The column codec of sealed blocks. The first byte is the version of the format; every version that a release wrote can be read.
-/// Version 1 is quick to write and to skip through: agents seal their seconds with it. Version 3 is <see cref="DenseBlock"/>, for history.
-/// <code>
-/// block (1)  = version byte, options byte, body (bits), padding to a byte, CRC-32C of all before (4 bytes, little endian)
-/// body       = schema hash (64 bits), number: samples, number: columns, column: times
-///              [column: flags] [column: length in bits of each column] column* [processes]
-/// options    = 1: flags, 2: lengths of columns, 4: processes
-/// </code>
-/// Columns and numbers are described in <see cref="IntegerColumn"/>, processes in <see cref="ProcessTable"/>.
-/// Lengths are there in blocks of more than <see cref="IndexedFrom"/> samples; in a small one they would cost more than passing over the
-/// columns does.
+/// Encodes and decodes sealed sample blocks. The first byte is the format version, and every released version remains readable. Agents
+/// write version 1, which is fast to encode and scan. History uses version 3 (<see cref="DenseBlock"/>).
 /// </summary>
+/// <remarks>
+/// <para>
+/// A version 1 block consists of a version byte, an options byte, a bit-packed body, padding to a byte boundary, and a 4-byte little-endian
+/// CRC-32C of all preceding bytes. The option bits are 1 (flags), 2 (column lengths) and 4 (processes).
+/// </para>
+/// <para>
+/// The body contains the 64-bit schema hash, the sample count, the column count, the timestamp column, an optional flags column, an
+/// optional column of column lengths in bits, the value columns and an optional process table. See <see cref="IntegerColumn"/> and
+/// <see cref="ProcessTable"/> for their encodings.
+/// </para>
+/// <para>
+/// Column lengths are written only for blocks with more than <see cref="IndexThreshold"/> samples. In smaller blocks, they would cost more
+/// than scanning the columns.
+/// </para>
+/// </remarks>
 public static class SampleBlock
 {
-    /// <summary>The most samples a block may have: more than a day of seconds.</summary>
+    /// <summary>The maximum number of samples in a block, which is more than one day at one sample per second.</summary>
     public const int MaxSamples = 100_000;
 
-    /// <summary>The most values a block may have: what a reader of all of it must hold, 128 MiB.</summary>
+    /// <summary>The maximum number of values in a block. This limits a fully decoded block to 128 MiB.</summary>
     public const int MaxValues = 16 * 1024 * 1024;
 
     internal const byte Version1 = 1;
@@ -31,30 +37,33 @@ public static class SampleBlock
     internal const byte HasIndex = 2;
     internal const byte HasProcesses = 4;
     internal const int ChecksumBytes = 4;
-    internal const int IndexedFrom = 64;
+    internal const int IndexThreshold = 64;
 
-    /// <summary>Seals samples of one schema, in the order of time, into a block.</summary>
-    /// <param name="schema">What the values of each sample are.</param>
-    /// <param name="samples">At least one; times ascend.</param>
-    /// <exception cref="ArgumentException">A sample has not the schema's columns, times do not ascend, or there is too much of
-    /// it.</exception>
+    /// <summary>Encodes samples that share a schema into a block.</summary>
+    /// <param name="schema">The schema of the samples.</param>
+    /// <param name="samples">One or more samples in ascending time order.</param>
+    /// <exception cref="ArgumentException">
+    /// A sample does not match the schema, the samples are out of order, or a size limit is exceeded.
+    /// </exception>
     public static byte[] Encode(MetricSchema schema, IReadOnlyList<Sample> samples)
     {
-        Check(schema, samples);
+        ValidateSamples(schema, samples);
         return Encode(schema.Hash, SampleColumns.Of(schema.Count, samples));
     }
 
-    /// <summary>Seals columns, without flags and processes.</summary>
-    /// <param name="schemaHash">What they are columns of.</param>
-    /// <param name="times">Ascending; at least one.</param>
-    /// <param name="columns">Stored integers by [column][sample].</param>
+    /// <summary>Encodes columns into a block without flags or processes.</summary>
+    /// <param name="schemaHash">The hash of the schema that describes the columns.</param>
+    /// <param name="times">One or more timestamps in ascending order.</param>
+    /// <param name="columns">The stored integers, indexed by column and then by sample.</param>
     public static byte[] EncodeColumns(ulong schemaHash, long[] times, IReadOnlyList<long[]> columns) =>
         Encode(schemaHash, new SampleColumns(times, [.. columns], [], []));
 
-    /// <summary>Opens a block; columns are decoded as they are asked for.</summary>
-    /// <param name="block">A sealed block.</param>
-    /// <param name="done">A reader to reuse, or null: reading an hour opens hundreds.</param>
-    /// <exception cref="InvalidDataException">Unknown version, wrong checksum, or malformed.</exception>
+    /// <summary>Opens a block for reading. Columns are decoded on demand.</summary>
+    /// <param name="block">The encoded block.</param>
+    /// <param name="done">An optional reader to reuse. A one-hour query opens hundreds of blocks.</param>
+    /// <exception cref="InvalidDataException">
+    /// The version is unsupported, the checksum does not match, or the block is malformed.
+    /// </exception>
     public static SampleBlockReader Open(ReadOnlyMemory<byte> block, SampleBlockReader? done = null)
     {
         var bytes = block.Span;
@@ -68,11 +77,11 @@ public static class SampleBlock
             throw new InvalidDataException($"a sample block of version {bytes[0]}; this program knows versions {Version1} and {Version3}");
         }
 
-        var stored = BinaryPrimitives.ReadUInt32LittleEndian(bytes[^ChecksumBytes..]);
-        var computed = Crc32C(bytes[..^ChecksumBytes]);
-        if (stored != computed)
+        var storedChecksum = BinaryPrimitives.ReadUInt32LittleEndian(bytes[^ChecksumBytes..]);
+        var computedChecksum = Crc32C(bytes[..^ChecksumBytes]);
+        if (storedChecksum != computedChecksum)
         {
-            throw new InvalidDataException($"a sample block is damaged: its checksum is {computed:x8}, not {stored:x8}");
+            throw new InvalidDataException($"a sample block is damaged: its checksum is {computedChecksum:x8}, not {storedChecksum:x8}");
         }
 
         var body = block[..^ChecksumBytes];
@@ -83,7 +92,7 @@ public static class SampleBlock
         };
     }
 
-    /// <summary>CRC-32C (Castagnoli) as iSCSI uses it (RFC 3720, appendix B.4).</summary>
+    /// <summary>Computes the CRC-32C (Castagnoli) checksum as specified in RFC 3720, appendix B.4.</summary>
     internal static uint Crc32C(ReadOnlySpan<byte> bytes)
     {
         var crc = uint.MaxValue;
@@ -101,7 +110,7 @@ public static class SampleBlock
         return ~crc;
     }
 
-    internal static byte[] WithChecksum(ReadOnlySpan<byte> body)
+    internal static byte[] AppendChecksum(ReadOnlySpan<byte> body)
     {
         var block = new byte[body.Length + ChecksumBytes];
         body.CopyTo(block);
@@ -112,16 +121,16 @@ public static class SampleBlock
     private static byte[] Encode(ulong schemaHash, SampleColumns samples)
     {
         var flags = samples.Flags.AsSpan().ContainsAnyExcept(SampleFlags.None) ? HasFlags : 0;
-        var index = samples.Count > IndexedFrom ? HasIndex : 0;
+        var index = samples.Count > IndexThreshold ? HasIndex : 0;
         var processes = samples.Processes.Any(p => !p.IsDefaultOrEmpty) ? HasProcesses : 0;
-        var column = new IntegerColumn();
+        var encoder = new IntegerColumn();
         var columns = new BitWriter();
         var lengths = new long[samples.Values.Length];
         for (var c = 0; c < lengths.Length; c++)
         {
-            var start = columns.Bits;
-            column.Write(columns, samples.Values[c]);
-            lengths[c] = columns.Bits - start;
+            var start = columns.BitCount;
+            encoder.Write(columns, samples.Values[c]);
+            lengths[c] = columns.BitCount - start;
         }
 
         var block = new BitWriter();
@@ -130,27 +139,27 @@ public static class SampleBlock
         block.Write(schemaHash, 64);
         block.WriteNumber(samples.Count);
         block.WriteNumber(lengths.Length);
-        column.Write(block, samples.Times);
+        encoder.Write(block, samples.Times);
         if (flags != 0)
         {
-            column.Write(block, [.. samples.Flags.Select(f => (long)f)]);
+            encoder.Write(block, [.. samples.Flags.Select(f => (long)f)]);
         }
 
         if (index != 0)
         {
-            column.Write(block, lengths);
+            encoder.Write(block, lengths);
         }
 
         block.Append(columns);
         if (processes != 0)
         {
-            ProcessTable.Write(block, column, ProcessColumns.Of(samples.Processes));
+            ProcessTable.Write(block, encoder, ProcessColumns.FromSamples(samples.Processes));
         }
 
-        return WithChecksum(block.WrittenBytes());
+        return AppendChecksum(block.GetWrittenBytes());
     }
 
-    private static void Check(MetricSchema schema, IReadOnlyList<Sample> samples)
+    private static void ValidateSamples(MetricSchema schema, IReadOnlyList<Sample> samples)
     {
         if (samples.Count is 0 or > MaxSamples || (long)samples.Count * schema.Count > MaxValues)
         {

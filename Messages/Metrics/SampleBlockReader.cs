@@ -1,39 +1,40 @@
 namespace ClusterMonitor.Messages.Metrics;
 
-/// <summary>One opened block, of whatever version. Not for several threads at once.</summary>
+/// <summary>Reads a sample block of any supported version. This type is not thread-safe.</summary>
 public abstract class SampleBlockReader
 {
-    private long[] _times = [];
+    private long[] _timestamps = [];
     private SampleFlags[] _flags = [];
 
-    /// <summary>Hash of the schema whose columns these are.</summary>
+    /// <summary>Gets the hash of the block's schema.</summary>
     public ulong SchemaHash { get; private protected set; }
 
-    /// <summary>Number of samples.</summary>
+    /// <summary>Gets the number of samples.</summary>
     public int Count { get; private protected set; }
 
-    /// <summary>Number of columns.</summary>
+    /// <summary>Gets the number of columns.</summary>
     public int Columns { get; private protected set; }
 
-    /// <summary>Time of each sample, Unix milliseconds, ascending.</summary>
-    public ReadOnlySpan<long> Times => _times;
+    /// <summary>Gets the sample timestamps in Unix milliseconds, in ascending order.</summary>
+    public ReadOnlySpan<long> Times => _timestamps;
 
     public ReadOnlySpan<SampleFlags> Flags => _flags.Length == Count ? _flags : _flags = new SampleFlags[Count];
 
-    /// <summary>Decodes one column: <see cref="Count"/> stored integers.</summary>
+    /// <summary>Decodes one column into <see cref="Count"/> stored integers.</summary>
     /// <exception cref="InvalidDataException">The column is malformed.</exception>
     public abstract void ReadColumn(int column, Span<long> into);
 
-    /// <summary>The busiest processes at each sample; empty when no sample has any.</summary>
+    /// <summary>Returns the top processes of each sample, or an empty array if the block has no process data.</summary>
     /// <exception cref="InvalidDataException">The block is malformed.</exception>
     public abstract ImmutableArray<ImmutableArray<ProcessSample>> ReadProcesses();
 
-    /// <summary>All of it.</summary>
+    /// <summary>Decodes all columns and the process data.</summary>
     /// <exception cref="InvalidDataException">The block is malformed.</exception>
     public SampleColumns ReadColumns() => ReadColumns(null, withProcesses: true);
 
-    /// <param name="columns">Ascending; null: all.</param>
-    /// <param name="withProcesses">Whether to read the processes too.</param>
+    /// <summary>Decodes the specified columns.</summary>
+    /// <param name="columns">The column indexes in ascending order, or null for all columns.</param>
+    /// <param name="withProcesses">True to also decode the process data.</param>
     /// <exception cref="InvalidDataException">The block is malformed.</exception>
     public SampleColumns ReadColumns(int[]? columns, bool withProcesses)
     {
@@ -43,31 +44,31 @@ public abstract class SampleBlockReader
             ReadColumn(columns?[c] ?? c, values[c] = new long[Count]);
         }
 
-        return new SampleColumns([.. _times], values, Flags.ToArray(), withProcesses ? ReadProcesses() : []);
+        return new SampleColumns([.. _timestamps], values, Flags.ToArray(), withProcesses ? ReadProcesses() : []);
     }
 
-    /// <summary>All samples, rows again.</summary>
+    /// <summary>Decodes the block into individual samples.</summary>
     /// <exception cref="InvalidDataException">The block is malformed.</exception>
     public IReadOnlyList<Sample> ReadSamples() => ReadColumns().ToSamples();
 
-    /// <summary>An array for the times of a block; that of the block before if it is as long.</summary>
-    private protected long[] RoomForTimes(int count) => _times.Length == count ? _times : new long[count];
+    /// <summary>Returns a timestamp buffer, reusing the previous block's buffer if it has the same length.</summary>
+    private protected long[] GetTimestampBuffer(int count) => _timestamps.Length == count ? _timestamps : new long[count];
 
-    private protected void TakeTimes(long[] times)
+    private protected void SetTimestamps(long[] timestamps)
     {
-        for (var i = 1; i < times.Length; i++)
+        for (var i = 1; i < timestamps.Length; i++)
         {
-            if (times[i] <= times[i - 1])
+            if (timestamps[i] <= timestamps[i - 1])
             {
                 throw new InvalidDataException("the times of a sample block do not ascend");
             }
         }
 
-        _times = times;
+        _timestamps = timestamps;
         _flags = [];
     }
 
-    private protected void TakeFlags(ReadOnlySpan<long> flags)
+    private protected void SetFlags(ReadOnlySpan<long> flags)
     {
         _flags = new SampleFlags[flags.Length];
         for (var i = 0; i < flags.Length; i++)
@@ -78,10 +79,10 @@ public abstract class SampleBlockReader
         }
     }
 
-    private protected void Check(int column, ReadOnlySpan<long> into)
+    private protected void ValidateReadArguments(int column, ReadOnlySpan<long> destination)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(column);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(column, Columns);
-        ArgumentOutOfRangeException.ThrowIfLessThan(into.Length, Count, nameof(into));
+        ArgumentOutOfRangeException.ThrowIfLessThan(destination.Length, Count, nameof(destination));
     }
 }

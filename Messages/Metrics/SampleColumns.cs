@@ -1,26 +1,26 @@
 namespace ClusterMonitor.Messages.Metrics;
 
 /// <summary>
-/// Samples of one schema as columns: what a block holds, and what is kept, merged and rolled up without making rows of it.
+/// Stores samples that share a schema in columnar form, so that they can be stored, merged and rolled up without conversion to rows.
 /// </summary>
-/// <param name="Times">Unix milliseconds, ascending.</param>
-/// <param name="Values">Stored integers by [column][sample].</param>
-/// <param name="Processes">Of each sample; empty when none has any.</param>
+/// <param name="Times">The timestamps in Unix milliseconds, in ascending order.</param>
+/// <param name="Values">The stored integers, indexed by column and then by sample.</param>
+/// <param name="Processes">The top processes of each sample, or an empty array if there is no process data.</param>
 public sealed record SampleColumns(
     long[] Times,
     long[][] Values,
     SampleFlags[] Flags,
     ImmutableArray<ImmutableArray<ProcessSample>> Processes)
 {
-    /// <summary>Number of samples.</summary>
+    /// <summary>Gets the number of samples.</summary>
     public int Count => Times.Length;
 
-    /// <summary>Columns out of rows.</summary>
-    /// <param name="columns">Values of each sample.</param>
-    /// <param name="samples">In the order of time.</param>
+    /// <summary>Converts samples to columnar form.</summary>
+    /// <param name="columns">The number of values in each sample.</param>
+    /// <param name="samples">The samples in ascending time order.</param>
     public static SampleColumns Of(int columns, IReadOnlyList<Sample> samples) => Of([.. Enumerable.Range(0, columns)], samples);
 
-    /// <summary>Some columns out of rows.</summary>
+    /// <summary>Converts the specified columns of the samples to columnar form.</summary>
     public static SampleColumns Of(int[] columns, IReadOnlyList<Sample> samples)
     {
         var values = new long[columns.Length][];
@@ -33,15 +33,15 @@ public sealed record SampleColumns(
             }
         }
 
-        var processed = samples.Any(s => !s.Processes.IsDefaultOrEmpty);
+        var hasProcesses = samples.Any(s => !s.Processes.IsDefaultOrEmpty);
         return new SampleColumns(
             [.. samples.Select(s => s.TimeMs)],
             values,
             [.. samples.Select(s => s.Flags)],
-            processed ? [.. samples.Select(s => s.Processes)] : []);
+            hasProcesses ? [.. samples.Select(s => s.Processes)] : []);
     }
 
-    /// <summary>The same as samples, each with its values.</summary>
+    /// <summary>Converts the columns to individual samples.</summary>
     public Sample[] ToSamples()
     {
         var samples = new Sample[Count];
@@ -53,7 +53,7 @@ public sealed record SampleColumns(
         return samples;
     }
 
-    /// <summary>All values of one sample.</summary>
+    /// <summary>Returns all values of the sample at the specified index.</summary>
     public long[] Row(int sample)
     {
         var row = new long[Values.Length];
@@ -65,20 +65,20 @@ public sealed record SampleColumns(
         return row;
     }
 
-    /// <summary>Some of the samples, in a given order, out of several lots with the same columns.</summary>
-    /// <param name="pieces">Which: rows that follow each other in one lot.</param>
+    /// <summary>Concatenates sample ranges from batches that have the same columns.</summary>
+    /// <param name="pieces">The ranges to copy, in output order.</param>
     public static SampleColumns Gather(IReadOnlyList<SampleColumns> lots, IReadOnlyList<SamplePiece> pieces)
     {
-        if (pieces is [{ From: 0 } whole] && whole.Count == lots[whole.Lot].Count)
+        if (pieces is [{ From: 0 } onlyPiece] && onlyPiece.Count == lots[onlyPiece.Lot].Count)
         {
-            return lots[whole.Lot];
+            return lots[onlyPiece.Lot];
         }
 
         var count = pieces.Sum(p => p.Count);
         var values = new long[lots[0].Values.Length][];
         for (var c = 0; c < values.Length; c++)
         {
-            values[c] = Join(pieces, count, lot => lots[lot].Values[c]);
+            values[c] = Concatenate(pieces, count, batch => lots[batch].Values[c]);
         }
 
         var processes = ImmutableArray<ImmutableArray<ProcessSample>>.Empty;
@@ -90,25 +90,25 @@ public sealed record SampleColumns(
         }
 
         return new SampleColumns(
-            Join(pieces, count, lot => lots[lot].Times), values, Join(pieces, count, lot => lots[lot].Flags), processes);
+            Concatenate(pieces, count, batch => lots[batch].Times), values, Concatenate(pieces, count, batch => lots[batch].Flags), processes);
     }
 
-    private static T[] Join<T>(IReadOnlyList<SamplePiece> pieces, int count, Func<int, T[]> of)
+    private static T[] Concatenate<T>(IReadOnlyList<SamplePiece> pieces, int count, Func<int, T[]> getSource)
     {
-        var joined = new T[count];
-        var at = 0;
+        var result = new T[count];
+        var offset = 0;
         foreach (var piece in pieces)
         {
-            Array.Copy(of(piece.Lot), piece.From, joined, at, piece.Count);
-            at += piece.Count;
+            Array.Copy(getSource(piece.Lot), piece.From, result, offset, piece.Count);
+            offset += piece.Count;
         }
 
-        return joined;
+        return result;
     }
 }
 
-/// <summary>Samples that follow each other in one of several lots.</summary>
-/// <param name="Lot">The place of the lot among all of them.</param>
-/// <param name="From">The place of the first sample in its lot.</param>
-/// <param name="Count">How many samples follow each other there.</param>
+/// <summary>Identifies a contiguous range of samples in one of several batches.</summary>
+/// <param name="Lot">The index of the batch.</param>
+/// <param name="From">The index of the first sample within the batch.</param>
+/// <param name="Count">The number of samples in the range.</param>
 public readonly record struct SamplePiece(int Lot, int From, int Count);

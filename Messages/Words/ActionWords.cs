@@ -1,28 +1,28 @@
 namespace ClusterMonitor.Messages;
 
-/// <summary>Writes actions on machines for people.</summary>
+/// <summary>Formats node actions for display.</summary>
 public static class ActionWords
 {
-    /// <summary>With the person and the reason: ann restarted nginx.service on web-3: active (running).</summary>
+    /// <summary>Formats an action with its user and reason, for example "ann restarted nginx.service on web-3: active (running)".</summary>
     public static string Sentence(MachineAction action) =>
         $"{action.Word.Who} {Say(action)}{(action.Word.Why.Length > 0 ? $" ({action.Word.Why})" : "")}";
 
-    /// <summary>A sentence without its subject: restarted nginx.service on web-3: active (running).</summary>
+    /// <summary>Formats an action without its user, for example "restarted nginx.service on web-3: active (running)".</summary>
     public static string Say(MachineAction action)
     {
-        var (infinitive, past) = action.Verb switch
+        var (infinitive, pastTense) = action.Verb switch
         {
             "stop" => ("stop", "stopped"),
             "end" => ("end process", "ended process"),
             "run" => ("run", "ran"),
             _ => (action.Verb, action.Verb + "ed"),
         };
-        var where = $"{action.Target} on {action.Node}";
+        var target = $"{action.Target} on {action.Node}";
         return action switch
         {
-            { EndedMs: 0 } => $"began to {infinitive} {where}",
-            { ExitCode: 0 } => $"{past} {where}: {action.Outcome}",
-            _ => $"could not {infinitive} {where}: {action.Outcome}",
+            { EndedMs: 0 } => $"began to {infinitive} {target}",
+            { ExitCode: 0 } => $"{pastTense} {target}: {action.Outcome}",
+            _ => $"could not {infinitive} {target}: {action.Outcome}",
         };
     }
 }

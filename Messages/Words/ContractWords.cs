@@ -1,12 +1,13 @@
 namespace ClusterMonitor.Messages;
 
 /// <summary>
-/// Names of the contract's values in messages to people, in JSON, in rules and on the command line. The names of the enum's
-/// members are for code and never shown.
+/// Maps protocol enum values to the names used in messages, JSON, rules and the command line. The enum member names are never displayed.
 /// </summary>
 public static class ContractWords
 {
-    /// <summary><c>up</c>, <c>expected-off</c>, …; <c>unknown</c> also when it is not set.</summary>
+    /// <summary>
+    /// Returns the name of an availability state, such as <c>up</c> or <c>expected-off</c>, or <c>unknown</c> if the state is not set.
+    /// </summary>
     public static string Word(this AvailabilityState state) => state switch
     {
         AvailabilityState.AvailabilityJoining => "joining",
@@ -19,7 +20,7 @@ public static class ContractWords
         _ => "unknown",
     };
 
-    /// <summary><c>critical</c>, <c>warning</c>, <c>info</c>; the last also when it is not set.</summary>
+    /// <summary>Returns <c>critical</c>, <c>warning</c> or <c>info</c>. An unset severity maps to <c>info</c>.</summary>
     public static string Word(this Severity severity) => severity switch
     {
         Severity.Critical => "critical",
@@ -27,7 +28,7 @@ public static class ContractWords
         _ => "info",
     };
 
-    /// <summary><c>pending</c>, <c>firing</c>, <c>resolved</c>; else <c>unknown</c>.</summary>
+    /// <summary>Returns <c>pending</c>, <c>firing</c> or <c>resolved</c>, or <c>unknown</c> for any other value.</summary>
     public static string Word(this AlertState state) => state switch
     {
         AlertState.Pending => "pending",
@@ -36,7 +37,9 @@ public static class ContractWords
         _ => "unknown",
     };
 
-    /// <summary><c>good</c>, <c>doubtful</c>, <c>bad</c>, <c>slow</c>, <c>not-done</c>; <c>nothing</c> before the first look.</summary>
+    /// <summary>
+    /// Returns <c>good</c>, <c>doubtful</c>, <c>bad</c>, <c>slow</c> or <c>not-done</c>, or <c>nothing</c> before the first probe.
+    /// </summary>
     public static string Word(this PlaceSays says) => says switch
     {
         PlaceSays.Good => "good",
@@ -48,7 +51,7 @@ public static class ContractWords
     };
 
     /// <summary>
-    /// <c>http</c>, <c>tcp</c>, <c>tls</c>, <c>dns</c>, <c>ping</c>, <c>process</c>, <c>command</c>, <c>version</c>; else <c>unknown</c>.
+    /// Returns the name of a check type, such as <c>http</c> or <c>dns</c>, or <c>unknown</c> if the type is not recognized.
     /// </summary>
     public static string Word(this CheckKind kind) => kind switch
     {

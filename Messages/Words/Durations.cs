@@ -2,11 +2,12 @@ using System.Globalization;
 
 namespace ClusterMonitor.Messages;
 
-/// <summary>Spans of time as people read them, on the screen and in messages: the two coarsest units.</summary>
+/// <summary>Formats durations for display, using the two largest units.</summary>
 public static class Durations
 {
     /// <summary>
-    /// In messages: <c>2.7s</c>, <c>48s</c>, <c>2m 05s</c>, <c>3h 12m</c>, <c>17d 4h</c>. Below ten seconds tenths count.
+    /// Formats a duration for messages, for example <c>2.7s</c>, <c>48s</c>, <c>2m 05s</c>, <c>3h 12m</c> or <c>17d 4h</c>. Durations under
+    /// ten seconds include tenths.
     /// </summary>
     public static string Say(long ms)
     {
@@ -19,23 +20,25 @@ public static class Durations
         return Write(TimeSpan.FromMilliseconds(ms), buffer).ToString();
     }
 
-    /// <summary>On a screen, where it runs: as <see cref="Say"/>, but in whole seconds.</summary>
+    /// <summary>Formats a duration for a live display. The format matches <see cref="Say"/>, but uses whole seconds.</summary>
     public static ReadOnlySpan<char> Write(TimeSpan time, Span<char> buffer)
     {
-        var t = time < TimeSpan.Zero ? TimeSpan.Zero : time;
+        var duration = time < TimeSpan.Zero ? TimeSpan.Zero : time;
         var culture = CultureInfo.InvariantCulture;
         var written = 0;
-        _ = t.TotalMinutes switch
+        _ = duration.TotalMinutes switch
         {
-            < 1 => buffer.TryWrite(culture, $"{(int)t.TotalSeconds}s", out written),
-            < 60 => buffer.TryWrite(culture, $"{t.Minutes}m {t.Seconds:00}s", out written),
-            < 1440 => buffer.TryWrite(culture, $"{t.Hours}h {t.Minutes:00}m", out written),
-            _ => buffer.TryWrite(culture, $"{(int)t.TotalDays}d {t.Hours}h", out written),
+            < 1 => buffer.TryWrite(culture, $"{(int)duration.TotalSeconds}s", out written),
+            < 60 => buffer.TryWrite(culture, $"{duration.Minutes}m {duration.Seconds:00}s", out written),
+            < 1440 => buffer.TryWrite(culture, $"{duration.Hours}h {duration.Minutes:00}m", out written),
+            _ => buffer.TryWrite(culture, $"{(int)duration.TotalDays}d {duration.Hours}h", out written),
         };
         return buffer[..written];
     }
 
-    /// <summary>The coarsest unit only: <c>now</c>, <c>12s ago</c>, <c>2m ago</c>, <c>3h ago</c>, <c>17d ago</c>.</summary>
+    /// <summary>
+    /// Formats an age using only the largest unit, for example <c>now</c>, <c>12s ago</c>, <c>3h ago</c> or <c>17d ago</c>.
+    /// </summary>
     public static ReadOnlySpan<char> WriteAgo(TimeSpan age, Span<char> buffer)
     {
         var culture = CultureInfo.InvariantCulture;

@@ -1,35 +1,37 @@
 namespace ClusterMonitor.Messages;
 
-/// <summary>Patterns of names: <c>*</c> matches any letters, <c>?</c> one.</summary>
+/// <summary>
+/// Matches names against wildcard patterns, where <c>*</c> matches any sequence of characters and <c>?</c> matches one character.
+/// </summary>
 public static class NamePattern
 {
-    /// <summary>Whether the name of a machine fits: DNS knows no letter case (RFC 4343).</summary>
+    /// <summary>Determines whether a host name matches a pattern. The comparison is case-insensitive, as in DNS (RFC 4343).</summary>
     public static bool MatchesHost(string pattern, string name) => Matches(pattern.ToLowerInvariant(), name.ToLowerInvariant());
 
-    /// <summary>Whether a name fits. Linear in their product at worst, whatever the pattern.</summary>
+    /// <summary>Determines whether a name matches a pattern. The worst-case time is proportional to the product of their lengths.</summary>
     public static bool Matches(string pattern, string name)
     {
-        var p = 0;
-        var n = 0;
-        var star = -1;
-        var mark = 0;
-        while (n < name.Length)
+        var patternIndex = 0;
+        var nameIndex = 0;
+        var lastStarIndex = -1;
+        var backtrackIndex = 0;
+        while (nameIndex < name.Length)
         {
-            if (p < pattern.Length && pattern[p] == '*')
+            if (patternIndex < pattern.Length && pattern[patternIndex] == '*')
             {
-                star = p++;
-                mark = n;
+                lastStarIndex = patternIndex++;
+                backtrackIndex = nameIndex;
             }
-            else if (p < pattern.Length && (pattern[p] == '?' || pattern[p] == name[n]))
+            else if (patternIndex < pattern.Length && (pattern[patternIndex] == '?' || pattern[patternIndex] == name[nameIndex]))
             {
-                p++;
-                n++;
+                patternIndex++;
+                nameIndex++;
             }
-            else if (star >= 0)
+            else if (lastStarIndex >= 0)
             {
-                // The last star takes one letter more.
-                p = star + 1;
-                n = ++mark;
+                // Backtrack so that the last star consumes one more character.
+                patternIndex = lastStarIndex + 1;
+                nameIndex = ++backtrackIndex;
             }
             else
             {
@@ -37,6 +39,6 @@ public static class NamePattern
             }
         }
 
-        return pattern.AsSpan(p).TrimStart('*').IsEmpty;
+        return pattern.AsSpan(patternIndex).TrimStart('*').IsEmpty;
     }
 }

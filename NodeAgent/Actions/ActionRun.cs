@@ -2,45 +2,43 @@ using ClusterMonitor.NodeAgent.Helper.Actions;
 
 namespace ClusterMonitor.NodeAgent.Actions;
 
-/// <summary>One action or log that is being read: what it has printed, and how it ended. Many may read; one writes.</summary>
-internal sealed class ActionRun(DoAction action, TimeProvider time)
+/// <summary>Holds the output and result of one action or log request. Supports one writer and multiple readers.</summary>
+internal sealed class ActionRun(DoAction action, TimeProvider timeProvider)
 {
-    /// <summary>A log is no longer read when nobody has asked about it for this long.</summary>
-    private static readonly TimeSpan LogPatience = TimeSpan.FromSeconds(15);
+    /// <summary>A log request is canceled if it has not been polled for this long.</summary>
+    private static readonly TimeSpan LogIdleTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>The limit of an action's output, in characters.</summary>
-    private const int MaxActionOutput = 1024 * 1024;
+    private const int MaxActionOutputChars = 1024 * 1024;
 
-    /// <summary>The most of one answer, in characters.</summary>
-    private const int MostAtOnce = 256 * 1024;
+    private const int MaxResponseChars = 256 * 1024;
 
     private readonly OutputBuffer _lines = new();
     private readonly Lock _lock = new();
-    private readonly TaskCompletionSource _ended = NewSignal();
-    private TaskCompletionSource _news = NewSignal();
-    private ActionEnd? _end;
+    private readonly TaskCompletionSource _completed = CreateSignal();
+    private TaskCompletionSource _outputSignal = CreateSignal();
+    private ActionEnd? _result;
     private long _length;
-    private bool _isFull;
+    private bool _isTruncated;
 
     public DoAction Action => action;
 
-    public CancellationTokenSource Stop { get; } = new(Timeout.InfiniteTimeSpan, time);
+    public CancellationTokenSource StopSource { get; } = new(Timeout.InfiniteTimeSpan, timeProvider);
 
-    public long BegunAt { get; } = time.GetTimestamp();
+    public long StartTimestamp { get; } = timeProvider.GetTimestamp();
 
-    /// <summary>The last question about it, by the steady clock as above.</summary>
-    public long AskedAt { get; private set; } = time.GetTimestamp();
+    /// <summary>Gets the monotonic timestamp of the most recent read.</summary>
+    public long LastReadTimestamp { get; private set; } = timeProvider.GetTimestamp();
 
-    public bool HasEnded => _end is not null;
+    public bool IsCompleted => _result is not null;
 
-    public bool IsLog => action.Verb == ActionVerbs.Log;
+    public bool IsLog => action.Verb == ActionNames.Log;
 
-    public long BufferedBytes => _lines.Bytes;
+    public long BufferedBytes => _lines.SizeInBytes;
 
-    /// <summary>Whether it has ended and its reader has stopped polling.</summary>
-    public bool IsAbandoned => HasEnded && time.GetElapsedTime(AskedAt) > LogPatience;
+    /// <summary>Gets a value indicating whether the run has completed and its reader has stopped polling.</summary>
+    public bool IsAbandoned => IsCompleted && timeProvider.GetElapsedTime(LastReadTimestamp) > LogIdleTimeout;
 
-    /// <summary>Drops the oldest lines. A reader that has not received them gets a notice instead.</summary>
+    /// <summary>Drops the oldest lines. Readers that have not received them get a notice instead.</summary>
     public void ShrinkTo(long maxBytes)
     {
         lock (_lock)
@@ -49,88 +47,88 @@ internal sealed class ActionRun(DoAction action, TimeProvider time)
         }
     }
 
-    public void Print(string line)
+    public void AppendLine(string line)
     {
         lock (_lock)
         {
-            if (!IsLog && (_isFull || _length + line.Length > MaxActionOutput))
+            if (!IsLog && (_isTruncated || _length + line.Length > MaxActionOutputChars))
             {
                 line = "(it prints more than 1 MiB: the rest is not kept)";
-                if (_isFull)
+                if (_isTruncated)
                 {
                     return;
                 }
 
-                _isFull = true;
+                _isTruncated = true;
             }
 
             _lines.Add(line);
             _length += line.Length + 1;
-            Signal();
+            NotifyReaders();
         }
     }
 
-    public void End(int exitCode, string text)
+    public void Complete(int exitCode, string text)
     {
         lock (_lock)
         {
-            _end ??= new ActionEnd { ExitCode = exitCode, Text = text };
-            _ended.TrySetResult();
-            Signal();
+            _result ??= new ActionEnd { ExitCode = exitCode, Text = text };
+            _completed.TrySetResult();
+            NotifyReaders();
         }
     }
 
-    /// <summary>The output after line <paramref name="after"/>. Waits a short time for more.</summary>
-    /// <param name="after">-1: only the end.</param>
-    public async Task<ActionOutput> ReadAsync(long after, TimeSpan patience)
+    /// <summary>Returns the output after line <paramref name="after"/>, waiting up to the timeout for new lines.</summary>
+    /// <param name="after">The number of lines already received, or -1 to wait only for the result.</param>
+    public async Task<ActionOutput> ReadAsync(long after, TimeSpan timeout)
     {
-        Task news;
+        Task outputAvailable;
         lock (_lock)
         {
-            AskedAt = time.GetTimestamp();
-            if (IsLog && _end is null)
+            LastReadTimestamp = timeProvider.GetTimestamp();
+            if (IsLog && _result is null)
             {
-                Stop.CancelAfter(LogPatience);
+                StopSource.CancelAfter(LogIdleTimeout);
             }
 
             if (IsLog)
             {
-                // The request confirms the lines before its position.
+                // The request acknowledges all lines before its position.
                 _lines.DropBefore(after);
             }
 
-            news = after < 0 ? _ended.Task : _end is not null || after < _lines.Next ? Task.CompletedTask : _news.Task;
+            outputAvailable = after < 0 ? _completed.Task : _result is not null || after < _lines.NextLineNumber ? Task.CompletedTask : _outputSignal.Task;
         }
 
-        await Task.WhenAny(news, Task.Delay(patience, time, CancellationToken.None)).ConfigureAwait(false);
+        await Task.WhenAny(outputAvailable, Task.Delay(timeout, timeProvider, CancellationToken.None)).ConfigureAwait(false);
         lock (_lock)
         {
             var output = new ActionOutput { Id = action.Ticket };
-            after = after < 0 ? _lines.Next : Math.Min(after, _lines.Next);
-            if (after < _lines.First)
+            after = after < 0 ? _lines.NextLineNumber : Math.Min(after, _lines.NextLineNumber);
+            if (after < _lines.FirstLineNumber)
             {
-                output.Lines.Add($"({_lines.First - after} lines are no longer buffered by the agent)");
-                after = _lines.First;
+                output.Lines.Add($"({_lines.FirstLineNumber - after} lines are no longer buffered by the agent)");
+                after = _lines.FirstLineNumber;
             }
 
             var length = 0;
-            foreach (var line in _lines.From(after).TakeWhile(line => (length += line.Length + 1) <= MostAtOnce))
+            foreach (var line in _lines.GetLinesFrom(after).TakeWhile(line => (length += line.Length + 1) <= MaxResponseChars))
             {
                 output.Lines.Add(line);
                 after++;
             }
 
             output.Next = after;
-            output.End = after >= _lines.Next ? _end : null;
+            output.End = after >= _lines.NextLineNumber ? _result : null;
             return output;
         }
     }
 
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private void Signal()
+    private void NotifyReaders()
     {
-        _news.TrySetResult();
-        _news = NewSignal();
+        _outputSignal.TrySetResult();
+        _outputSignal = CreateSignal();
     }
 }

@@ -1,44 +1,43 @@
 namespace ClusterMonitor.NodeAgent.Actions;
 
-/// <summary>The numbered output lines of one action or log read. Not thread-safe.</summary>
+/// <summary>Buffers the numbered output lines of one action or log request. This type is not thread-safe.</summary>
 internal sealed class OutputBuffer
 {
-    /// <summary>The header of a string and its slot in the queue.</summary>
+    /// <summary>The size of a string header plus its slot in the queue.</summary>
     private const int LineOverheadBytes = 32;
 
     private readonly Queue<string> _lines = [];
 
-    /// <summary>The number of the oldest buffered line, counted from 0.</summary>
-    public long First { get; private set; }
+    /// <summary>Gets the zero-based number of the oldest buffered line.</summary>
+    public long FirstLineNumber { get; private set; }
 
-    /// <summary>The number of the next line.</summary>
-    public long Next => First + _lines.Count;
+    public long NextLineNumber => FirstLineNumber + _lines.Count;
 
-    /// <summary>The estimated memory use.</summary>
-    public long Bytes { get; private set; }
+    /// <summary>Gets the estimated memory usage of the buffered lines.</summary>
+    public long SizeInBytes { get; private set; }
 
     public void Add(string line)
     {
         _lines.Enqueue(line);
-        Bytes += SizeOf(line);
+        SizeInBytes += EstimateSize(line);
     }
 
-    /// <summary>The buffered lines from number <paramref name="from"/>, which must be at least <see cref="First"/>.</summary>
-    public IEnumerable<string> From(long from) => _lines.Skip((int)(from - First));
+    /// <summary>Returns the buffered lines starting at <paramref name="lineNumber"/>, which must be at least <see cref="FirstLineNumber"/>.</summary>
+    public IEnumerable<string> GetLinesFrom(long lineNumber) => _lines.Skip((int)(lineNumber - FirstLineNumber));
 
-    public void DropBefore(long number) => DropWhile(() => First < number);
+    public void DropBefore(long lineNumber) => DropWhile(() => FirstLineNumber < lineNumber);
 
-    /// <summary>Drops the oldest lines until at most <paramref name="maxBytes"/> are used.</summary>
-    public void ShrinkTo(long maxBytes) => DropWhile(() => Bytes > maxBytes);
+    /// <summary>Drops the oldest lines until the buffer uses at most <paramref name="maxBytes"/> bytes.</summary>
+    public void ShrinkTo(long maxBytes) => DropWhile(() => SizeInBytes > maxBytes);
 
-    private static int SizeOf(string line) => (line.Length * sizeof(char)) + LineOverheadBytes;
+    private static int EstimateSize(string line) => (line.Length * sizeof(char)) + LineOverheadBytes;
 
     private void DropWhile(Func<bool> condition)
     {
         while (_lines.Count > 0 && condition())
         {
-            Bytes -= SizeOf(_lines.Dequeue());
-            First++;
+            SizeInBytes -= EstimateSize(_lines.Dequeue());
+            FirstLineNumber++;
         }
 
         if (_lines.Count < _lines.Capacity / 4)

@@ -2,13 +2,11 @@ using ClusterMonitor.NodeAgent.Collectors;
 
 namespace ClusterMonitor.NodeAgent.Checks;
 
-/// <summary>
-/// The newest results of checks as columns of the samples: so they have history, charts and rules like every other metric.
-/// </summary>
-internal sealed class CheckCollector(ServiceChecks checks) : ICollector
+/// <summary>Exposes the latest check results as metrics, so that they support history, charts and alert rules.</summary>
+internal sealed class CheckCollector(AgentCheckRunner checks) : ICollector
 {
-    private ImmutableArray<ServiceCheck> _assigned = [];
-    private (ServiceCheck Check, CheckPhase[] Phases)[] _shown = [];
+    private ImmutableArray<ScheduledCheck> _assigned = [];
+    private (ScheduledCheck Check, CheckPhase[] Phases)[] _reported = [];
 
     public string Name => "check";
 
@@ -16,44 +14,43 @@ internal sealed class CheckCollector(ServiceChecks checks) : ICollector
 
     public void Read(in CollectorTick tick)
     {
-        var assigned = checks.All;
+        var assigned = checks.Checks;
         if (assigned == _assigned)
         {
             return;
         }
 
-        // Two seeds may call different checks alike; there is one column of a name.
+        // Two seeds can assign different checks with the same name, but each name gets only one set of series.
         _assigned = assigned;
-        _shown = [.. assigned.Where(c => !c.Task.Once).DistinctBy(c => c.Task.Check).Select(c => (c, CheckPhase.Of(c.Task)))];
-        ImmutableArray<MetricDescriptor> columns = [.. _shown.SelectMany(s => Columns(s.Check.Task, s.Phases))];
-        if (!columns.AsSpan().SequenceEqual(Descriptors.AsSpan()))
+        _reported = [.. assigned.Where(c => !c.Task.Once).DistinctBy(c => c.Task.Check).Select(c => (c, CheckPhase.ForTask(c.Task)))];
+        ImmutableArray<MetricDescriptor> descriptors = [.. _reported.SelectMany(s => CreateDescriptors(s.Check.Task, s.Phases))];
+        if (!descriptors.AsSpan().SequenceEqual(Descriptors.AsSpan()))
         {
-            Descriptors = columns;
+            Descriptors = descriptors;
         }
     }
 
     public void Write(Span<long> values)
     {
-        var at = 0;
-        foreach (var (check, measured) in _shown)
+        var index = 0;
+        foreach (var (check, checkPhases) in _reported)
         {
-            // A look in between may bring another one.
-            var seen = check.Latest;
+            // Read the result once, because a concurrent probe can replace it.
+            var latest = check.LatestResult;
             if (check.Task.Peer.Length == 0)
             {
-                values[at++] = seen?.Outcome switch { CheckOutcome.Good => 1, CheckOutcome.Bad => 0, _ => MetricValue.Missing };
+                values[index++] = latest?.Outcome switch { CheckOutcome.Good => 1, CheckOutcome.Bad => 0, _ => MetricValue.Missing };
             }
 
-            var phases = seen?.Outcome == CheckOutcome.Good ? seen.Phases : null;
-            foreach (var phase in measured)
+            var phases = latest?.Outcome == CheckOutcome.Good ? latest.Phases : null;
+            foreach (var phase in checkPhases)
             {
-                values[at++] = phases is not null && phase.Microseconds(phases) is > 0 and var us ? us : MetricValue.Missing;
+                values[index++] = phases is not null && phase.GetMicroseconds(phases) is > 0 and var microseconds ? microseconds : MetricValue.Missing;
             }
         }
     }
 
-    /// <summary>The columns of one check.</summary>
-    public static IEnumerable<MetricDescriptor> Columns(CheckTask task, CheckPhase[] phases) => task.Peer.Length > 0
+    public static IEnumerable<MetricDescriptor> CreateDescriptors(CheckTask task, CheckPhase[] phases) => task.Peer.Length > 0
         ? [MetricDescriptor.Of("ping.round_trip", "s", MetricKind.Gauge, -6, ("peer", task.Peer))]
         :
         [
@@ -63,35 +60,35 @@ internal sealed class CheckCollector(ServiceChecks checks) : ICollector
         ];
 }
 
-/// <summary>A part of a look that is measured by itself.</summary>
-/// <param name="Name">The attribute <c>phase</c>.</param>
-/// <param name="Microseconds">0: it did not happen.</param>
-internal sealed record CheckPhase(string Name, Func<CheckPhases, long> Microseconds)
+/// <summary>A separately timed phase of a probe.</summary>
+/// <param name="Name">The value of the <c>phase</c> attribute.</param>
+/// <param name="GetMicroseconds">Returns the duration of the phase, or 0 if the phase did not occur.</param>
+internal sealed record CheckPhase(string Name, Func<CheckPhases, long> GetMicroseconds)
 {
     private static readonly CheckPhase Dns = new("dns", p => p.DnsUs);
     private static readonly CheckPhase Connect = new("connect", p => p.ConnectUs);
     private static readonly CheckPhase Tls = new("tls", p => p.TlsUs);
     private static readonly CheckPhase FirstByte = new("first_byte", p => p.FirstByteUs);
-    private static readonly CheckPhase All = new("all", p => p.AllUs);
+    private static readonly CheckPhase Total = new("all", p => p.AllUs);
 
-    /// <summary>Those that a check can have: an address needs no lookup, and a page without TLS no handshake.</summary>
-    public static CheckPhase[] Of(CheckTask task)
+    /// <summary>Returns the phases that apply to a check. An IP address has no DNS phase, and plain HTTP has no TLS phase.</summary>
+    public static CheckPhase[] ForTask(CheckTask task)
     {
-        var isPage = task.Kind is CheckKind.Http or CheckKind.Version;
-        if (!isPage && task.Kind is not (CheckKind.Tcp or CheckKind.Tls))
+        var isHttp = task.Kind is CheckKind.Http or CheckKind.Version;
+        if (!isHttp && task.Kind is not (CheckKind.Tcp or CheckKind.Tls))
         {
-            return [All];
+            return [Total];
         }
 
-        // A target that is no address has no timings, whatever the columns.
-        _ = Uri.TryCreate(isPage ? task.Target : "tcp://" + task.Target, UriKind.Absolute, out var url);
+        // An invalid target produces no timings, so a parse failure can be ignored.
+        _ = Uri.TryCreate(isHttp ? task.Target : "tcp://" + task.Target, UriKind.Absolute, out var url);
         return
         [
             .. url?.HostNameType == UriHostNameType.Dns ? new[] { Dns } : [],
             Connect,
             .. task.Kind == CheckKind.Tls || url?.Scheme == Uri.UriSchemeHttps ? new[] { Tls } : [],
-            .. isPage ? new[] { FirstByte } : [],
-            All,
+            .. isHttp ? new[] { FirstByte } : [],
+            Total,
         ];
     }
 }

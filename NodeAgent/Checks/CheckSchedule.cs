@@ -1,45 +1,47 @@
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>
-/// When each check is due: at its offset into each of its intervals, counted from 1970, so that places take turns without talking.
+/// Computes when checks are due. Each check runs at a fixed offset into intervals aligned to the Unix epoch, so locations are staggered
+/// without coordination.
 /// </summary>
 internal static class CheckSchedule
 {
-    /// <summary>The first run of a new check comes within this time, however long its interval.</summary>
-    private const int FirstWithinMs = 10_000;
+    /// <summary>The maximum delay before the first run of a new check, regardless of its interval.</summary>
+    private const int MaxInitialDelayMs = 10_000;
 
     /// <summary>
-    /// From this interval on, offsets count in whole seconds: what is due within a second is done together, which takes half the processor.
+    /// Checks with at least this interval use whole-second offsets. Batching the checks that are due in the same second halves the CPU
+    /// usage.
     /// </summary>
-    private const int TogetherFromMs = 5_000;
+    private const int MinBatchedIntervalMs = 5_000;
+
+    /// <summary>Runs that are later than this are skipped, which prevents a burst after a clock change or a system suspend.</summary>
+    private const int MaxLatenessMs = 5_000;
 
     /// <summary>
-    /// After the clock was set, or the machine slept, what was to be done long ago waits for its next turn: not all at once.
+    /// Returns a copy of the task aligned to this agent's offset within the second, so that agents do not all probe at once.
     /// </summary>
-    private const int ForgottenAfterMs = 5_000;
-
-    /// <summary>The task as an agent does it that looks at this moment of each second, so that not all agents look at once.</summary>
-    public static CheckTask Aligned(CheckTask task, int momentMs)
+    public static CheckTask Align(CheckTask task, int agentOffsetMs)
     {
         var aligned = task.Clone();
-        aligned.OffsetMs = task.IntervalMs < TogetherFromMs ? task.OffsetMs : task.OffsetMs - (task.OffsetMs % 1000) + momentMs;
+        aligned.OffsetMs = task.IntervalMs < MinBatchedIntervalMs ? task.OffsetMs : task.OffsetMs - (task.OffsetMs % 1000) + agentOffsetMs;
         return aligned;
     }
 
-    /// <summary>The moment after <paramref name="nowMs"/> at which it is due.</summary>
-    public static long Next(CheckTask task, bool isNew, long nowMs) => Last(task, isNew, nowMs) + Interval(task, isNew);
+    /// <summary>Returns the first due time after <paramref name="nowMs"/>.</summary>
+    public static long GetNextDueMs(CheckTask task, bool isNew, long nowMs) => GetLastDueMs(task, isNew, nowMs) + GetIntervalMs(task, isNew);
 
-    public static bool IsDue(CheckTask task, bool isNew, long beforeMs, long nowMs)
+    public static bool IsDue(CheckTask task, bool isNew, long previousTickMs, long nowMs)
     {
-        var last = Last(task, isNew, nowMs);
-        return last > beforeMs && nowMs - last < ForgottenAfterMs;
+        var lastDueMs = GetLastDueMs(task, isNew, nowMs);
+        return lastDueMs > previousTickMs && nowMs - lastDueMs < MaxLatenessMs;
     }
 
-    private static long Last(CheckTask task, bool isNew, long nowMs)
+    private static long GetLastDueMs(CheckTask task, bool isNew, long nowMs)
     {
-        var into = (nowMs - task.OffsetMs) % Interval(task, isNew);
-        return nowMs - (into < 0 ? into + Interval(task, isNew) : into);
+        var elapsedMs = (nowMs - task.OffsetMs) % GetIntervalMs(task, isNew);
+        return nowMs - (elapsedMs < 0 ? elapsedMs + GetIntervalMs(task, isNew) : elapsedMs);
     }
 
-    private static int Interval(CheckTask task, bool isNew) => isNew ? Math.Min(task.IntervalMs, FirstWithinMs) : task.IntervalMs;
+    private static int GetIntervalMs(CheckTask task, bool isNew) => isNew ? Math.Min(task.IntervalMs, MaxInitialDelayMs) : task.IntervalMs;
 }

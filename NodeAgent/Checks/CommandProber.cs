@@ -3,36 +3,35 @@ using ClusterMonitor.NodeAgent.Collectors;
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>
-/// A command of the owner of this machine: good when it exits with 0. The first line that it prints is the reason, as plugins of Nagios
-/// have it.
+/// Runs a locally configured command and succeeds if the exit code is 0. As with Nagios plugins, the first line of output is the reason.
 /// </summary>
-/// <param name="commands">Command lines for the machine's shell, by name.</param>
+/// <param name="commands">The shell command lines by name.</param>
 internal sealed class CommandProber(IReadOnlyDictionary<string, string> commands, ILocalPrograms programs) : IProber
 {
-    private const int MostKept = 1024;
+    private const int MaxOutputLength = 1024;
 
-    public async Task LookAsync(ProbeContext look)
+    public async Task ProbeAsync(ProbeContext context)
     {
-        if (!commands.TryGetValue(look.Task.Target, out var command))
+        if (!commands.TryGetValue(context.Task.Target, out var command))
         {
-            throw CheckException.NotDone(
-                $"this machine has no command {look.Task.Target}: write it into monitor.agent.commands of its agent");
+            throw CheckException.Skipped(
+                $"this machine has no command {context.Task.Target}: write it into monitor.agent.commands of its agent");
         }
 
-        look.Begin("command");
+        context.BeginStep("command");
         using var program = programs.StartShell(command);
-        program.KillOn(look.Stop);
+        program.KillOnCancellation(context.TimeoutToken);
 
-        // cmd redirects the errors of the last command only, so both pipes must be drained.
-        var streams = await Task.WhenAll(
-            program.Output.ReadStartAsync(MostKept, look.Stop), program.Errors.ReadStartAsync(MostKept, look.Stop)).ConfigureAwait(false);
-        var exitCode = await program.Exited.WaitAsync(look.Stop).ConfigureAwait(false);
-        look.Stop.ThrowIfCancellationRequested();
-        var firstLine = Credentials.Redact(string.Join('\n', streams).Trim().Split('\n')[0].TrimEnd());
-        look.Result.Reason = firstLine;
+        // cmd.exe redirects stderr only for the last command, so both pipes must be drained.
+        var outputs = await Task.WhenAll(
+            program.StandardOutput.ReadPrefixAsync(MaxOutputLength, context.TimeoutToken), program.StandardError.ReadPrefixAsync(MaxOutputLength, context.TimeoutToken)).ConfigureAwait(false);
+        var exitCode = await program.Exited.WaitAsync(context.TimeoutToken).ConfigureAwait(false);
+        context.TimeoutToken.ThrowIfCancellationRequested();
+        var firstLine = CredentialRedactor.Redact(string.Join('\n', outputs).Trim().Split('\n')[0].TrimEnd());
+        context.Result.Reason = firstLine;
         if (exitCode != 0)
         {
-            throw CheckException.Bad(string.Create(CultureInfo.InvariantCulture, $"exit code {exitCode}")
+            throw CheckException.Failed(string.Create(CultureInfo.InvariantCulture, $"exit code {exitCode}")
                 + (firstLine.Length > 0 ? $": {firstLine}" : ""));
         }
     }

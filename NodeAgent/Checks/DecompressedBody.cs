@@ -2,87 +2,93 @@ using System.IO.Compression;
 
 namespace ClusterMonitor.NodeAgent.Checks;
 
-/// <summary>The body of an answer, unpacked while it arrives, by its <c>Content-Encoding</c>.</summary>
+/// <summary>Decompresses a response body as it is received, according to its <c>Content-Encoding</c> header.</summary>
 internal sealed class DecompressedBody
 {
-    /// <summary>Nobody packs more than twice; curl takes five too.</summary>
-    private const int MostLayers = 5;
+    /// <summary>The same limit as in curl. Real responses use at most two encodings.</summary>
+    private const int MaxEncodings = 5;
 
-    // The received bytes, and the result of each step of unpacking.
+    // The raw stream, followed by one stream per decompression step.
     private readonly List<BoundedStream> _layers;
-    private readonly ICollection<string> _codings;
+    private readonly ICollection<string> _encodings;
 
-    /// <param name="codings">In the order in which the server used them. Unknown ones are ignored.</param>
-    /// <param name="most">Limit for the received bytes, and for each step of unpacking: a little may unpack to a lot.</param>
-    public DecompressedBody(Stream sent, ICollection<string> codings, long most)
+    /// <param name="encodings">The content encodings in the order that the server applied them. Unknown encodings are ignored.</param>
+    /// <param name="maxBytes">
+    /// The size limit for the raw body and for each decompression step, which guards against decompression bombs.
+    /// </param>
+    public DecompressedBody(Stream source, ICollection<string> encodings, long maxBytes)
     {
-        if (codings.Count > MostLayers)
+        if (encodings.Count > MaxEncodings)
         {
-            throw CheckException.Bad($"the body is packed {codings.Count} times");
+            throw CheckException.Failed($"the body is packed {encodings.Count} times");
         }
 
-        _codings = codings;
-        _layers = [new BoundedStream(sent, most)];
-        foreach (var coding in codings.Reverse())
+        _encodings = encodings;
+        _layers = [new BoundedStream(source, maxBytes)];
+        foreach (var encoding in encodings.Reverse())
         {
-            Stream? plain = coding.Trim().ToLowerInvariant() switch
+            Stream? decompressor = encoding.Trim().ToLowerInvariant() switch
             {
                 "gzip" or "x-gzip" => new GZipStream(_layers[^1], CompressionMode.Decompress),
                 "deflate" => new InflateStream(_layers[^1]),
                 "br" => new BrotliStream(_layers[^1], CompressionMode.Decompress),
                 _ => null,
             };
-            if (plain is not null)
+            if (decompressor is not null)
             {
-                _layers.Add(new BoundedStream(plain, most));
+                _layers.Add(new BoundedStream(decompressor, maxBytes));
             }
         }
     }
 
-    /// <summary>Whether it is a way of packing that is undone here, or none at all.</summary>
-    public static bool Knows(string coding) => coding.ToLowerInvariant() is "gzip" or "x-gzip" or "deflate" or "br" or "identity";
+    /// <summary>Determines whether a content encoding can be decoded or is <c>identity</c>.</summary>
+    public static bool IsSupportedEncoding(string encoding) => encoding.ToLowerInvariant() is "gzip" or "x-gzip" or "deflate" or "br" or "identity";
 
-    public long Sent => _layers[0].Count;
+    public long BytesReceived => _layers[0].BytesRead;
 
-    public bool IsCut => _layers.Exists(l => l.IsCut);
+    public bool IsTruncated => _layers.Exists(l => l.IsTruncated);
 
-    /// <summary>Reads the next part; 0: that was all.</summary>
-    public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken stop)
+    /// <summary>Reads decompressed bytes and returns the count, or 0 at the end of the body.</summary>
+    public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         try
         {
-            return await _layers[^1].ReadAsync(buffer, stop).ConfigureAwait(false);
+            return await _layers[^1].ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is InvalidDataException or InvalidOperationException)
         {
-            return IsCut ? 0 : throw CheckException.Bad($"the body is not {string.Join(", ", _codings)}, though its header says so");
+            return IsTruncated ? 0 : throw CheckException.Failed($"the body is not {string.Join(", ", _encodings)}, though its header says so");
         }
     }
 
-    /// <summary>RFC 9110, 8.4.1.2: "deflate" has a frame of zlib. Some servers leave it out, which its first byte shows.</summary>
-    private sealed class InflateStream(Stream packed) : ReadFilter(packed)
+    /// <summary>
+    /// Decodes "deflate", which RFC 9110, section 8.4.1.2 defines with a zlib wrapper. Some servers omit the wrapper, so the format is
+    /// detected from the first byte.
+    /// </summary>
+    private sealed class InflateStream(Stream compressed) : ReadFilterStream(compressed)
     {
-        private Stream? _plain;
+        private Stream? _decompressor;
 
         public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            if (_plain is null)
+            if (_decompressor is null)
             {
-                var first = new byte[1];
-                var read = await Inner.ReadAsync(first, cancellationToken).ConfigureAwait(false);
-                var all = new PrefixedStream(first.AsMemory(0, read), Inner);
+                var firstByte = new byte[1];
+                var bytesRead = await Inner.ReadAsync(firstByte, cancellationToken).ConfigureAwait(false);
+                var input = new PrefixedStream(firstByte.AsMemory(0, bytesRead), Inner);
 
-                // RFC 1950, 2.2: the low half of the first byte is 8, the method. A raw block with this start is stored, and hardly used.
-                _plain = (first[0] & 0x0F) == 8
-                    ? new ZLibStream(all, CompressionMode.Decompress)
-                    : new DeflateStream(all, CompressionMode.Decompress);
+                // In a zlib header, the low nibble of the first byte is 8 (RFC 1950, section 2.2). A raw deflate stream starts this way
+                // only with a stored block, which is rare.
+                _decompressor = (firstByte[0] & 0x0F) == 8
+                    ? new ZLibStream(input, CompressionMode.Decompress)
+                    : new DeflateStream(input, CompressionMode.Decompress);
             }
 
-            return await _plain.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+            return await _decompressor.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private sealed class PrefixedStream(ReadOnlyMemory<byte> prefix, Stream rest) : ReadFilter(rest)
+    private sealed class PrefixedStream(ReadOnlyMemory<byte> prefix, Stream inner) : ReadFilterStream(inner)
     {
         private ReadOnlyMemory<byte> _prefix = prefix;
 
@@ -101,17 +107,17 @@ internal sealed class DecompressedBody
     }
 }
 
-/// <summary>Counts what is read, and ends after a number of bytes.</summary>
-internal sealed class BoundedStream(Stream inner, long most) : ReadFilter(inner)
+/// <summary>Counts the bytes read and reports the end of the stream when the limit is reached.</summary>
+internal sealed class BoundedStream(Stream inner, long maxBytes) : ReadFilterStream(inner)
 {
-    public long Count { get; private set; }
+    public long BytesRead { get; private set; }
 
-    public bool IsCut => Count >= most;
+    public bool IsTruncated => BytesRead >= maxBytes;
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        var read = await Inner.ReadAsync(buffer[..(int)Math.Min(buffer.Length, most - Count)], cancellationToken).ConfigureAwait(false);
-        Count += read;
-        return read;
+        var bytesRead = await Inner.ReadAsync(buffer[..(int)Math.Min(buffer.Length, maxBytes - BytesRead)], cancellationToken).ConfigureAwait(false);
+        BytesRead += bytesRead;
+        return bytesRead;
     }
 }

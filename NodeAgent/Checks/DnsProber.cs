@@ -3,135 +3,137 @@ using DnsClient;
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>
-/// A name that resolves to what it should. Asks a name server itself, so that no cache and no hosts file of this machine answers.
+/// Checks that a name resolves to the expected records. Queries a name server directly to bypass local caches and the hosts file.
 /// </summary>
-internal sealed class DnsProber(Dialler dialler, EgressPolicy reach) : IProber
+internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) : IProber
 {
     private const int DefaultPort = 53;
 
-    /// <summary>RFC 9520, 3.1: a name server that fails is asked at most three times.</summary>
-    private const int Retries = 2;
+    /// <summary>RFC 9520, section 3.1 allows at most three queries to a failing name server.</summary>
+    private const int MaxRetries = 2;
 
-    /// <summary>How long one type of addresses waits for the other: some name servers never answer for AAAA, RFC 4074.</summary>
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
+    /// <summary>
+    /// How long to wait for the other address type after one has resolved. Some name servers never respond to AAAA queries (RFC 4074).
+    /// </summary>
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(1);
 
-    private static readonly DnsExpected Anything = new();
+    private static readonly DnsExpected DefaultExpectations = new();
 
-    // Asks the name servers of this machine, and sees it when there are others.
-    private readonly Lazy<LookupClient> _own = new(() => new LookupClient(new LookupClientOptions { UseCache = false }));
+    // Uses the system's name servers and picks up changes to them.
+    private readonly Lazy<LookupClient> _systemClient = new(() => new LookupClient(new LookupClientOptions { UseCache = false }));
 
-    public async Task LookAsync(ProbeContext look)
+    public async Task ProbeAsync(ProbeContext context)
     {
-        var expected = look.Task.Dns ?? Anything;
-        var types = TypesOf(expected.Type);
+        var expected = context.Task.Dns ?? DefaultExpectations;
+        var types = ParseQueryTypes(expected.Type);
 
-        // The name of an address is asked for backwards.
-        var name = types is [QueryType.PTR] && IPAddress.TryParse(look.Task.Target, out var address)
+        // A PTR query for an IP address uses its reverse lookup name.
+        var name = types is [QueryType.PTR] && IPAddress.TryParse(context.Task.Target, out var address)
             ? address.GetArpaName()
-            : look.Task.Target;
-        if (!reach.AllowsName(look.Task.Target))
+            : context.Task.Target;
+        if (!egressPolicy.AllowsName(context.Task.Target))
         {
-            throw CheckException.NotDone($"monitor.agent.checks of this machine does not allow {look.Task.Target}");
+            throw CheckException.Skipped($"monitor.agent.checks of this machine does not allow {context.Task.Target}");
         }
 
-        var client = await ClientAsync(expected.Server, look).ConfigureAwait(false);
-        look.Begin("DNS query");
-        var found = await AskAllAsync(client, name, types, look).ConfigureAwait(false);
-        look.Result.Reason = string.Join(", ", found);
-        if (found.Count == 0 || !IsAsExpected(found, expected, types[0]))
+        var client = await GetClientAsync(expected.Server, context).ConfigureAwait(false);
+        context.BeginStep("DNS query");
+        var records = await QueryAllAsync(client, name, types, context).ConfigureAwait(false);
+        context.Result.Reason = string.Join(", ", records);
+        if (records.Count == 0 || !MatchesExpected(records, expected, types[0]))
         {
-            var answer = found.Count == 0 ? $"has no {string.Join(" or ", types)} record" : $"is {look.Result.Reason}";
-            var any = expected.Match == "any" ? "one of " : "";
-            throw CheckException.Bad(
-                $"{name} {answer}" + (expected.Values.Count == 0 ? "" : $"; expected {any}{string.Join(", ", expected.Values)}"));
+            var outcome = records.Count == 0 ? $"has no {string.Join(" or ", types)} record" : $"is {context.Result.Reason}";
+            var qualifier = expected.Match == "any" ? "one of " : "";
+            throw CheckException.Failed(
+                $"{name} {outcome}" + (expected.Values.Count == 0 ? "" : $"; expected {qualifier}{string.Join(", ", expected.Values)}"));
         }
     }
 
-    private static bool IsAsExpected(IEnumerable<string> found, DnsExpected expected, QueryType type)
+    private static bool MatchesExpected(IEnumerable<string> records, DnsExpected expected, QueryType type)
     {
-        var wanted = expected.Values.Select(v => DnsValue.Plain(type, v)).ToHashSet(StringComparer.Ordinal);
-        var there = found.Select(v => DnsValue.Plain(type, v));
-        return wanted.Count == 0 || expected.Match switch
+        var expectedValues = expected.Values.Select(v => DnsValue.Normalize(type, v)).ToHashSet(StringComparer.Ordinal);
+        var actualValues = records.Select(v => DnsValue.Normalize(type, v));
+        return expectedValues.Count == 0 || expected.Match switch
         {
-            "all" => wanted.SetEquals(there),
-            "any" => wanted.Overlaps(there),
+            "all" => expectedValues.SetEquals(actualValues),
+            "any" => expectedValues.Overlaps(actualValues),
 
-            // Name servers give some addresses of many, in turns.
-            _ => type is QueryType.A or QueryType.AAAA ? wanted.IsSupersetOf(there) : wanted.SetEquals(there),
+            // Name servers may return a rotating subset of the addresses.
+            _ => type is QueryType.A or QueryType.AAAA ? expectedValues.IsSupersetOf(actualValues) : expectedValues.SetEquals(actualValues),
         };
     }
 
-    private static QueryType[] TypesOf(string type) => type.Length == 0 ? [QueryType.A, QueryType.AAAA]
-        : Enum.TryParse<QueryType>(type, ignoreCase: true, out var known) && Enum.IsDefined(known) ? [known]
-        : throw CheckException.NotDone($"{ReasonText.Quote(type)} is no type of DNS records; it must be one as A, AAAA, CNAME, MX, TXT");
+    private static QueryType[] ParseQueryTypes(string type) => type.Length == 0 ? [QueryType.A, QueryType.AAAA]
+        : Enum.TryParse<QueryType>(type, ignoreCase: true, out var queryType) && Enum.IsDefined(queryType) ? [queryType]
+        : throw CheckException.Skipped($"{ReasonText.Quote(type)} is no type of DNS records; it must be one as A, AAAA, CNAME, MX, TXT");
 
-    private async ValueTask<LookupClient> ClientAsync(string server, ProbeContext look)
+    private async ValueTask<LookupClient> GetClientAsync(string server, ProbeContext context)
     {
         if (server.Length == 0)
         {
-            return _own.Value;
+            return _systemClient.Value;
         }
 
-        var (host, port) = HostPort.TryParse(server, DefaultPort, out var at, out var problem)
-            ? at
-            : throw CheckException.NotDone($"the name server is {ReasonText.Quote(server)}; it {problem}");
-        var addresses = await dialler.ResolveAsync(host, port, look).ConfigureAwait(false);
+        var (host, port) = HostPort.TryParse(server, DefaultPort, out var endpoint, out var error)
+            ? endpoint
+            : throw CheckException.Skipped($"the name server is {ReasonText.Quote(server)}; it {error}");
+        var addresses = await dialer.ResolveAsync(host, port, context).ConfigureAwait(false);
         return new LookupClient(new LookupClientOptions([.. addresses.Select(a => new IPEndPoint(a, port))]) { UseCache = false });
     }
 
-    /// <summary>The records of all types. A type that fails matters only if no other has any, as for getaddrinfo(3).</summary>
-    private static async Task<SortedSet<string>> AskAllAsync(LookupClient client, string name, QueryType[] types, ProbeContext look)
+    /// <summary>Queries all record types. As in getaddrinfo(3), a failed query is an error only if no other type returns records.</summary>
+    private static async Task<SortedSet<string>> QueryAllAsync(LookupClient client, string name, QueryType[] types, ProbeContext context)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(look.Stop);
-        var asked = types.Select(t => AskAsync(client, name, t, look.Task.TimeoutMs, patience.Token)).ToList();
-        var found = new SortedSet<string>(StringComparer.Ordinal);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(context.TimeoutToken);
+        var queries = types.Select(t => QueryAsync(client, name, t, context.Task.TimeoutMs, timeoutSource.Token)).ToList();
+        var records = new SortedSet<string>(StringComparer.Ordinal);
         Exception? failure = null;
-        await foreach (var answer in Task.WhenEach(asked).ConfigureAwait(false))
+        await foreach (var query in Task.WhenEach(queries).ConfigureAwait(false))
         {
             try
             {
-                found.UnionWith(await answer.ConfigureAwait(false));
+                records.UnionWith(await query.ConfigureAwait(false));
             }
             catch (Exception e) when (e is CheckException or OperationCanceledException or DnsResponseException)
             {
                 failure ??= e;
             }
 
-            if (found.Count > 0)
+            if (records.Count > 0)
             {
-                patience.CancelAfter(Grace);
+                timeoutSource.CancelAfter(GracePeriod);
             }
         }
 
-        return found.Count > 0 || failure is null ? found : throw failure;
+        return records.Count > 0 || failure is null ? records : throw failure;
     }
 
-    private static async Task<IEnumerable<string>> AskAsync(
-        LookupClient client, string name, QueryType type, int timeoutMs, CancellationToken stop)
+    private static async Task<IEnumerable<string>> QueryAsync(
+        LookupClient client, string name, QueryType type, int timeoutMs, CancellationToken cancellationToken)
     {
         try
         {
-            // A lost packet is sent again, and each name server has its share of the time: rounded up, as the last try ends with the check.
-            var perTry = timeoutMs / (Retries + 1.0) / Math.Max(1, client.NameServers.Count);
+            // Divide the timeout among all retries and name servers. Round up so that the last attempt lasts until the check times out.
+            var attemptTimeoutMs = timeoutMs / (MaxRetries + 1.0) / Math.Max(1, client.NameServers.Count);
             var options = new DnsQueryAndServerOptions
             {
                 UseCache = false,
-                Retries = Retries,
-                Timeout = TimeSpan.FromMilliseconds(Math.Ceiling(perTry) + 1),
+                Retries = MaxRetries,
+                Timeout = TimeSpan.FromMilliseconds(Math.Ceiling(attemptTimeoutMs) + 1),
             };
-            var answer = await client.QueryAsync(new DnsQuestion(name, type), options, stop).ConfigureAwait(false);
-            return answer.Header.ResponseCode switch
+            var response = await client.QueryAsync(new DnsQuestion(name, type), options, cancellationToken).ConfigureAwait(false);
+            return response.Header.ResponseCode switch
             {
-                DnsHeaderResponseCode.NoError => answer.Answers
+                DnsHeaderResponseCode.NoError => response.Answers
                     .Where(a => type == QueryType.ANY || (int)a.RecordType == (int)type)
-                    .Select(DnsValue.Of),
-                DnsHeaderResponseCode.NotExistentDomain => throw CheckException.Bad($"there is no name {name}"),
-                var code => throw CheckException.Bad($"the name server answers {code}"),
+                    .Select(DnsValue.Format),
+                DnsHeaderResponseCode.NotExistentDomain => throw CheckException.Failed($"there is no name {name}"),
+                var code => throw CheckException.Failed($"the name server answers {code}"),
             };
         }
-        catch (DnsResponseException e) when (e.Code == DnsResponseCode.ConnectionTimeout && !stop.IsCancellationRequested)
+        catch (DnsResponseException e) when (e.Code == DnsResponseCode.ConnectionTimeout && !cancellationToken.IsCancellationRequested)
         {
-            throw CheckException.Bad("no name server answers");
+            throw CheckException.Failed("no name server answers");
         }
     }
 }

@@ -1,17 +1,16 @@
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>
-/// The addresses that checks may dial from this machine: those that its owner allows, and never those at which clouds keep a machine's
-/// secrets.
-/// Called for each address before it is dialled, so names and redirects lead nowhere else.
+/// Restricts the addresses that checks can connect to. Cloud metadata endpoints are always blocked. The policy is evaluated for each
+/// resolved address, so DNS names and redirects cannot bypass it.
 /// </summary>
 internal sealed class EgressPolicy
 {
-    /// <summary>Any but link-local addresses.</summary>
-    public static readonly EgressPolicy Any = new([]);
+    /// <summary>A policy that allows everything except link-local addresses and cloud metadata endpoints.</summary>
+    public static readonly EgressPolicy AllowAll = new([]);
 
-    // Metadata services outside the link-local ranges: Amazon's and Google's by IPv6, Alibaba's, Azure's, Oracle's.
-    private static readonly IPNetwork[] Forbidden =
+    // The link-local ranges, followed by the metadata endpoints of AWS (IPv6), Google Cloud (IPv6), Alibaba Cloud, Azure and Oracle Cloud.
+    private static readonly IPNetwork[] BlockedNetworks =
     [
         IPNetwork.Parse("169.254.0.0/16"),
         IPNetwork.Parse("fe80::/10"),
@@ -22,91 +21,91 @@ internal sealed class EgressPolicy
         IPNetwork.Parse("192.0.0.192/32"),
     ];
 
-    // Translators carry an IPv4 address in the last four bytes: RFC 4291 (mapped and compatible), RFC 6052.
-    private static readonly IPNetwork[] Carriers =
+    // These prefixes embed an IPv4 address in the last four bytes. See RFC 4291 (mapped and compatible addresses) and RFC 6052.
+    private static readonly IPNetwork[] IPv4EmbeddingPrefixes =
     [
         IPNetwork.Parse("::ffff:0:0/96"), IPNetwork.Parse("::/96"), IPNetwork.Parse("64:ff9b::/96"),
     ];
 
-    private readonly Place[] _allowed;
+    private readonly AllowRule[] _rules;
 
-    private EgressPolicy(Place[] allowed) => _allowed = allowed;
+    private EgressPolicy(AllowRule[] rules) => _rules = rules;
 
-    public bool IsLimited => _allowed.Length > 0;
+    public bool IsRestricted => _rules.Length > 0;
 
     /// <summary>
-    /// Reads what an owner allows: <c>HOST</c>, <c>*.example.org</c>, <c>10.0.0.0/8</c>, each with <c>:PORT</c> or without.
+    /// Parses allowlist entries such as <c>HOST</c>, <c>*.example.org</c> or <c>10.0.0.0/8</c>, each with an optional <c>:PORT</c>.
     /// </summary>
-    /// <returns>Null: the first item that is none of these is in <paramref name="wrong"/>.</returns>
-    public static EgressPolicy? Parse(IEnumerable<string> items, out string wrong)
+    /// <returns>The policy, or null if an entry is invalid, in which case <paramref name="invalidEntry"/> contains the first such entry.</returns>
+    public static EgressPolicy? Parse(IEnumerable<string> entries, out string invalidEntry)
     {
-        var places = new List<Place>();
-        foreach (var item in items)
+        var rules = new List<AllowRule>();
+        foreach (var entry in entries)
         {
-            if (Place.Parse(item) is not { } place)
+            if (AllowRule.Parse(entry) is not { } rule)
             {
-                wrong = item;
+                invalidEntry = entry;
                 return null;
             }
 
-            places.Add(place);
+            rules.Add(rule);
         }
 
-        wrong = "";
-        return new EgressPolicy([.. places]);
+        invalidEntry = "";
+        return new EgressPolicy([.. rules]);
     }
 
-    /// <summary>Null: this may be dialled. Else why not.</summary>
-    /// <param name="port">0: none, as for pings.</param>
-    public string? Refusal(string host, IPAddress address, int port) =>
-        IsForbidden(address) ? $"{host} is at {address}, where clouds keep secrets of their machines: agents look at no link-local address"
-        : _allowed.Length == 0 || _allowed.Any(p => p.Has(host, address, port)) ? null
+    /// <summary>Returns the reason that a connection is denied, or null if it is allowed.</summary>
+    /// <param name="port">The destination port, or 0 for protocols without ports, such as ICMP.</param>
+    public string? GetDenialReason(string host, IPAddress address, int port) =>
+        IsBlocked(address) ? $"{host} is at {address}, where clouds keep secrets of their machines: agents look at no link-local address"
+        : _rules.Length == 0 || _rules.Any(p => p.Matches(host, address, port)) ? null
         : $"monitor.agent.checks of this machine does not allow {(port == 0 ? host : new HostPort(host, port).ToString())}";
 
-    /// <summary>Whether the owner allows to ask for this name, wherever it leads.</summary>
-    public bool AllowsName(string name) => _allowed.Length == 0 || _allowed.Any(p => p.HasName(name));
+    /// <summary>Determines whether a DNS query for the name is allowed, regardless of what the name resolves to.</summary>
+    public bool AllowsName(string name) => _rules.Length == 0 || _rules.Any(p => p.MatchesName(name));
 
-    public static bool IsForbidden(IPAddress address)
+    public static bool IsBlocked(IPAddress address)
     {
-        if (address.AddressFamily == AddressFamily.InterNetworkV6 && Carriers.Any(c => c.Contains(address)))
+        if (address.AddressFamily == AddressFamily.InterNetworkV6 && IPv4EmbeddingPrefixes.Any(c => c.Contains(address)))
         {
-            var carried = new IPAddress(address.GetAddressBytes().AsSpan(12));
-            return Forbidden.Any(f => f.Contains(carried));
+            var embedded = new IPAddress(address.GetAddressBytes().AsSpan(12));
+            return BlockedNetworks.Any(f => f.Contains(embedded));
         }
 
-        return Forbidden.Any(f => f.Contains(address));
+        return BlockedNetworks.Any(f => f.Contains(address));
     }
 
-    private sealed record Place(string Name, IPNetwork? Network, int Port)
+    private sealed record AllowRule(string Name, IPNetwork? Network, int Port)
     {
-        public static Place? Parse(string text)
+        public static AllowRule? Parse(string text)
         {
-            var colon = text.LastIndexOf(':');
-            var isBare = colon < 0 || (text.IndexOf(':', StringComparison.Ordinal) != colon && text[colon - 1] != ']');
-            var host = (isBare ? text : text[..colon]).Trim('[', ']');
+            var colonIndex = text.LastIndexOf(':');
+            var hasNoPort = colonIndex < 0 || (text.IndexOf(':', StringComparison.Ordinal) != colonIndex && text[colonIndex - 1] != ']');
+            var host = (hasNoPort ? text : text[..colonIndex]).Trim('[', ']');
             var port = 0;
-            if (!isBare && !(int.TryParse(text.AsSpan(colon + 1), out port) && port is > 0 and < 65536))
+            if (!hasNoPort && !(int.TryParse(text.AsSpan(colonIndex + 1), out port) && port is > 0 and < 65536))
             {
                 return null;
             }
 
             if (IPNetwork.TryParse(host, out var network))
             {
-                return new Place("", network, port);
+                return new AllowRule("", network, port);
             }
 
             if (IPAddress.TryParse(host, out var address))
             {
-                return new Place("", new IPNetwork(address, address.AddressFamily == AddressFamily.InterNetwork ? 32 : 128), port);
+                return new AllowRule("", new IPNetwork(address, address.AddressFamily == AddressFamily.InterNetwork ? 32 : 128), port);
             }
 
-            return HostNames.AsciiPattern(host) is { } name ? new Place(name, null, port) : null;
+            return HostNames.ToAsciiPattern(host) is { } name ? new AllowRule(name, null, port) : null;
         }
 
-        public bool Has(string host, IPAddress address, int port) =>
+        public bool Matches(string host, IPAddress address, int port) =>
             (Port == 0 || Port == port)
-            && (Network is { } network ? network.Contains(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address) : HasName(host));
+            && (Network is { } network ? network.Contains(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address) : MatchesName(host));
 
-        public bool HasName(string name) => Network is null && NamePattern.MatchesHost(Name, name.TrimEnd('.'));
+        public bool MatchesName(string name) => Network is null && NamePattern.MatchesHost(Name, name.TrimEnd('.'));
     }
 }

@@ -1,14 +1,14 @@
 namespace ClusterMonitor.NodeAgent.Checks;
 
-/// <summary>Removes the values of request headers from a check's result: they may be credentials, and servers echo them.</summary>
+/// <summary>Redacts request header values from check results, because they can contain credentials that the server echoes back.</summary>
 internal static class HeaderSecrets
 {
     private const string Redacted = "***";
 
     /// <summary>Shorter values would match unrelated text.</summary>
-    private const int MinLength = 6;
+    private const int MinSecretLength = 6;
 
-    private static readonly string[] PublicPrefixes = ["Accept", "Cache-", "Host", "Origin", "Referer", "User-Agent", "X-Forwarded-"];
+    private static readonly string[] NonSensitiveHeaderPrefixes = ["Accept", "Cache-", "Host", "Origin", "Referer", "User-Agent", "X-Forwarded-"];
 
     public static string Redact(string reason, HttpExpected? http)
     {
@@ -19,15 +19,15 @@ internal static class HeaderSecrets
 
         foreach (var (name, value) in http.Headers)
         {
-            if (Array.Exists(PublicPrefixes, prefix => name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)))
+            if (Array.Exists(NonSensitiveHeaderPrefixes, prefix => name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)))
             {
                 continue;
             }
 
-            // "Bearer TOKEN" and "session=TOKEN; theme=dark" are usually echoed in parts.
+            // Servers usually echo only part of a value such as "Bearer TOKEN" or "session=TOKEN; theme=dark".
             foreach (var part in value.Split([' ', '=', ';', ',', '"']))
             {
-                if (part.Length >= MinLength && part != "Bearer")
+                if (part.Length >= MinSecretLength && part != "Bearer")
                 {
                     reason = Redact(Redact(reason, part), Uri.EscapeDataString(part));
                 }
@@ -41,8 +41,8 @@ internal static class HeaderSecrets
     {
         reason = reason.Replace(secret, Redacted, StringComparison.Ordinal);
 
-        // Reason.Quote may have truncated the text in the middle of the secret.
-        for (var length = Math.Min(secret.Length, reason.Length); length >= MinLength; length--)
+        // ReasonText.Quote may have truncated the text in the middle of the secret.
+        for (var length = Math.Min(secret.Length, reason.Length); length >= MinSecretLength; length--)
         {
             reason = reason.Replace(secret[..length] + "…", Redacted + "…", StringComparison.Ordinal);
         }

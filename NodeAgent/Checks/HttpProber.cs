@@ -1,101 +1,104 @@
 namespace ClusterMonitor.NodeAgent.Checks;
 
-/// <summary>A page that answers as it should. Each look makes a connection of its own, as a new visitor would.</summary>
+/// <summary>Checks that a URL returns the expected response. Each probe opens a new connection, as a first-time client would.</summary>
 internal sealed class HttpProber : IProber
 {
-    private const int MostRedirects = 10;
+    private const int MaxRedirects = 10;
 
-    private static readonly HttpRequestOptionsKey<(ProbeContext Look, Uri Page, HostPort At)> VisitKey = new("visit");
-    private static readonly HttpExpected Anything = new();
+    private static readonly HttpRequestOptionsKey<(ProbeContext Look, Uri Page, HostPort At)> ConnectionInfoKey = new("visit");
+    private static readonly HttpExpected DefaultExpectations = new();
 
-    private readonly Dialler _dialler;
-    private readonly HttpMessageInvoker _http;
+    private readonly ProbeDialer _dialer;
+    private readonly HttpMessageInvoker _invoker;
 
-    public HttpProber(Dialler dialler)
+    public HttpProber(ProbeDialer dialer)
     {
-        _dialler = dialler;
-        _http = new HttpMessageInvoker(new SocketsHttpHandler
+        _dialer = dialer;
+        _invoker = new HttpMessageInvoker(new SocketsHttpHandler
         {
             ConnectCallback = (context, _) => ConnectAsync(context.InitialRequestMessage),
 
-            // No connection is kept: the next look has to measure all phases again.
+            // Disable connection pooling so that every probe measures all phases.
             PooledConnectionLifetime = TimeSpan.Zero,
-            MaxResponseHeadersLength = 2 * HttpResponseStream.MostHeadKilobytes,
+            MaxResponseHeadersLength = 2 * HttpResponseStream.MaxHeadersKilobytes,
             MaxResponseDrainSize = 0,
             AllowAutoRedirect = false,
             UseCookies = false,
             UseProxy = false,
             ActivityHeadersPropagator = null,
 
-            // A cookie goes back byte by byte as it came.
+            // Latin-1 preserves the exact bytes of received cookies.
             RequestHeaderEncodingSelector = (name, _) => name == "Cookie" ? Encoding.Latin1 : Encoding.UTF8,
         });
     }
 
-    public Task LookAsync(ProbeContext look) => VisitAsync(look, isKept: false);
+    public Task ProbeAsync(ProbeContext context) => FetchAsync(context, captureBody: false);
 
-    /// <summary>Looks, and gives what was expected and found in the body.</summary>
-    public async Task<HttpBody> VisitAsync(ProbeContext look, bool isKept)
+    /// <summary>Sends the request, follows redirects, validates the response and returns the body validator.</summary>
+    public async Task<HttpBodyValidator> FetchAsync(ProbeContext context, bool captureBody)
     {
-        if (!HostNames.TryUrl(look.Task.Target, out var target))
+        if (!HostNames.TryParseUrl(context.Task.Target, out var target))
         {
-            throw CheckException.NotDone(
-                $"the target is {ReasonText.Quote(look.Task.Target)}; it must be a URL that starts with http:// or https://");
+            throw CheckException.Skipped(
+                $"the target is {ReasonText.Quote(context.Task.Target)}; it must be a URL that starts with http:// or https://");
         }
 
-        var expected = look.Task.Http ?? Anything;
+        var expected = context.Task.Http ?? DefaultExpectations;
         var method = expected.Method.Length == 0 ? HttpMethod.Get : HttpMethod.Parse(expected.Method);
-        var first = Named(target, expected);
-        var url = Named(target, expected);
+        var originalUrl = ApplyHostHeader(target, expected);
+        var url = ApplyHostHeader(target, expected);
         var cookies = new CookieJar();
         for (var redirects = 0; ; redirects++)
         {
-            var isFirst = url.Authority == first.Authority && url.Scheme == first.Scheme;
-            var at = isFirst ? target : url;
-            using var request = Request(method, url, isFirst ? expected : Anything, cookies);
-            request.Options.Set(VisitKey, (look, url, new HostPort(at.IdnHost, at.Port)));
-            var begun = look.Begin("answer");
-            var connected = Connecting(look);
-            using var answer = await SendAsync(request, look).ConfigureAwait(false);
-            look.Result.Phases.FirstByteUs += Math.Max(1, look.Since(begun) - (Connecting(look) - connected));
-            look.Result.Status = (int)answer.StatusCode;
-            foreach (var cookie in Values(answer, "Set-Cookie"))
+            var isSameOrigin = url.Authority == originalUrl.Authority && url.Scheme == originalUrl.Scheme;
+            var endpoint = isSameOrigin ? target : url;
+            using var request = CreateRequest(method, url, isSameOrigin ? expected : DefaultExpectations, cookies);
+            request.Options.Set(ConnectionInfoKey, (context, url, new HostPort(endpoint.IdnHost, endpoint.Port)));
+            var startTimestamp = context.BeginStep("answer");
+            var connectionSetupUs = GetConnectionSetupUs(context);
+            using var response = await SendAsync(request, context).ConfigureAwait(false);
+            context.Result.Phases.FirstByteUs += Math.Max(1, context.GetElapsedUs(startTimestamp) - (GetConnectionSetupUs(context) - connectionSetupUs));
+            context.Result.Status = (int)response.StatusCode;
+            foreach (var cookie in GetHeaderValues(response, "Set-Cookie"))
             {
-                cookies.Take(url, cookie, look.Now);
+                cookies.SetCookie(url, cookie, context.Now);
             }
 
-            if (Next(answer, url, expected) is not { } next)
+            if (GetRedirectUrl(response, url, expected) is not { } redirectUrl)
             {
-                var body = new HttpBody(expected, answer.Content.Headers, isKept);
-                await JudgeAsync(answer, request, body, expected, look).ConfigureAwait(false);
+                var body = new HttpBodyValidator(expected, response.Content.Headers, captureBody);
+                await ValidateResponseAsync(response, request, body, expected, context).ConfigureAwait(false);
                 return body;
             }
 
-            if (redirects == MostRedirects)
+            if (redirects == MaxRedirects)
             {
-                throw CheckException.Bad($"more than {MostRedirects} redirects, the last to {ReasonText.Quote(next.ToString())}");
+                throw CheckException.Failed($"more than {MaxRedirects} redirects, the last to {ReasonText.Quote(redirectUrl.ToString())}");
             }
 
-            method = NextMethod(method, look.Result.Status);
-            url = next;
+            method = GetRedirectMethod(method, context.Result.Status);
+            url = redirectUrl;
         }
     }
 
-    private static long Connecting(ProbeContext look) => look.Result.Phases is var p ? p.DnsUs + p.ConnectUs + p.TlsUs : 0;
+    private static long GetConnectionSetupUs(ProbeContext context) => context.Result.Phases is var p ? p.DnsUs + p.ConnectUs + p.TlsUs : 0;
 
     /// <summary>
-    /// The address as the server knows it. One machine of several may be asked by its own address, with the site's name in the header Host.
+    /// Returns the URL with its authority replaced by the configured Host header, if any. This allows probing one backend of a site by its
+    /// address.
     /// </summary>
-    private static Uri Named(Uri target, HttpExpected expected) =>
+    private static Uri ApplyHostHeader(Uri target, HttpExpected expected) =>
         expected.Headers.FirstOrDefault(h => h.Key.Equals("Host", StringComparison.OrdinalIgnoreCase)).Value is { } host
-            && HostPort.TryParse(host, target.Scheme == Uri.UriSchemeHttps ? 443 : 80, out var site, out _)
-            ? new UriBuilder(target) { Host = site.Host, Port = site.Port }.Uri
+            && HostPort.TryParse(host, target.Scheme == Uri.UriSchemeHttps ? 443 : 80, out var virtualHost, out _)
+            ? new UriBuilder(target) { Host = virtualHost.Host, Port = virtualHost.Port }.Uri
             : target;
 
-    /// <param name="expected">With the headers to send. They may hold a key, so redirects to other sites get none.</param>
-    private static HttpRequestMessage Request(HttpMethod method, Uri url, HttpExpected expected, CookieJar cookies)
+    /// <param name="expected">
+    /// Provides the custom headers. They can contain credentials, so they are omitted on cross-origin redirects.
+    /// </param>
+    private static HttpRequestMessage CreateRequest(HttpMethod method, Uri url, HttpExpected expected, CookieJar cookies)
     {
-        // TLS is begun before .NET's client gets the connection, so that it sees plain HTTP.
+        // The connect callback establishes TLS, so the handler must treat the request as plain HTTP.
         var request = new HttpRequestMessage(method, new UriBuilder(url) { Scheme = Uri.UriSchemeHttp, Port = url.Port }.Uri);
         request.Headers.TryAddWithoutValidation("Host", url.Authority);
         request.Headers.TryAddWithoutValidation("User-Agent", "ClusterMonitor/" + ProgramContext.Version);
@@ -105,116 +108,116 @@ internal sealed class HttpProber : IProber
             request.Headers.Remove(name);
             if (!request.Headers.TryAddWithoutValidation(name, value))
             {
-                throw CheckException.NotDone($"{ReasonText.Quote(name)} is no header that can be sent");
+                throw CheckException.Skipped($"{ReasonText.Quote(name)} is no header that can be sent");
             }
         }
 
-        if (cookies.For(url) is { Length: > 0 } set)
+        if (cookies.GetCookieHeader(url) is { Length: > 0 } storedCookies)
         {
-            var own = request.Headers.TryGetValues("Cookie", out var given) ? string.Join("; ", given) + "; " : "";
+            var configuredCookies = request.Headers.TryGetValues("Cookie", out var cookieValues) ? string.Join("; ", cookieValues) + "; " : "";
             request.Headers.Remove("Cookie");
-            request.Headers.TryAddWithoutValidation("Cookie", own + set);
+            request.Headers.TryAddWithoutValidation("Cookie", configuredCookies + storedCookies);
         }
 
         return request;
     }
 
-    private static IEnumerable<string> Values(HttpResponseMessage answer, string name) =>
-        answer.Headers.NonValidated.TryGetValues(name, out var values) || answer.Content.Headers.NonValidated.TryGetValues(name, out values)
+    private static IEnumerable<string> GetHeaderValues(HttpResponseMessage response, string name) =>
+        response.Headers.NonValidated.TryGetValues(name, out var values) || response.Content.Headers.NonValidated.TryGetValues(name, out values)
             ? values
             : [];
 
-    /// <summary>Where the answer sends its reader; null: nowhere, or the check is about that very status.</summary>
-    private static Uri? Next(HttpResponseMessage answer, Uri url, HttpExpected expected) =>
-        (int)answer.StatusCode is 301 or 302 or 303 or 307 or 308 && !expected.Statuses.Contains((int)answer.StatusCode)
-            && Values(answer, "Location").FirstOrDefault(l => l.Length > 0) is { } location
-            ? Uri.TryCreate(url, location, out var next) && HostNames.TryUrl(next.AbsoluteUri, out next)
-                ? next
-                : throw CheckException.Bad($"redirects to {ReasonText.Quote(location)}, which is no page")
+    /// <summary>Returns the redirect target, or null if the response is not a redirect or the check expects this status code.</summary>
+    private static Uri? GetRedirectUrl(HttpResponseMessage response, Uri url, HttpExpected expected) =>
+        (int)response.StatusCode is 301 or 302 or 303 or 307 or 308 && !expected.Statuses.Contains((int)response.StatusCode)
+            && GetHeaderValues(response, "Location").FirstOrDefault(l => l.Length > 0) is { } location
+            ? Uri.TryCreate(url, location, out var redirectUrl) && HostNames.TryParseUrl(redirectUrl.AbsoluteUri, out redirectUrl)
+                ? redirectUrl
+                : throw CheckException.Failed($"redirects to {ReasonText.Quote(location)}, which is no page")
             : null;
 
-    // RFC 9110, 15.4: a form is not sent again, except for 307 and 308.
-    private static HttpMethod NextMethod(HttpMethod method, int status) =>
+    // Only 307 and 308 redirects repeat a POST (RFC 9110, section 15.4).
+    private static HttpMethod GetRedirectMethod(HttpMethod method, int status) =>
         status == 303 && method != HttpMethod.Head ? HttpMethod.Get
         : status is 301 or 302 && method == HttpMethod.Post ? HttpMethod.Get
         : method;
 
-    private static void JudgeHeader(HttpResponseMessage answer, string name, string value)
+    private static void ValidateHeader(HttpResponseMessage response, string name, string value)
     {
-        var found = Values(answer, name).ToList();
-        if (found.Count == 0)
+        var actualValues = GetHeaderValues(response, name).ToList();
+        if (actualValues.Count == 0)
         {
-            throw CheckException.Bad($"the answer has no header {name}");
+            throw CheckException.Failed($"the answer has no header {name}");
         }
 
-        if (value.Length > 0 && !found.Contains(value))
+        if (value.Length > 0 && !actualValues.Contains(value))
         {
-            throw CheckException.Bad($"the header {name} is {ReasonText.Quote(string.Join(", ", found))}; expected {ReasonText.Quote(value)}");
+            throw CheckException.Failed($"the header {name} is {ReasonText.Quote(string.Join(", ", actualValues))}; expected {ReasonText.Quote(value)}");
         }
     }
 
-    private async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, ProbeContext look)
+    private async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, ProbeContext context)
     {
         try
         {
-            return await _http.SendAsync(request, look.Stop).ConfigureAwait(false);
+            return await _invoker.SendAsync(request, context.TimeoutToken).ConfigureAwait(false);
         }
-        catch (HttpRequestException e) when (look.Step == "answer" && e.GetBaseException() is NoHttpException or SocketException)
+        catch (HttpRequestException e) when (context.CurrentStep == "answer" && e.GetBaseException() is InvalidHttpResponseException or SocketException)
         {
-            await RefuseTlsAsync(request, look).ConfigureAwait(false);
+            await ThrowIfTlsRequiredAsync(request, context).ConfigureAwait(false);
             throw;
         }
     }
 
-    private async Task JudgeAsync(HttpResponseMessage answer, HttpRequestMessage request, HttpBody body, HttpExpected expected, ProbeContext look)
+    private async Task ValidateResponseAsync(HttpResponseMessage response, HttpRequestMessage request, HttpBodyValidator body, HttpExpected expected, ProbeContext context)
     {
-        var status = look.Result.Status;
+        var status = context.Result.Status;
         if (expected.Statuses.Count == 0 ? status is < 200 or > 399 : !expected.Statuses.Contains(status))
         {
             if (status == 400)
             {
-                await RefuseTlsAsync(request, look).ConfigureAwait(false);
+                await ThrowIfTlsRequiredAsync(request, context).ConfigureAwait(false);
             }
 
-            var wanted = expected.Statuses.Count == 0 ? "" : $"; expected {string.Join(", ", expected.Statuses)}";
-            throw CheckException.Bad(string.Create(CultureInfo.InvariantCulture, $"status {status} {answer.ReasonPhrase}").TrimEnd()
-                + wanted);
+            var expectedSuffix = expected.Statuses.Count == 0 ? "" : $"; expected {string.Join(", ", expected.Statuses)}";
+            throw CheckException.Failed(string.Create(CultureInfo.InvariantCulture, $"status {status} {response.ReasonPhrase}").TrimEnd()
+                + expectedSuffix);
         }
 
         foreach (var (name, value) in expected.AnswerHeaders)
         {
-            JudgeHeader(answer, name, value);
+            ValidateHeader(response, name, value);
         }
 
-        look.Begin("body");
-        using var stream = await answer.Content.ReadAsStreamAsync(look.Stop).ConfigureAwait(false);
-        await body.ReadAsync(stream, look).ConfigureAwait(false);
-        body.Judge();
+        context.BeginStep("body");
+        using var stream = await response.Content.ReadAsStreamAsync(context.TimeoutToken).ConfigureAwait(false);
+        await body.ReadAsync(stream, context).ConfigureAwait(false);
+        body.Validate();
     }
 
-    /// <summary>A port with TLS answers plain HTTP by an error, or not at all. Only another connection shows which it is.</summary>
-    /// <exception cref="CheckException">It has TLS.</exception>
-    private async Task RefuseTlsAsync(HttpRequestMessage request, ProbeContext look)
+    /// <summary>Opens a second connection to test for TLS, because a TLS port responds to plain HTTP with an error or not at all.</summary>
+    /// <exception cref="CheckException">The port requires TLS.</exception>
+    private async Task ThrowIfTlsRequiredAsync(HttpRequestMessage request, ProbeContext context)
     {
-        request.Options.TryGetValue(VisitKey, out var visit);
-        if (visit.Page.Scheme == Uri.UriSchemeHttp && await _dialler.HasTlsAsync(visit.At, visit.Page.IdnHost, look).ConfigureAwait(false))
+        request.Options.TryGetValue(ConnectionInfoKey, out var connectionInfo);
+        if (connectionInfo.Page.Scheme == Uri.UriSchemeHttp && await _dialer.DetectTlsAsync(connectionInfo.At, connectionInfo.Page.IdnHost, context).ConfigureAwait(false))
         {
-            throw CheckException.Bad($"port {visit.At.Port} wants TLS: start the address with https://");
+            throw CheckException.Failed($"port {connectionInfo.At.Port} wants TLS: start the address with https://");
         }
     }
 
     private async ValueTask<Stream> ConnectAsync(HttpRequestMessage request)
     {
-        request.Options.TryGetValue(VisitKey, out var visit);
-        var (look, page, at) = visit;
-        var socket = await _dialler.ConnectAsync(at.Host, at.Port, look).ConfigureAwait(false);
+        request.Options.TryGetValue(ConnectionInfoKey, out var connectionInfo);
+        var (context, url, endpoint) = connectionInfo;
+        var socket = await _dialer.ConnectAsync(endpoint.Host, endpoint.Port, context).ConfigureAwait(false);
         Stream stream = new NetworkStream(socket, ownsSocket: true);
-        if (page.Scheme == Uri.UriSchemeHttps)
+        if (url.Scheme == Uri.UriSchemeHttps)
         {
-            stream = await _dialler.Handshake.SecureAsync(stream, page.IdnHost, look).ConfigureAwait(false);
+            stream = await _dialer.Handshake.AuthenticateAsync(stream, url.IdnHost, context).ConfigureAwait(false);
         }
 
-        look.Begin("answer");
+        context.BeginStep("answer");
         return new HttpResponseStream(stream);
     }
 }

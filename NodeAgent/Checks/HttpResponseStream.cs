@@ -1,89 +1,89 @@
 namespace ClusterMonitor.NodeAgent.Checks;
 
-/// <summary>A connection over which one HTTP answer comes, its head rewritten by <see cref="HttpResponseNormalizer"/>.</summary>
-internal sealed class HttpResponseStream(Stream connection) : ReadFilter(connection)
+/// <summary>Wraps a connection that carries one HTTP response and rewrites its headers with <see cref="HttpResponseNormalizer"/>.</summary>
+internal sealed class HttpResponseStream(Stream connection) : ReadFilterStream(connection)
 {
-    /// <summary>Longer heads are refused.</summary>
-    public const int MostHeadKilobytes = 64;
+    /// <summary>Responses with a larger header section are rejected.</summary>
+    public const int MaxHeadersKilobytes = 64;
 
     private const int BufferBytes = 4096;
 
-    // Bytes that were read but not returned yet: a tidy head, then the rest.
-    private ReadOnlyMemory<byte> _head;
-    private ReadOnlyMemory<byte> _rest;
-    private bool _isBody;
+    // Buffered bytes that have not been returned yet. The normalized headers are returned first.
+    private ReadOnlyMemory<byte> _pendingHeaders;
+    private ReadOnlyMemory<byte> _pendingData;
+    private bool _isReadingBody;
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (_head.IsEmpty && !_isBody)
+        if (_pendingHeaders.IsEmpty && !_isReadingBody)
         {
-            await ReadHeadAsync(cancellationToken).ConfigureAwait(false);
+            await ReadHeadersAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        return !_head.IsEmpty ? Give(ref _head, buffer)
-            : !_rest.IsEmpty ? Give(ref _rest, buffer)
+        return !_pendingHeaders.IsEmpty ? CopyAndAdvance(ref _pendingHeaders, buffer)
+            : !_pendingData.IsEmpty ? CopyAndAdvance(ref _pendingData, buffer)
             : await Inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
     }
 
-    private static int Give(ref ReadOnlyMemory<byte> from, Memory<byte> to)
+    private static int CopyAndAdvance(ref ReadOnlyMemory<byte> source, Memory<byte> destination)
     {
-        var length = Math.Min(from.Length, to.Length);
-        from[..length].CopyTo(to);
-        from = from[length..];
+        var length = Math.Min(source.Length, destination.Length);
+        source[..length].CopyTo(destination);
+        source = source[length..];
         return length;
     }
 
-    private async Task ReadHeadAsync(CancellationToken stop)
+    private async Task ReadHeadersAsync(CancellationToken cancellationToken)
     {
-        var seen = new MemoryStream();
+        var received = new MemoryStream();
         var buffer = new byte[BufferBytes];
-        seen.Write(_rest.Span);
-        int end;
-        while ((end = HttpResponseNormalizer.EndOf(Bytes(seen))) < 0)
+        received.Write(_pendingData.Span);
+        int headersEnd;
+        while ((headersEnd = HttpResponseNormalizer.FindHeadersEnd(GetWrittenSpan(received))) < 0)
         {
-            var read = await Inner.ReadAsync(buffer, stop).ConfigureAwait(false);
-            if (read == 0)
+            var bytesRead = await Inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+            if (bytesRead == 0)
             {
-                // Some close the connection instead of writing an empty line.
-                end = seen.Length > 0 ? (int)seen.Length : throw new NoHttpException("the connection was closed without an answer");
+                // Some servers close the connection instead of sending the empty line.
+                headersEnd = received.Length > 0 ? (int)received.Length : throw new InvalidHttpResponseException("the connection was closed without an answer");
                 break;
             }
 
-            // Empty lines before the head are ignored: RFC 9112, 2.2.
-            seen.Write(seen.Length == 0 ? buffer.AsSpan(0, read).TrimStart("\r\n"u8) : buffer.AsSpan(0, read));
-            RefuseOthers(Bytes(seen));
+            // Ignore empty lines before the status line (RFC 9112, section 2.2).
+            received.Write(received.Length == 0 ? buffer.AsSpan(0, bytesRead).TrimStart("\r\n"u8) : buffer.AsSpan(0, bytesRead));
+            ValidatePartialHeaders(GetWrittenSpan(received));
         }
 
-        var all = seen.ToArray();
-        _head = HttpResponseNormalizer.Tidy(all.AsSpan(0, end), out var status);
-        _rest = all.AsMemory(end);
+        var bytes = received.ToArray();
+        _pendingHeaders = HttpResponseNormalizer.Normalize(bytes.AsSpan(0, headersEnd), out var status);
+        _pendingData = bytes.AsMemory(headersEnd);
         if (status == 0)
         {
-            throw NoHttp(all);
+            throw CreateInvalidResponseException(bytes);
         }
 
-        // Behind an interim answer comes another one.
-        _isBody = status is >= 200 or 101;
+        // An interim (1xx) response is followed by another header section.
+        _isReadingBody = status is >= 200 or 101;
     }
 
-    private static ReadOnlySpan<byte> Bytes(MemoryStream stream) => stream.GetBuffer().AsSpan(0, (int)stream.Length);
+    private static ReadOnlySpan<byte> GetWrittenSpan(MemoryStream stream) => stream.GetBuffer().AsSpan(0, (int)stream.Length);
 
-    private static void RefuseOthers(ReadOnlySpan<byte> head)
+    private static void ValidatePartialHeaders(ReadOnlySpan<byte> headerBytes)
     {
-        if (head.Length > MostHeadKilobytes * 1024)
+        if (headerBytes.Length > MaxHeadersKilobytes * 1024)
         {
-            throw new IOException($"its headers are longer than {MostHeadKilobytes} KiB");
+            throw new IOException($"its headers are longer than {MaxHeadersKilobytes} KiB");
         }
 
-        // A server that sends first in another protocol may be waiting for an answer.
-        if (!head.IsEmpty && (char)head[0] is not ('H' or 'h' or 'I' or 'i'))
+        // Fail early, because a server that uses another protocol may be waiting for a reply to its greeting.
+        if (!headerBytes.IsEmpty && (char)headerBytes[0] is not ('H' or 'h' or 'I' or 'i'))
         {
-            throw NoHttp(head);
+            throw CreateInvalidResponseException(headerBytes);
         }
     }
 
-    private static NoHttpException NoHttp(ReadOnlySpan<byte> bytes) =>
+    private static InvalidHttpResponseException CreateInvalidResponseException(ReadOnlySpan<byte> bytes) =>
         new($"it is no HTTP but {ReasonText.Quote(Encoding.Latin1.GetString(bytes[..Math.Min(bytes.Length, 100)]).Split('\n')[0].Trim())}");
 }
 
-internal sealed class NoHttpException(string message) : IOException(message);
+internal sealed class InvalidHttpResponseException(string message) : IOException(message);

@@ -4,114 +4,116 @@ using System.Text.Unicode;
 
 namespace ClusterMonitor.NodeAgent.Checks;
 
-/// <summary>Finds one value in JSON that comes in parts, and keeps no more of it than one word.</summary>
+/// <summary>Extracts one value from streamed JSON while buffering at most one token.</summary>
 /// <param name="path">
-/// Names and places from the outside in: <c>data.0.state</c> or <c>data[0].state</c>. A name with dots is in brackets or quotes:
-/// <c>status['db.main']</c>, <c>status."db.main"</c>.
+/// The path to the value, such as <c>data.0.state</c> or <c>data[0].state</c>. A name that contains dots must be quoted, as in
+/// <c>status['db.main']</c> or <c>status."db.main"</c>.
 /// </param>
-/// <param name="label">The encoding that the headers name, for values that are not in UTF-8.</param>
-internal sealed partial class JsonFinder(string path, string? label = null)
+/// <param name="charset">The charset from the response headers, used for values that are not valid UTF-8.</param>
+internal sealed partial class JsonFinder(string path, string? charset = null)
 {
-    /// <summary>Longer texts, even those that nobody asks for, end the search.</summary>
-    public const int LongestText = 256 * 1024;
+    /// <summary>Any longer token aborts the search, even if it is not on the path.</summary>
+    public const int MaxTokenBytes = 256 * 1024;
 
-    private readonly string[] _path = StepsOf(path);
-    private byte[] _rest = new byte[4096];
+    private readonly string[] _segments = ParsePath(path);
+    private byte[] _buffer = new byte[4096];
     private int _length;
     private JsonReaderState _state = new(new JsonReaderOptions { MaxDepth = 256 });
 
-    // How many steps of the path lead to the object or list that is open, and how many values of that list have begun.
-    private int _steps;
-    private int _place;
-    private bool _isNamed;
-    private bool _hasBegun;
+    // The number of path segments matched so far, and the index of the next element in the current array.
+    private int _matchedDepth;
+    private int _arrayIndex;
+    private bool _isPropertyMatch;
+    private bool _hasStarted;
 
-    /// <summary>As text; null: not found so far. An object or a list is <c>{…}</c> or <c>[…]</c>.</summary>
+    /// <summary>
+    /// Gets the value as text, or null if it has not been found. Objects and arrays are represented as <c>{…}</c> and <c>[…]</c>.
+    /// </summary>
     public string? Value { get; private set; }
 
-    /// <summary>Nothing that follows matters.</summary>
+    /// <summary>Gets a value indicating whether the search is complete and further input is ignored.</summary>
     public bool IsDone { get; private set; }
 
-    public void Read(ReadOnlySpan<byte> part, bool isLast)
+    public void Read(ReadOnlySpan<byte> chunk, bool isFinal)
     {
         if (IsDone)
         {
             return;
         }
 
-        if (_length + part.Length > _rest.Length)
+        if (_length + chunk.Length > _buffer.Length)
         {
-            Array.Resize(ref _rest, Math.Max(_rest.Length * 2, _length + part.Length));
+            Array.Resize(ref _buffer, Math.Max(_buffer.Length * 2, _length + chunk.Length));
         }
 
-        part.CopyTo(_rest.AsSpan(_length));
-        _length += part.Length;
-        if (!_hasBegun && _length < 3 && !isLast)
+        chunk.CopyTo(_buffer.AsSpan(_length));
+        _length += chunk.Length;
+        if (!_hasStarted && _length < 3 && !isFinal)
         {
             return;
         }
 
-        var from = !_hasBegun && _rest.AsSpan(0, _length).StartsWith(Encoding.UTF8.Preamble) ? Encoding.UTF8.Preamble.Length : 0;
-        _hasBegun = true;
-        var reader = new Utf8JsonReader(_rest.AsSpan(from, _length - from), isLast, _state);
+        var start = !_hasStarted && _buffer.AsSpan(0, _length).StartsWith(Encoding.UTF8.Preamble) ? Encoding.UTF8.Preamble.Length : 0;
+        _hasStarted = true;
+        var reader = new Utf8JsonReader(_buffer.AsSpan(start, _length - start), isFinal, _state);
         while (!IsDone && reader.Read())
         {
-            Take(ref reader);
+            ProcessToken(ref reader);
         }
 
         _state = reader.CurrentState;
-        var used = from + (int)reader.BytesConsumed;
-        _rest.AsSpan(used, _length - used).CopyTo(_rest);
-        _length -= used;
-        if (_length > LongestText && !IsDone)
+        var consumed = start + (int)reader.BytesConsumed;
+        _buffer.AsSpan(consumed, _length - consumed).CopyTo(_buffer);
+        _length -= consumed;
+        if (_length > MaxTokenBytes && !IsDone)
         {
-            throw new JsonException($"it has a text of more than {LongestText / 1024} KiB");
+            throw new JsonException($"it has a text of more than {MaxTokenBytes / 1024} KiB");
         }
     }
 
-    private void Take(ref Utf8JsonReader reader)
+    private void ProcessToken(ref Utf8JsonReader reader)
     {
-        // Depth of the open object or list itself; its direct content is one deeper.
+        // An end token has the depth of its container, which is one less than the depth of the contents.
         var isEnd = reader.TokenType is JsonTokenType.EndObject or JsonTokenType.EndArray;
         if (isEnd)
         {
-            IsDone = reader.CurrentDepth < _steps;
+            IsDone = reader.CurrentDepth < _matchedDepth;
             return;
         }
 
-        if (reader.CurrentDepth != _steps)
+        if (reader.CurrentDepth != _matchedDepth)
         {
             return;
         }
 
         if (reader.TokenType == JsonTokenType.PropertyName)
         {
-            _isNamed = reader.ValueTextEquals(_path[_steps - 1]);
+            _isPropertyMatch = reader.ValueTextEquals(_segments[_matchedDepth - 1]);
             return;
         }
 
-        // The path starts at the outermost value.
-        if (_steps > 0 && !IsMeant())
+        // The root value always matches.
+        if (_matchedDepth > 0 && !MatchNextValue())
         {
             return;
         }
 
-        if (_steps == _path.Length)
+        if (_matchedDepth == _segments.Length)
         {
             Value = reader.TokenType switch
             {
                 JsonTokenType.StartObject => "{…}",
                 JsonTokenType.StartArray => "[…]",
-                JsonTokenType.String => Text(ref reader),
+                JsonTokenType.String => ReadString(ref reader),
                 _ => Encoding.UTF8.GetString(reader.ValueSpan),
             };
             IsDone = true;
         }
         else if (reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray)
         {
-            _place = reader.TokenType == JsonTokenType.StartArray ? 0 : -1;
-            _isNamed = false;
-            _steps++;
+            _arrayIndex = reader.TokenType == JsonTokenType.StartArray ? 0 : -1;
+            _isPropertyMatch = false;
+            _matchedDepth++;
         }
         else
         {
@@ -119,17 +121,17 @@ internal sealed partial class JsonFinder(string path, string? label = null)
         }
     }
 
-    private string Text(ref Utf8JsonReader reader) =>
-        Utf8.IsValid(reader.ValueSpan) ? reader.GetString()! : PageEncoding.Of(label ?? "windows-1252").GetString(reader.ValueSpan);
+    private string ReadString(ref Utf8JsonReader reader) =>
+        Utf8.IsValid(reader.ValueSpan) ? reader.GetString()! : CharsetDetector.GetEncoding(charset ?? "windows-1252").GetString(reader.ValueSpan);
 
-    private static string[] StepsOf(string path)
+    private static string[] ParsePath(string path)
     {
-        var steps = Step().Matches(path);
-        return steps.Sum(s => s.Length) == path.Length ? [.. steps.Select(s => s.Groups["name"].Value)] : path.Split('.');
+        var segments = SegmentRegex().Matches(path);
+        return segments.Sum(s => s.Length) == path.Length ? [.. segments.Select(s => s.Groups["name"].Value)] : path.Split('.');
     }
 
     [GeneratedRegex("""\G(\['(?<name>[^']+)'\]|\[(?<name>\d+)\]|\.?"(?<name>[^"]+)"|\.?(?<name>[^."\[]+))""", RegexOptions.CultureInvariant)]
-    private static partial Regex Step();
+    private static partial Regex SegmentRegex();
 
-    private bool IsMeant() => _place < 0 ? _isNamed : (_place++).ToString(CultureInfo.InvariantCulture) == _path[_steps - 1];
+    private bool MatchNextValue() => _arrayIndex < 0 ? _isPropertyMatch : (_arrayIndex++).ToString(CultureInfo.InvariantCulture) == _segments[_matchedDepth - 1];
 }

@@ -1,40 +1,40 @@
 namespace ClusterMonitor.NodeAgent.Checks;
 
-/// <summary>UTF-8 in which other bytes are read as windows-1252: old pages often name no encoding, or a wrong one.</summary>
-internal sealed class Utf8OrWindows : DecoderFallback
+/// <summary>Decodes invalid UTF-8 bytes as windows-1252, because legacy pages often declare no encoding or the wrong one.</summary>
+internal sealed class Windows1252DecoderFallback : DecoderFallback
 {
-    public static readonly Encoding Encoding = Encoding.GetEncoding("utf-8", EncoderFallback.ReplacementFallback, new Utf8OrWindows());
+    public static readonly Encoding Encoding = Encoding.GetEncoding("utf-8", EncoderFallback.ReplacementFallback, new Windows1252DecoderFallback());
 
     public override int MaxCharCount => 4;
 
-    public override DecoderFallbackBuffer CreateFallbackBuffer() => new Letters();
+    public override DecoderFallbackBuffer CreateFallbackBuffer() => new Windows1252FallbackBuffer();
 
-    private sealed class Letters : DecoderFallbackBuffer
+    private sealed class Windows1252FallbackBuffer : DecoderFallbackBuffer
     {
-        private string _letters = "";
-        private int _at;
+        private string _chars = "";
+        private int _position;
 
-        public override int Remaining => _letters.Length - _at;
+        public override int Remaining => _chars.Length - _position;
 
         public override bool Fallback(byte[] bytesUnknown, int index)
         {
-            _letters = CodePagesEncodingProvider.Instance.GetEncoding(1252)!.GetString(bytesUnknown);
-            _at = 0;
+            _chars = CodePagesEncodingProvider.Instance.GetEncoding(1252)!.GetString(bytesUnknown);
+            _position = 0;
             return true;
         }
 
-        public override char GetNextChar() => _at < _letters.Length ? _letters[_at++] : '\0';
+        public override char GetNextChar() => _position < _chars.Length ? _chars[_position++] : '\0';
 
-        public override bool MovePrevious() => _at > 0 && _at-- > 0;
+        public override bool MovePrevious() => _position > 0 && _position-- > 0;
     }
 }
 
-/// <summary>Parts 10, 14 and 16 of ISO 8859, which .NET does not have.</summary>
+/// <summary>Decodes ISO 8859-10, 8859-14 and 8859-16, which .NET does not provide.</summary>
 internal sealed class LatinEncoding(int codePage) : Encoding(codePage)
 {
-    private const int FirstOwn = 0xA0;
+    private const int FirstMappedByte = 0xA0;
 
-    private readonly string _letters = codePage switch
+    private readonly string _chars = codePage switch
     {
         28600 => "\u00A0ĄĒĢĪĨĶ§ĻĐŠŦŽ\u00ADŪŊ°ąēģīĩķ·ļđšŧž―ūŋĀÁÂÃÄÅÆĮČÉĘËĖÍÎÏÐŅŌÓÔÕÖŨØŲÚÛÜÝÞßāáâãäåæįčéęëėíîïðņōóôõöũøųúûüýþĸ",
         28604 => "\u00A0Ḃḃ£ĊċḊ§Ẁ©ẂḋỲ\u00AD®ŸḞḟĠġṀṁ¶ṖẁṗẃṠỳẄẅṡÀÁÂÃÄÅÆÇÈÉÊËÌÍÎÏŴÑÒÓÔÕÖṪØÙÚÛÜÝŶßàáâãäåæçèéêëìíîïŵñòóôõöṫøùúûüýŷÿ",
@@ -47,8 +47,8 @@ internal sealed class LatinEncoding(int codePage) : Encoding(codePage)
     {
         for (var i = 0; i < byteCount; i++)
         {
-            var one = bytes[byteIndex + i];
-            chars[charIndex + i] = one < FirstOwn ? (char)one : _letters[one - FirstOwn];
+            var value = bytes[byteIndex + i];
+            chars[charIndex + i] = value < FirstMappedByte ? (char)value : _chars[value - FirstMappedByte];
         }
 
         return byteCount;

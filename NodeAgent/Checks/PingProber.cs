@@ -3,132 +3,136 @@ using System.Buffers.Binary;
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>
-/// Checks that a host answers an ICMP echo request (RFC 792, RFC 4443). On Linux it uses a datagram socket if
-/// <c>net.ipv4.ping_group_range</c> allows that (icmp(7)), and otherwise a raw socket, which needs CAP_NET_RAW. Without either, the round
-/// trip to another agent is measured with a TCP connection.
+/// Checks that a host replies to an ICMP echo request (RFC 792, RFC 4443). On Linux, a datagram socket is used if
+/// <c>net.ipv4.ping_group_range</c> allows it (see icmp(7)). Otherwise, a raw socket is used, which requires CAP_NET_RAW. If neither is
+/// available, the round trip to another agent is measured with a TCP connection.
 /// </summary>
-/// <param name="ping">See <see cref="Collectors.IMachine.Ping"/>.</param>
-internal sealed class PingProber(Dialler dialler, Func<IPAddress, TimeSpan, Task<bool>>? ping) : IProber
+/// <param name="systemPing">See <see cref="Collectors.IMachine.Ping"/>.</param>
+internal sealed class PingProber(ProbeDialer dialer, Func<IPAddress, TimeSpan, Task<bool>>? systemPing) : IProber
 {
-    // A packet may get lost.
-    private const int Tries = 3;
+    // Retry to tolerate packet loss.
+    private const int MaxAttempts = 3;
     private const int PacketBytes = 64;
     private const int HeaderBytes = 8;
     private const int MaxIPv4HeaderBytes = 60;
 
-    /// <summary>The echo service (RFC 862), which hardly a machine has.</summary>
+    /// <summary>The port of the echo service (RFC 862), which is closed on almost all hosts.</summary>
     private const int EchoPort = 7;
 
     private int _lastIdentifier = Environment.ProcessId;
 
-    public async Task LookAsync(ProbeContext look)
+    public async Task ProbeAsync(ProbeContext context)
     {
-        var host = HostPort.IsHost(look.Task.Target)
-            ? look.Task.Target
-            : throw CheckException.NotDone($"the target is {ReasonText.Quote(look.Task.Target)}; it must be a host name or an IP address");
-        var address = (await dialler.ResolveAsync(host, 0, look).ConfigureAwait(false))[0];
-        if (ping is not null)
+        var host = HostPort.IsValidHost(context.Task.Target)
+            ? context.Task.Target
+            : throw CheckException.Skipped($"the target is {ReasonText.Quote(context.Task.Target)}; it must be a host name or an IP address");
+        var address = (await dialer.ResolveAsync(host, 0, context).ConfigureAwait(false))[0];
+        if (systemPing is not null)
         {
-            await AskSystemAsync(ping, address, look).ConfigureAwait(false);
+            await PingWithSystemApiAsync(systemPing, address, context).ConfigureAwait(false);
             return;
         }
 
-        using var socket = Open(address, SocketType.Dgram) ?? Open(address, SocketType.Raw);
+        using var socket = TryOpenIcmpSocket(address, SocketType.Dgram) ?? TryOpenIcmpSocket(address, SocketType.Raw);
         if (socket is null)
         {
-            await KnockAsync(address, look).ConfigureAwait(false);
+            await MeasureTcpRoundTripAsync(address, context).ConfigureAwait(false);
             return;
         }
 
-        await socket.ConnectAsync(new IPEndPoint(address, 0), look.Stop).ConfigureAwait(false);
+        await socket.ConnectAsync(new IPEndPoint(address, 0), context.TimeoutToken).ConfigureAwait(false);
         var identifier = (ushort)Interlocked.Increment(ref _lastIdentifier);
-        var sent = new long[Tries];
-        for (var i = 0; i < Tries; i++)
+        var sendTimestamps = new long[MaxAttempts];
+        for (var i = 0; i < MaxAttempts; i++)
         {
-            sent[i] = look.Begin("ping");
-            await socket.SendAsync(Request(address.AddressFamily, i, identifier), look.Stop).ConfigureAwait(false);
-            if (await AnswerAsync(socket, identifier, look).ConfigureAwait(false) is { } answered)
+            sendTimestamps[i] = context.BeginStep("ping");
+            await socket.SendAsync(CreateEchoRequest(address.AddressFamily, i, identifier), context.TimeoutToken).ConfigureAwait(false);
+            if (await ReceiveReplyAsync(socket, identifier, context).ConfigureAwait(false) is { } replySequence)
             {
-                look.Result.Phases.AllUs = look.Since(sent[answered]);
+                context.Result.Phases.AllUs = context.GetElapsedUs(sendTimestamps[replySequence]);
                 return;
             }
         }
 
-        throw NoAnswer();
+        throw CreateNoReplyException();
     }
 
-    public static byte[] Request(AddressFamily family, int number, ushort identifier = 0)
+    public static byte[] CreateEchoRequest(AddressFamily family, int sequence, ushort identifier = 0)
     {
         var packet = new byte[PacketBytes];
         packet[0] = (byte)(family == AddressFamily.InterNetwork ? 8 : 128);
         BinaryPrimitives.WriteUInt16BigEndian(packet.AsSpan(4), identifier);
-        BinaryPrimitives.WriteUInt16BigEndian(packet.AsSpan(6), (ushort)number);
+        BinaryPrimitives.WriteUInt16BigEndian(packet.AsSpan(6), (ushort)sequence);
 
-        // RFC 1071; all other words are zero. The kernel overwrites the checksum, except on a raw IPv4 socket.
-        var sum = (packet[0] << 8) + identifier + number;
+        // Compute the RFC 1071 checksum. All other words are zero. The kernel overwrites the checksum except on raw IPv4 sockets.
+        var sum = (packet[0] << 8) + identifier + sequence;
         BinaryPrimitives.WriteUInt16BigEndian(packet.AsSpan(2), (ushort)~(sum + (sum >> 16)));
         return packet;
     }
 
-    /// <summary>Number of the request that a packet answers; null: none.</summary>
-    public static int? Answered(AddressFamily family, ReadOnlySpan<byte> packet) =>
+    /// <summary>Returns the sequence number of an echo reply, or null if the packet is not a valid reply.</summary>
+    public static int? ParseEchoReply(AddressFamily family, ReadOnlySpan<byte> packet) =>
         packet.Length >= HeaderBytes && packet[0] == (family == AddressFamily.InterNetwork ? 0 : 129)
-            && BinaryPrimitives.ReadUInt16BigEndian(packet[6..]) is < Tries and var number
-            ? number
+            && BinaryPrimitives.ReadUInt16BigEndian(packet[6..]) is < MaxAttempts and var sequence
+            ? sequence
             : null;
 
-    /// <summary>Like <see cref="Answered"/>, for a raw socket: it receives replies to other pings too, and the IPv4 header.</summary>
-    public static int? AnsweredRaw(AddressFamily family, ReadOnlySpan<byte> packet, ushort identifier)
+    /// <summary>
+    /// Parses a packet from a raw socket, which also receives the IPv4 header and replies to other pings. See <see cref="ParseEchoReply"/>.
+    /// </summary>
+    public static int? ParseRawEchoReply(AddressFamily family, ReadOnlySpan<byte> packet, ushort identifier)
     {
-        var start = family == AddressFamily.InterNetwork && packet.Length > 0 ? (packet[0] & 0x0f) * 4 : 0;
-        return packet.Length >= start + HeaderBytes && BinaryPrimitives.ReadUInt16BigEndian(packet[(start + 4)..]) == identifier
-            ? Answered(family, packet[start..])
+        var icmpOffset = family == AddressFamily.InterNetwork && packet.Length > 0 ? (packet[0] & 0x0f) * 4 : 0;
+        return packet.Length >= icmpOffset + HeaderBytes && BinaryPrimitives.ReadUInt16BigEndian(packet[(icmpOffset + 4)..]) == identifier
+            ? ParseEchoReply(family, packet[icmpOffset..])
             : null;
     }
 
-    private static async Task AskSystemAsync(Func<IPAddress, TimeSpan, Task<bool>> ping, IPAddress address, ProbeContext look)
+    private static async Task PingWithSystemApiAsync(Func<IPAddress, TimeSpan, Task<bool>> systemPing, IPAddress address, ProbeContext context)
     {
-        for (var i = 0; i < Tries; i++)
+        for (var i = 0; i < MaxAttempts; i++)
         {
-            var begun = look.Begin("ping");
-            if (await ping(address, TimeSpan.FromMilliseconds(look.Task.TimeoutMs / Tries)).WaitAsync(look.Stop).ConfigureAwait(false))
+            var startTimestamp = context.BeginStep("ping");
+            if (await systemPing(address, TimeSpan.FromMilliseconds(context.Task.TimeoutMs / MaxAttempts)).WaitAsync(context.TimeoutToken).ConfigureAwait(false))
             {
-                look.Result.Phases.AllUs = look.Since(begun);
+                context.Result.Phases.AllUs = context.GetElapsedUs(startTimestamp);
                 return;
             }
         }
 
-        throw NoAnswer();
+        throw CreateNoReplyException();
     }
 
-    private static CheckException NoAnswer() => CheckException.Bad($"no answer to {Tries} pings");
+    private static CheckException CreateNoReplyException() => CheckException.Failed($"no answer to {MaxAttempts} pings");
 
-    /// <summary>A connection that is refused took a round trip too, and needs no privilege.</summary>
-    private static async Task KnockAsync(IPAddress address, ProbeContext look)
+    /// <summary>
+    /// Measures the round trip with a TCP connection attempt, which requires no privileges and works even if the connection is refused.
+    /// </summary>
+    private static async Task MeasureTcpRoundTripAsync(IPAddress address, ProbeContext context)
     {
-        if (look.Task.Peer.Length == 0)
+        if (context.Task.Peer.Length == 0)
         {
-            throw CheckException.NotDone(
+            throw CheckException.Skipped(
                 "the agent is not permitted to send pings: give it CAP_NET_RAW, or allow pings for all users with "
                     + "sysctl -w net.ipv4.ping_group_range=\"0 2147483647\"");
         }
 
         using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        var begun = look.Begin("connect");
+        var startTimestamp = context.BeginStep("connect");
         try
         {
-            await socket.ConnectAsync(new IPEndPoint(address, EchoPort), look.Stop).ConfigureAwait(false);
+            await socket.ConnectAsync(new IPEndPoint(address, EchoPort), context.TimeoutToken).ConfigureAwait(false);
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionRefused)
         {
-            // An answer.
+            // A refused connection still completes a round trip.
         }
 
-        look.Result.Phases.AllUs = look.Since(begun);
+        context.Result.Phases.AllUs = context.GetElapsedUs(startTimestamp);
     }
 
-    /// <summary>Null: the kernel does not allow it.</summary>
-    private static Socket? Open(IPAddress address, SocketType type)
+    /// <summary>Opens an ICMP socket, or returns null if the kernel does not permit it.</summary>
+    private static Socket? TryOpenIcmpSocket(IPAddress address, SocketType type)
     {
         try
         {
@@ -143,26 +147,26 @@ internal sealed class PingProber(Dialler dialler, Func<IPAddress, TimeSpan, Task
         }
     }
 
-    private static async Task<int?> AnswerAsync(Socket socket, ushort identifier, ProbeContext look)
+    private static async Task<int?> ReceiveReplyAsync(Socket socket, ushort identifier, ProbeContext context)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(look.Stop);
-        patience.CancelAfter(look.Task.TimeoutMs / Tries);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(context.TimeoutToken);
+        timeoutSource.CancelAfter(context.Task.TimeoutMs / MaxAttempts);
         var buffer = new byte[MaxIPv4HeaderBytes + PacketBytes];
         try
         {
             while (true)
             {
-                var read = await socket.ReceiveAsync(buffer, patience.Token).ConfigureAwait(false);
-                var number = socket.SocketType == SocketType.Raw
-                    ? AnsweredRaw(socket.AddressFamily, buffer.AsSpan(0, read), identifier)
-                    : Answered(socket.AddressFamily, buffer.AsSpan(0, read));
-                if (number is not null)
+                var bytesRead = await socket.ReceiveAsync(buffer, timeoutSource.Token).ConfigureAwait(false);
+                var sequence = socket.SocketType == SocketType.Raw
+                    ? ParseRawEchoReply(socket.AddressFamily, buffer.AsSpan(0, bytesRead), identifier)
+                    : ParseEchoReply(socket.AddressFamily, buffer.AsSpan(0, bytesRead));
+                if (sequence is not null)
                 {
-                    return number;
+                    return sequence;
                 }
             }
         }
-        catch (OperationCanceledException) when (!look.Stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (!context.TimeoutToken.IsCancellationRequested)
         {
             return null;
         }

@@ -1,70 +1,70 @@
 namespace ClusterMonitor.NodeAgent.Checks;
 
-/// <summary>One look at a service while it goes on: what it is for, and what it has found so far.</summary>
-internal sealed class ProbeContext(CheckTask task, TimeProvider time, CancellationToken stop)
+/// <summary>Holds the task and the partial result of a running probe.</summary>
+internal sealed class ProbeContext(CheckTask task, TimeProvider timeProvider, CancellationToken timeoutToken)
 {
-    private readonly long _begun = time.GetTimestamp();
+    private readonly long _startTimestamp = timeProvider.GetTimestamp();
 
     public CheckTask Task { get; } = task;
 
-    public CancellationToken Stop { get; } = stop;
+    public CancellationToken TimeoutToken { get; } = timeoutToken;
 
     public CheckResult Result { get; } = new()
     {
         Check = task.Check,
         Revision = task.Revision,
-        TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
+        TimeMs = timeProvider.GetUtcNow().ToUnixTimeMilliseconds(),
         Phases = new CheckPhases(),
     };
 
-    /// <summary>The current step, for the reason if it takes too long: "connect".</summary>
-    public string Step { get; private set; } = "look";
+    /// <summary>Gets the name of the current step, such as "connect", for use in error messages.</summary>
+    public string CurrentStep { get; private set; } = "look";
 
-    public DateTimeOffset Now => time.GetUtcNow();
+    public DateTimeOffset Now => timeProvider.GetUtcNow();
 
-    /// <summary>Microseconds since it began.</summary>
-    public long ElapsedUs => Since(_begun);
+    /// <summary>Gets the time since the probe started, in microseconds.</summary>
+    public long ElapsedUs => GetElapsedUs(_startTimestamp);
 
-    /// <summary>Begins a phase; the result is for <see cref="Since"/>.</summary>
-    public long Begin(string step)
+    /// <summary>Starts a step and returns a timestamp to pass to <see cref="GetElapsedUs"/>.</summary>
+    public long BeginStep(string step)
     {
-        Step = step;
-        return time.GetTimestamp();
+        CurrentStep = step;
+        return timeProvider.GetTimestamp();
     }
 
-    /// <summary>Records a warning, after which the check continues.</summary>
-    /// <exception cref="CheckException">The seed is of an older release, which alerts only on failures.</exception>
-    public void Warn(CheckWarningKind kind, string text) => Result.Warning ??= Task.AllowWarnings
-        ? new CheckWarning { Kind = kind, Text = ReasonText.Line(text) }
-        : throw CheckException.Bad(text);
+    /// <summary>Records a warning without failing the check.</summary>
+    /// <exception cref="CheckException">The seed is an older version that alerts only on failures.</exception>
+    public void SetWarning(CheckWarningKind kind, string text) => Result.Warning ??= Task.AllowWarnings
+        ? new CheckWarning { Kind = kind, Text = ReasonText.ToSingleLine(text) }
+        : throw CheckException.Failed(text);
 
-    /// <summary>Microseconds, at least 1: 0 means a phase that did not happen.</summary>
-    public long Since(long begun) => Math.Max(1, time.GetElapsedTime(begun).Ticks / TimeSpan.TicksPerMicrosecond);
+    /// <summary>Returns the elapsed microseconds. The minimum is 1, because 0 denotes a phase that did not occur.</summary>
+    public long GetElapsedUs(long startTimestamp) => Math.Max(1, timeProvider.GetElapsedTime(startTimestamp).Ticks / TimeSpan.TicksPerMicrosecond);
 }
 
-/// <summary>Ends a check with the reason why the service is not good, or could not be checked.</summary>
-/// <param name="reason">For people; <see cref="ReasonText"/> makes a line of it.</param>
+/// <summary>The exception that is thrown when a check fails or is skipped.</summary>
+/// <param name="reason">The user-facing reason, which <see cref="ReasonText"/> reduces to a single line.</param>
 internal sealed class CheckException(CheckOutcome outcome, string reason) : Exception(reason)
 {
     public CheckOutcome Outcome { get; } = outcome;
 
-    public static CheckException Bad(string reason) => new(CheckOutcome.Bad, reason);
+    public static CheckException Failed(string reason) => new(CheckOutcome.Bad, reason);
 
-    public static CheckException NotDone(string reason) => new(CheckOutcome.NotDone, reason);
+    public static CheckException Skipped(string reason) => new(CheckOutcome.NotDone, reason);
 }
 
-/// <summary>Shortens a message of a service, or of .NET, to one line.</summary>
+/// <summary>Truncates and escapes server responses and exception messages so that they fit on one line.</summary>
 internal static class ReasonText
 {
-    private const int Longest = 300;
+    private const int MaxLength = 300;
 
-    public static string Line(string text) => Short(text, Longest);
+    public static string ToSingleLine(string text) => TruncateAndEscape(text, MaxLength);
 
-    public static string Quote(string text) => $"\"{Short(text, 60)}\"";
+    public static string Quote(string text) => $"\"{TruncateAndEscape(text, 60)}\"";
 
-    private static string Short(string text, int longest)
+    private static string TruncateAndEscape(string text, int maxLength)
     {
-        var cut = text.Length <= longest ? text : string.Concat(text.AsSpan(0, longest - 1), "…");
-        return ControlCharEscaper.Escape(cut);
+        var truncated = text.Length <= maxLength ? text : string.Concat(text.AsSpan(0, maxLength - 1), "…");
+        return ControlCharEscaper.Escape(truncated);
     }
 }

@@ -2,87 +2,87 @@ using ClusterMonitor.NodeAgent.Collectors;
 
 namespace ClusterMonitor.NodeAgent.Checks;
 
-/// <summary>Looks at services of all kinds, and makes a result of whatever happens.</summary>
+/// <summary>Dispatches checks to the prober for their type and converts any exception to a result.</summary>
 internal sealed class Prober
 {
-    private readonly TimeProvider _time;
+    private readonly TimeProvider _timeProvider;
 
-    // Each in a function of its own: .NET loads the code of a kind at its first check.
-    private readonly Dictionary<CheckKind, Lazy<IProber>> _kinds;
+    // Probers are created lazily so that .NET loads the code for a check type only when it is first used.
+    private readonly Dictionary<CheckKind, Lazy<IProber>> _probers;
 
-    public Prober(CheckRights rights, NameLookup names, TrustedRoots authorities, IMachine machine, TimeProvider time)
+    public Prober(CheckPermissions permissions, SystemHostResolver resolver, TrustedRoots trustedRoots, IMachine machine, TimeProvider timeProvider)
     {
-        _time = time;
-        if (rights.Reach is not { } reach)
+        _timeProvider = timeProvider;
+        if (permissions.Egress is not { } egressPolicy)
         {
-            var refuse = new Lazy<IProber>(() => throw CheckException.NotDone("monitor.agent.checks is off on this machine"));
-            _kinds = Enum.GetValues<CheckKind>().ToDictionary(k => k, _ => refuse);
+            var disabledProber = new Lazy<IProber>(() => throw CheckException.Skipped("monitor.agent.checks is off on this machine"));
+            _probers = Enum.GetValues<CheckKind>().ToDictionary(k => k, _ => disabledProber);
             return;
         }
 
-        var dialler = new Dialler(reach, names, new Handshake(authorities, time), time);
-        _kinds = new()
+        var dialer = new ProbeDialer(egressPolicy, resolver, new ProbeTlsClient(trustedRoots, timeProvider), timeProvider);
+        _probers = new()
         {
-            [CheckKind.Http] = new(() => new HttpProber(dialler)),
-            [CheckKind.Tcp] = new(() => new TcpProber(dialler)),
-            [CheckKind.Tls] = new(() => new TlsProber(dialler)),
-            [CheckKind.Dns] = new(() => new DnsProber(dialler, reach)),
-            [CheckKind.Ping] = new(() => new PingProber(dialler, machine.Ping)),
+            [CheckKind.Http] = new(() => new HttpProber(dialer)),
+            [CheckKind.Tcp] = new(() => new TcpProber(dialer)),
+            [CheckKind.Tls] = new(() => new TlsProber(dialer)),
+            [CheckKind.Dns] = new(() => new DnsProber(dialer, egressPolicy)),
+            [CheckKind.Ping] = new(() => new PingProber(dialer, machine.Ping)),
             [CheckKind.Process] = new(() => new ProcessProber(machine)),
-            [CheckKind.Command] = new(() => new CommandProber(rights.Commands, machine.Programs)),
-            [CheckKind.Version] = new(() => new VersionProber(dialler)),
+            [CheckKind.Command] = new(() => new CommandProber(permissions.Commands, machine.Programs)),
+            [CheckKind.Version] = new(() => new VersionProber(dialer)),
         };
     }
 
-    public async Task<CheckResult> LookAsync(CheckTask task)
+    public async Task<CheckResult> ProbeAsync(CheckTask task)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMilliseconds(task.TimeoutMs), _time);
-        var look = new ProbeContext(task, _time, patience.Token);
-        var result = look.Result;
-        var begun = look.Begin("look");
+        using var timeoutSource = new CancellationTokenSource(TimeSpan.FromMilliseconds(task.TimeoutMs), _timeProvider);
+        var context = new ProbeContext(task, _timeProvider, timeoutSource.Token);
+        var result = context.Result;
+        var startTimestamp = context.BeginStep("look");
         try
         {
-            await Of(task.Kind).LookAsync(look).ConfigureAwait(false);
+            await GetProber(task.Kind).ProbeAsync(context).ConfigureAwait(false);
             result.Outcome = CheckOutcome.Good;
             result.Reason = result.Warning?.Text ?? result.Reason;
         }
         catch (Exception e)
         {
-            // Whatever a service does, it is a finding about that service.
-            (result.Outcome, result.Reason) = Explain(e, look, patience.IsCancellationRequested);
+            // The target can trigger arbitrary exceptions, so all of them are reported as check results.
+            (result.Outcome, result.Reason) = ClassifyException(e, context, timeoutSource.IsCancellationRequested);
         }
 
         if (result.Outcome != CheckOutcome.NotDone && result.Phases.AllUs == 0)
         {
-            result.Phases.AllUs = look.Since(begun);
+            result.Phases.AllUs = context.GetElapsedUs(startTimestamp);
         }
 
-        result.Reason = ReasonText.Line(HeaderSecrets.Redact(result.Reason, task.Http));
+        result.Reason = ReasonText.ToSingleLine(HeaderSecrets.Redact(result.Reason, task.Http));
 
-        // A connection that was given up may still write into the look.
+        // Return a copy, because an abandoned connection attempt may still write to the result.
         return result.Clone();
     }
 
-    private static (CheckOutcome Outcome, string Reason) Explain(Exception e, ProbeContext look, bool isLate)
+    private static (CheckOutcome Outcome, string Reason) ClassifyException(Exception e, ProbeContext context, bool isTimedOut)
     {
         for (var inner = e; inner is not null; inner = inner.InnerException)
         {
-            if (inner is CheckException known)
+            if (inner is CheckException checkException)
             {
-                return (known.Outcome, known.Message);
+                return (checkException.Outcome, checkException.Message);
             }
         }
 
-        if (isLate)
+        if (isTimedOut)
         {
-            return (CheckOutcome.Bad, $"{look.Step} timed out after {Seconds(look.Task.TimeoutMs)}");
+            return (CheckOutcome.Bad, $"{context.CurrentStep} timed out after {FormatSeconds(context.Task.TimeoutMs)}");
         }
 
         var cause = e.GetBaseException();
-        return (CheckOutcome.Bad, $"{look.Step} failed: {(cause is SocketException socket ? Words(socket) : cause.Message)}");
+        return (CheckOutcome.Bad, $"{context.CurrentStep} failed: {(cause is SocketException socket ? DescribeSocketError(socket) : cause.Message)}");
     }
 
-    private static string Words(SocketException e) => e.SocketErrorCode switch
+    private static string DescribeSocketError(SocketException e) => e.SocketErrorCode switch
     {
         SocketError.ConnectionRefused => "connection refused",
         SocketError.ConnectionReset => "connection reset",
@@ -95,8 +95,8 @@ internal sealed class Prober
         _ => e.Message,
     };
 
-    private static string Seconds(int ms) => (ms / 1000.0).ToString("0.###", CultureInfo.InvariantCulture) + "s";
+    private static string FormatSeconds(int ms) => (ms / 1000.0).ToString("0.###", CultureInfo.InvariantCulture) + "s";
 
-    private IProber Of(CheckKind kind) => _kinds.GetValueOrDefault(kind)?.Value
-        ?? throw CheckException.NotDone($"this agent ({ProgramContext.Version}) does not know this kind of check: update it");
+    private IProber GetProber(CheckKind kind) => _probers.GetValueOrDefault(kind)?.Value
+        ?? throw CheckException.Skipped($"this agent ({ProgramContext.Version}) does not know this kind of check: update it");
 }

@@ -1,15 +1,15 @@
 namespace ClusterMonitor.NodeAgent.Checks;
 
-internal sealed class TcpProber(Dialler dialler) : IProber
+internal sealed class TcpProber(ProbeDialer dialer) : IProber
 {
-    public async Task LookAsync(ProbeContext look)
+    public async Task ProbeAsync(ProbeContext context)
     {
-        var (host, port) = Target(look);
-        using var socket = await dialler.ConnectAsync(host, port, look).ConfigureAwait(false);
+        var (host, port) = ParseTarget(context);
+        using var socket = await dialer.ConnectAsync(host, port, context).ConfigureAwait(false);
     }
 
-    public static HostPort Target(ProbeContext look, int? defaultPort = null) =>
-        HostPort.TryParse(look.Task.Target, defaultPort, out var target, out var problem)
+    public static HostPort ParseTarget(ProbeContext context, int? defaultPort = null) =>
+        HostPort.TryParse(context.Task.Target, defaultPort, out var target, out var error)
             ? target
-            : throw CheckException.NotDone($"the target is {ReasonText.Quote(look.Task.Target)}; it {problem}");
+            : throw CheckException.Skipped($"the target is {ReasonText.Quote(context.Task.Target)}; it {error}");
 }

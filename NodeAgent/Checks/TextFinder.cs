@@ -2,20 +2,20 @@ using System.Buffers;
 
 namespace ClusterMonitor.NodeAgent.Checks;
 
-/// <summary>Looks for a text in a page that comes in parts, whatever its encoding.</summary>
-/// <param name="wanted">Empty: found at once.</param>
-/// <param name="label">The encoding that the headers name; null: none.</param>
-internal sealed class TextFinder(string wanted, string? label)
+/// <summary>Searches a streamed response body for a string, detecting the encoding automatically.</summary>
+/// <param name="searchText">The text to find. An empty string matches immediately.</param>
+/// <param name="charset">The charset from the response headers, or null if there is none.</param>
+internal sealed class TextFinder(string searchText, string? charset)
 {
-    private readonly MemoryStream _beginning = new();
+    private readonly MemoryStream _prefix = new();
     private Decoder? _decoder;
 
-    // The end of the text so far, in which a match may start.
-    private string _end = "";
+    // The end of the previous chunk, retained so that a match can span chunks.
+    private string _tail = "";
 
-    public bool IsFound { get; private set; } = wanted.Length == 0;
+    public bool IsFound { get; private set; } = searchText.Length == 0;
 
-    public void Read(ReadOnlySpan<byte> part, bool isLast)
+    public void Read(ReadOnlySpan<byte> chunk, bool isFinal)
     {
         if (IsFound)
         {
@@ -24,24 +24,24 @@ internal sealed class TextFinder(string wanted, string? label)
 
         if (_decoder is null)
         {
-            _beginning.Write(part);
-            part = _beginning.GetBuffer().AsSpan(0, (int)_beginning.Length);
-            if (PageEncoding.Find(label, part, isLast) is not { } found)
+            _prefix.Write(chunk);
+            chunk = _prefix.GetBuffer().AsSpan(0, (int)_prefix.Length);
+            if (CharsetDetector.Detect(charset, chunk, isFinal) is not { } detected)
             {
-                // A page may take its time; what is plain already need not wait for the rest.
-                IsFound = Encoding.UTF8.GetString(part).Contains(wanted, StringComparison.Ordinal);
+                // The response may be slow, so try UTF-8 without waiting for encoding detection.
+                IsFound = Encoding.UTF8.GetString(chunk).Contains(searchText, StringComparison.Ordinal);
                 return;
             }
 
-            _decoder = found.Encoding.GetDecoder();
-            part = part[found.Mark..];
+            _decoder = detected.Encoding.GetDecoder();
+            chunk = chunk[detected.Mark..];
         }
 
-        var letters = ArrayPool<char>.Shared.Rent(_end.Length + _decoder.GetCharCount(part, isLast));
-        _end.CopyTo(letters);
-        var text = letters.AsSpan(0, _end.Length + _decoder.GetChars(part, letters.AsSpan(_end.Length), isLast));
-        IsFound = text.IndexOf(wanted, StringComparison.Ordinal) >= 0;
-        _end = text[^Math.Min(text.Length, wanted.Length - 1)..].ToString();
-        ArrayPool<char>.Shared.Return(letters);
+        var chars = ArrayPool<char>.Shared.Rent(_tail.Length + _decoder.GetCharCount(chunk, isFinal));
+        _tail.CopyTo(chars);
+        var text = chars.AsSpan(0, _tail.Length + _decoder.GetChars(chunk, chars.AsSpan(_tail.Length), isFinal));
+        IsFound = text.IndexOf(searchText, StringComparison.Ordinal) >= 0;
+        _tail = text[^Math.Min(text.Length, searchText.Length - 1)..].ToString();
+        ArrayPool<char>.Shared.Return(chars);
     }
 }

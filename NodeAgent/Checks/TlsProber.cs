@@ -1,24 +1,24 @@
 namespace ClusterMonitor.NodeAgent.Checks;
 
-/// <summary>A port with a certificate that is good for a while.</summary>
-internal sealed class TlsProber(Dialler dialler) : IProber
+/// <summary>Checks that a port presents a valid certificate that is not close to expiry.</summary>
+internal sealed class TlsProber(ProbeDialer dialer) : IProber
 {
     private const int DefaultPort = 443;
 
-    public async Task LookAsync(ProbeContext look)
+    public async Task ProbeAsync(ProbeContext context)
     {
-        var (host, port) = TcpProber.Target(look, DefaultPort);
-        var socket = await dialler.ConnectAsync(host, port, look).ConfigureAwait(false);
-        await using var stream = await dialler.Handshake.SecureAsync(new NetworkStream(socket, ownsSocket: true), host, look)
+        var (host, port) = TcpProber.ParseTarget(context, DefaultPort);
+        var socket = await dialer.ConnectAsync(host, port, context).ConfigureAwait(false);
+        await using var stream = await dialer.Handshake.AuthenticateAsync(new NetworkStream(socket, ownsSocket: true), host, context)
             .ConfigureAwait(false);
         try
         {
-            // Mail servers log each connection that ends without it as an error, and some block who does that often.
+            // Send close_notify. Mail servers log an abrupt close as an error, and some block clients that do it repeatedly.
             await stream.ShutdownAsync().ConfigureAwait(false);
         }
         catch (IOException)
         {
-            // The service has hung up first.
+            // The server has already closed the connection.
         }
     }
 }

@@ -3,24 +3,23 @@ using System.Security.Cryptography.X509Certificates;
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>
-/// The certificate authorities that this machine trusts. The agent hides them from .NET, as it trusts its cluster's own only
-/// (<see cref="Hosting.Links.SystemTrustStore"/>); here they are read when the first certificate is judged, and again when their file has
-/// changed.
+/// Provides the system's trusted root CAs to checks. The agent hides the system store from .NET because its links trust only the cluster CA
+/// (see <see cref="Hosting.Links.SystemTrustStore"/>). The bundle is loaded on first use and reloaded when it changes.
 /// </summary>
-/// <param name="files">The first that exists is used. Without one .NET asks the system, which on Windows has them.</param>
-internal sealed class TrustedRoots(params string[] files)
+/// <param name="bundlePaths">
+/// Candidate CA bundle paths. The first one that exists is used. If none exists, as on Windows, the system store is used.
+/// </param>
+internal sealed class TrustedRoots(params string[] bundlePaths)
 {
-    private readonly Lock _gate = new();
-    private X509Certificate2Collection _all = [];
+    private readonly Lock _lock = new();
+    private X509Certificate2Collection _roots = [];
     private X509ChainPolicy? _policy;
-    private FileStamp _read;
+    private FileStamp _loadedStamp;
 
-    /// <summary>
-    /// Where distributions keep them: Debian and Arch, Fedora, openSUSE, Alpine. SSL_CERT_FILE is OpenSSL's own way to name another one.
-    /// </summary>
-    public static TrustedRoots OfThisMachine() => new(
+    /// <summary>Uses OpenSSL's SSL_CERT_FILE override, then the CA bundle paths of Debian and Arch, Fedora, openSUSE and Alpine.</summary>
+    public static TrustedRoots CreateDefault() => new(
     [
-        .. Environment.GetEnvironmentVariable("SSL_CERT_FILE") is { Length: > 0 } named ? [named] : Array.Empty<string>(),
+        .. Environment.GetEnvironmentVariable("SSL_CERT_FILE") is { Length: > 0 } overridePath ? [overridePath] : Array.Empty<string>(),
         "/etc/ssl/certs/ca-certificates.crt",
         "/etc/pki/tls/certs/ca-bundle.crt",
         "/etc/ssl/ca-bundle.pem",
@@ -28,102 +27,101 @@ internal sealed class TrustedRoots(params string[] files)
     ]);
 
     /// <summary>
-    /// How a handshake judges a chain: by those authorities that chains have led to so far, as to look through all of them takes half a
-    /// millisecond. It asks nobody: a certificate names places where more of its chain, or its revocation, could be had, and a hostile one
-    /// would send this machine wherever it likes.
+    /// Returns the chain policy for handshakes. It contains only the roots used so far, because searching all roots takes about 0.5 ms.
+    /// Certificate downloads and revocation checks are disabled, because a malicious certificate could direct them to arbitrary URLs.
     /// </summary>
-    public X509ChainPolicy Policy()
+    public X509ChainPolicy GetChainPolicy()
     {
-        var file = files.FirstOrDefault(File.Exists);
-        var written = file is null ? default : FileStamp.Of(file);
-        lock (_gate)
+        var bundlePath = bundlePaths.FirstOrDefault(File.Exists);
+        var currentStamp = bundlePath is null ? default : FileStamp.FromPath(bundlePath);
+        lock (_lock)
         {
-            if (_policy is null || written != _read)
+            if (_policy is null || currentStamp != _loadedStamp)
             {
-                _read = written;
-                _all = [];
-                if (file is not null)
+                _loadedStamp = currentStamp;
+                _roots = [];
+                if (bundlePath is not null)
                 {
-                    _all.ImportFromPemFile(file);
+                    _roots.ImportFromPemFile(bundlePath);
                 }
 
-                _policy = PolicyOf([]);
+                _policy = CreatePolicy([]);
             }
 
             return _policy;
         }
     }
 
-    /// <summary>Judges a chain that <see cref="Policy"/> was not enough for by all authorities.</summary>
-    /// <param name="chain">The chain from the handshake; has its faults afterwards.</param>
-    public bool Trust(X509Chain chain, X509Certificate2 certificate)
+    /// <summary>Verifies a chain against all roots after it failed with the cached roots from <see cref="GetChainPolicy"/>.</summary>
+    /// <param name="chain">The chain from the handshake. It is rebuilt and then holds the resulting status.</param>
+    public bool VerifyWithAllRoots(X509Chain chain, X509Certificate2 certificate)
     {
-        X509Certificate2Collection all;
-        lock (_gate)
+        X509Certificate2Collection roots;
+        lock (_lock)
         {
-            all = _all;
+            roots = _roots;
         }
 
-        chain.ChainPolicy.CustomTrustStore.AddRange(all);
+        chain.ChainPolicy.CustomTrustStore.AddRange(roots);
         if (!chain.Build(certificate))
         {
             return false;
         }
 
-        lock (_gate)
+        lock (_lock)
         {
-            var known = _policy!.CustomTrustStore;
-            var led = all.Where(a => !known.Contains(a) && chain.ChainElements.Any(e => e.Certificate.Equals(a)));
-            _policy = all == _all ? PolicyOf([.. known, .. led]) : _policy;
+            var cachedRoots = _policy!.CustomTrustStore;
+            var usedRoots = roots.Where(a => !cachedRoots.Contains(a) && chain.ChainElements.Any(e => e.Certificate.Equals(a)));
+            _policy = roots == _roots ? CreatePolicy([.. cachedRoots, .. usedRoots]) : _policy;
             return true;
         }
     }
 
     /// <summary>
-    /// Returns the certificate that expires first on the longest-lasting path to a trusted root. Cross-signed authorities have several
-    /// paths, and the one from the handshake depends on which roots <see cref="Policy"/> has cached.
+    /// Returns the certificate that expires first on the longest-lived path to a trusted root. Cross-signed CAs have several paths, and the
+    /// path used in the handshake depends on the roots that <see cref="GetChainPolicy"/> has cached.
     /// </summary>
-    public X509Certificate2 FirstToExpire(X509Chain chain, X509Certificate2 certificate)
+    public X509Certificate2 FindFirstToExpire(X509Chain chain, X509Certificate2 certificate)
     {
-        var first = Earliest(chain, certificate);
-        if (first.Equals(certificate))
+        var earliest = GetEarliestExpiring(chain, certificate);
+        if (earliest.Equals(certificate))
         {
-            return first;
+            return earliest;
         }
 
-        using var other = new X509Chain { ChainPolicy = chain.ChainPolicy.Clone() };
-        lock (_gate)
+        using var alternateChain = new X509Chain { ChainPolicy = chain.ChainPolicy.Clone() };
+        lock (_lock)
         {
-            other.ChainPolicy.CustomTrustStore.AddRange(_all);
+            alternateChain.ChainPolicy.CustomTrustStore.AddRange(_roots);
         }
 
-        // A path that lasts longer contains no certificate that expires as early.
-        while (!first.Equals(certificate))
+        // A longer-lived path cannot contain any certificate that expires this early.
+        while (!earliest.Equals(certificate))
         {
-            RemoveExpiringBy(other.ChainPolicy.CustomTrustStore, first.NotAfter);
-            RemoveExpiringBy(other.ChainPolicy.ExtraStore, first.NotAfter);
-            if (!other.Build(certificate) || Earliest(other, certificate) is var next && next.NotAfter <= first.NotAfter)
+            RemoveExpiringBy(alternateChain.ChainPolicy.CustomTrustStore, earliest.NotAfter);
+            RemoveExpiringBy(alternateChain.ChainPolicy.ExtraStore, earliest.NotAfter);
+            if (!alternateChain.Build(certificate) || GetEarliestExpiring(alternateChain, certificate) is var next && next.NotAfter <= earliest.NotAfter)
             {
                 break;
             }
 
-            first = next;
+            earliest = next;
         }
 
-        return first;
+        return earliest;
     }
 
-    private static X509Certificate2 Earliest(X509Chain chain, X509Certificate2 certificate) =>
+    private static X509Certificate2 GetEarliestExpiring(X509Chain chain, X509Certificate2 certificate) =>
         chain.ChainElements.Select(e => e.Certificate).Prepend(certificate).MinBy(c => c.NotAfter)!;
 
-    private static void RemoveExpiringBy(X509Certificate2Collection store, DateTime time) =>
-        store.RemoveRange(store.Where(c => c.NotAfter <= time).ToArray());
+    private static void RemoveExpiringBy(X509Certificate2Collection store, DateTime cutoff) =>
+        store.RemoveRange(store.Where(c => c.NotAfter <= cutoff).ToArray());
 
-    private X509ChainPolicy PolicyOf(X509Certificate2[] trusted)
+    private X509ChainPolicy CreatePolicy(X509Certificate2[] trusted)
     {
         var policy = new X509ChainPolicy
         {
-            TrustMode = _read == default ? X509ChainTrustMode.System : X509ChainTrustMode.CustomRootTrust,
+            TrustMode = _loadedStamp == default ? X509ChainTrustMode.System : X509ChainTrustMode.CustomRootTrust,
             RevocationMode = X509RevocationMode.NoCheck,
             DisableCertificateDownloads = true,
         };

@@ -3,108 +3,108 @@ using System.Text.RegularExpressions;
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>
-/// Checks that a program is not older than the newest release. A page names that: at a place in its JSON, or as the first version after the
-/// text that is expected there.
+/// Checks that a program is not older than its latest release. The latest version is read from a URL, either at a JSON path or as the first
+/// version after the expected text.
 /// </summary>
-internal sealed partial class VersionProber(Dialler dialler) : IProber
+internal sealed partial class VersionProber(ProbeDialer dialer) : IProber
 {
-    private readonly HttpProber _http = new(dialler);
+    private readonly HttpProber _httpProber = new(dialer);
 
-    public async Task LookAsync(ProbeContext look)
+    public async Task ProbeAsync(ProbeContext context)
     {
-        var runs = Find(look.Task.Version)
-            ?? throw CheckException.NotDone($"the version that runs is {ReasonText.Quote(look.Task.Version)}; it must have a number");
-        var page = await _http.VisitAsync(look, isKept: true).ConfigureAwait(false);
-        var (text, hint) = page.JsonValue is { } value ? (value, "") : (page.Beginning, look.Task.Http?.Text ?? "");
-        var from = Math.Max(0, text.IndexOf(hint, StringComparison.Ordinal)) + hint.Length;
-        var newest = Find(text[from..], isFinal: !IsEarly(runs)) ?? throw CheckException.Bad("the page names no version");
-        if (Compare(newest, runs) <= 0)
+        var current = ExtractVersion(context.Task.Version)
+            ?? throw CheckException.Skipped($"the version that runs is {ReasonText.Quote(context.Task.Version)}; it must have a number");
+        var body = await _httpProber.FetchAsync(context, captureBody: true).ConfigureAwait(false);
+        var (text, marker) = body.JsonValue is { } value ? (value, "") : (body.CapturedText, context.Task.Http?.Text ?? "");
+        var start = Math.Max(0, text.IndexOf(marker, StringComparison.Ordinal)) + marker.Length;
+        var latest = ExtractVersion(text[start..], preferStable: !IsPrerelease(current)) ?? throw CheckException.Failed("the page names no version");
+        if (Compare(latest, current) <= 0)
         {
-            look.Result.Reason = $"{runs} is the newest";
+            context.Result.Reason = $"{current} is the newest";
         }
-        else if (IsEarly(newest) && !IsEarly(runs))
+        else if (IsPrerelease(latest) && !IsPrerelease(current))
         {
-            look.Result.Reason = $"{runs} is the newest except for {newest}";
+            context.Result.Reason = $"{current} is the newest except for {latest}";
         }
         else
         {
-            look.Warn(CheckWarningKind.Version, $"{newest} is out; {runs} runs here");
+            context.SetWarning(CheckWarningKind.Version, $"{latest} is out; {current} runs here");
         }
     }
 
-    /// <summary>The first version in a text: numbers with dots between them, or a text that is one number.</summary>
-    /// <param name="isFinal">Whether versions before a release are passed over, if there are others.</param>
-    public static string? Find(string text, bool isFinal = false)
+    /// <summary>Returns the first dotted version in the text, or the number if the text is a single number.</summary>
+    /// <param name="preferStable">True to skip prerelease versions when a stable version is present.</param>
+    public static string? ExtractVersion(string text, bool preferStable = false)
     {
-        var all = Dotted().Matches(text);
-        return (all.FirstOrDefault(v => !isFinal || !IsEarly(v.Value)) ?? all.FirstOrDefault())?.Value
-            ?? (Single().Match(text) is { Success: true } single ? single.Groups[1].Value : null);
+        var matches = DottedVersionRegex().Matches(text);
+        return (matches.FirstOrDefault(v => !preferStable || !IsPrerelease(v.Value)) ?? matches.FirstOrDefault())?.Value
+            ?? (SingleNumberRegex().Match(text) is { Success: true } single ? single.Groups[1].Value : null);
     }
 
     /// <summary>
-    /// By numbers, from left to right; what is missing is 0. With the same numbers, 2.0.0-alpha.1 is before 2.0.0-rc.2, and both are before
-    /// 2.0.0: semver.org, 11.
+    /// Compares versions numerically from left to right, treating missing components as 0. Prereleases follow SemVer section 11, so
+    /// 2.0.0-alpha.1 precedes 2.0.0-rc.2, which precedes 2.0.0.
     /// </summary>
     public static int Compare(string left, string right)
     {
-        var l = PartsOf(left);
-        var r = PartsOf(right);
-        for (var i = 0; i < Math.Max(l.Numbers.Length, r.Numbers.Length); i++)
+        var leftParts = ParseVersion(left);
+        var rightParts = ParseVersion(right);
+        for (var i = 0; i < Math.Max(leftParts.Numbers.Length, rightParts.Numbers.Length); i++)
         {
-            if (l.Numbers.ElementAtOrDefault(i).CompareTo(r.Numbers.ElementAtOrDefault(i)) is not 0 and var order)
+            if (leftParts.Numbers.ElementAtOrDefault(i).CompareTo(rightParts.Numbers.ElementAtOrDefault(i)) is not 0 and var order)
             {
                 return order;
             }
         }
 
-        for (var i = 0; i < Math.Min(l.Early.Length, r.Early.Length); i++)
+        for (var i = 0; i < Math.Min(leftParts.Early.Length, rightParts.Early.Length); i++)
         {
-            if (CompareWords(l.Early[i], r.Early[i]) is not 0 and var order)
+            if (CompareIdentifiers(leftParts.Early[i], rightParts.Early[i]) is not 0 and var order)
             {
                 return order;
             }
         }
 
-        return l.Early.Length == 0 || r.Early.Length == 0
-            ? r.Early.Length.CompareTo(l.Early.Length)
-            : l.Early.Length.CompareTo(r.Early.Length);
+        return leftParts.Early.Length == 0 || rightParts.Early.Length == 0
+            ? rightParts.Early.Length.CompareTo(leftParts.Early.Length)
+            : leftParts.Early.Length.CompareTo(rightParts.Early.Length);
     }
 
-    private static bool IsEarly(string version) => PartsOf(version).Early.Length > 0;
+    private static bool IsPrerelease(string version) => ParseVersion(version).Early.Length > 0;
 
-    private static int CompareWords(string left, string right) => (IsNumber(left, out var l), IsNumber(right, out var r)) switch
+    private static int CompareIdentifiers(string left, string right) => (IsNumber(left, out var leftNumber), IsNumber(right, out var rightNumber)) switch
     {
-        (true, true) => l.CompareTo(r),
+        (true, true) => leftNumber.CompareTo(rightNumber),
         (false, false) => string.Compare(left, right, StringComparison.OrdinalIgnoreCase),
         var (isNumber, _) => isNumber ? -1 : 1,
     };
 
-    private static bool IsNumber(string word, out long number) =>
-        long.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out number);
+    private static bool IsNumber(string identifier, out long number) =>
+        long.TryParse(identifier, NumberStyles.None, CultureInfo.InvariantCulture, out number);
 
-    /// <summary>The numbers, and the words before a release: rc10 is rc and 10.</summary>
-    private static (long[] Numbers, string[] Early) PartsOf(string version)
+    /// <summary>Splits a version into numeric components and prerelease identifiers. For example, "rc10" becomes "rc" and "10".</summary>
+    private static (long[] Numbers, string[] Early) ParseVersion(string version)
     {
-        var numbers = Numbers().Match(version).Value;
-        var early = version[numbers.Length..].Split('+')[0];
+        var numbers = NumericPrefixRegex().Match(version).Value;
+        var prerelease = version[numbers.Length..].Split('+')[0];
         return (
             [.. numbers.Split('.').Select(n => long.Parse(n, CultureInfo.InvariantCulture))],
-            [.. Words().Matches(early).Select(w => w.Value)]);
+            [.. IdentifierRegex().Matches(prerelease).Select(w => w.Value)]);
     }
 
-    // Behind the numbers only words that mean "not released yet": 1.25.3-alpine and 1.25.3-2 are releases.
+    // Only known prerelease suffixes are matched, because 1.25.3-alpine and 1.25.3-2 are stable releases.
     [GeneratedRegex(
         @"(?<![\d.])\d{1,18}(\.\d{1,18}){1,8}(?!\d)"
             + @"([-._]?(((alpha|beta|preview|pre|rc|dev|snapshot|nightly|canary|milestone)(?![a-z])|(a|b|c|m)(?=\d))([-.]?\d{1,18})*))?",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex Dotted();
+    private static partial Regex DottedVersionRegex();
 
     [GeneratedRegex(@"\A\s*[A-Za-z_-]*(\d{1,18})\s*\z", RegexOptions.CultureInvariant)]
-    private static partial Regex Single();
+    private static partial Regex SingleNumberRegex();
 
     [GeneratedRegex(@"\A\d{1,18}(\.\d{1,18})*", RegexOptions.CultureInvariant)]
-    private static partial Regex Numbers();
+    private static partial Regex NumericPrefixRegex();
 
     [GeneratedRegex(@"\d{1,18}|[A-Za-z]+", RegexOptions.CultureInvariant)]
-    private static partial Regex Words();
+    private static partial Regex IdentifierRegex();
 }

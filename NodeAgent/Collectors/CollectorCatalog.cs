@@ -1,17 +1,17 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
-/// <summary>All collectors of an agent: those of its machine, and those of the agent itself.</summary>
+/// <summary>Creates the host collectors and the agent's self-monitoring collectors.</summary>
 internal static class CollectorCatalog
 {
-    /// <param name="watched">Programs and units to count; null: none.</param>
-    /// <param name="running">The actor system of this process; null: there is none.</param>
-    /// <param name="others">Those that other parts of the agent use too: checks, jobs, own metrics.</param>
-    public static ICollector[] All(
-        IMachine machine, WatchedCommands? watched = null, RunningSystem? running = null, IEnumerable<ICollector>? others = null) =>
+    /// <param name="watchedCommands">The programs and units to count, or null for none.</param>
+    /// <param name="runningSystem">The actor system of this process, or null if there is none.</param>
+    /// <param name="additionalCollectors">Collectors that are shared with other agent components, such as checks, jobs and custom metrics.</param>
+    public static ICollector[] CreateAll(
+        IMachine machine, WatchedCommands? watchedCommands = null, RunningSystem? runningSystem = null, IEnumerable<ICollector>? additionalCollectors = null) =>
     [
-        .. machine.Collectors(watched ?? new WatchedCommands()),
-        new LinkCollector(running ??= new RunningSystem()),
-        new RoundTripCollector(running),
-        .. others ?? [],
+        .. machine.CreateCollectors(watchedCommands ?? new WatchedCommands()),
+        new LinkCollector(runningSystem ??= new RunningSystem()),
+        new RoundTripCollector(runningSystem),
+        .. additionalCollectors ?? [],
     ];
 }

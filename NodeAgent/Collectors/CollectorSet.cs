@@ -3,48 +3,48 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 internal readonly record struct CollectedValues(MetricSchema Schema, long[] Values, ImmutableArray<ProcessSample> Processes);
 
 /// <summary>
-/// Runs the collectors: lays out their columns, and keeps a failing one from harming the others. A collector that throws is
-/// off, logged once, and tried again every minute; its columns stay, without values, until it is back with others.
+/// Runs the collectors, assigns their columns and isolates their failures. A collector that throws is disabled, logged once and retried
+/// every minute. Its columns report missing values until it recovers.
 /// </summary>
-/// <param name="collectors">Owned from now on.</param>
-/// <param name="log">Takes one line for each change.</param>
-internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvider time, Action<string> log) : ISampleSource
+/// <param name="collectors">The collectors. This instance takes ownership and disposes them.</param>
+/// <param name="log">Receives one message per state change.</param>
+internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvider timeProvider, Action<string> log) : ISampleSource
 {
-    private const int RetryEvery = 60;
+    private const int RetryIntervalTicks = 60;
 
-    // A seed refuses longer ones.
-    private const int LongestFault = 250;
+    // The seed rejects longer error messages.
+    private const int MaxErrorLength = 250;
 
-    // A seed refuses a schema with a longer metric name.
+    // The seed rejects schemas with longer metric names.
     private const int MaxNameLength = 256;
 
     private readonly Slot[] _slots = [.. collectors.Select(c => new Slot(c))];
-    private long _number;
+    private long _tickCount;
     private long _lastTimestamp;
     private TimeSpan _uptime;
     private RateSlot[] _rates = [];
 
     public MetricSchema Schema { get; private set; } = MetricSchema.Empty;
 
-    public IReadOnlyList<string> Failed => [.. _slots.Where(s => s.Off).Select(s => s.Collector.Name), .. _slots.SelectMany(s => s.Faults)];
+    public IReadOnlyList<string> Failures => [.. _slots.Where(s => s.IsDisabled).Select(s => s.Collector.Name), .. _slots.SelectMany(s => s.Errors)];
 
     public CollectedValues Collect()
     {
-        var timestamp = time.GetTimestamp();
-        var elapsed = _number == 0 ? TimeSpan.Zero : time.GetElapsedTime(_lastTimestamp, timestamp);
-        var tick = new CollectorTick(_number++, elapsed);
+        var timestamp = timeProvider.GetTimestamp();
+        var elapsed = _tickCount == 0 ? TimeSpan.Zero : timeProvider.GetElapsedTime(_lastTimestamp, timestamp);
+        var tick = new CollectorTick(_tickCount++, elapsed);
         _lastTimestamp = timestamp;
         _uptime += elapsed;
 
-        var changed = tick.Number == 0;
+        var hasLayoutChanged = tick.Number == 0;
         foreach (var slot in _slots)
         {
-            changed |= Read(slot, tick);
+            hasLayoutChanged |= ReadCollector(slot, tick);
         }
 
-        if (changed)
+        if (hasLayoutChanged)
         {
-            LayOut();
+            RebuildSchema();
         }
 
         var values = new long[Schema.Count];
@@ -52,7 +52,7 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
         foreach (var slot in _slots)
         {
             var columns = values.AsSpan(slot.FirstColumn, slot.Columns.Length);
-            if (slot.Off)
+            if (slot.IsDisabled)
             {
                 columns.Fill(MetricValue.Missing);
                 continue;
@@ -61,7 +61,7 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
             slot.Collector.Write(columns);
             if (slot.Collector is IProcessSource source)
             {
-                processes = source.Busiest();
+                processes = source.GetTopProcesses();
             }
         }
 
@@ -77,10 +77,10 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
         }
     }
 
-    // True when the layout of columns has changed. Whatever a source throws concerns that source only.
-    private bool Read(Slot slot, in CollectorTick tick)
+    // Returns true if the collector's columns changed. An exception disables only that collector.
+    private bool ReadCollector(Slot slot, in CollectorTick tick)
     {
-        if (slot.Off && tick.Number < slot.RetryAt)
+        if (slot.IsDisabled && tick.Number < slot.RetryAtTick)
         {
             return false;
         }
@@ -88,17 +88,17 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
         try
         {
             slot.Collector.Read(tick);
-            if (slot.Off)
+            if (slot.IsDisabled)
             {
-                slot.Off = false;
+                slot.IsDisabled = false;
                 log($"collector {slot.Collector.Name} is back");
             }
 
-            Compare(slot);
+            LogErrorChanges(slot);
         }
         catch (Exception e)
         {
-            TurnOff(slot, e.Message);
+            Disable(slot, e.Message);
             return false;
         }
 
@@ -111,66 +111,66 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
         return true;
     }
 
-    private void Compare(Slot slot)
+    private void LogErrorChanges(Slot slot)
     {
-        if (slot.KnownFaults == slot.Collector.Faults)
+        if (slot.LastSeenErrors == slot.Collector.Errors)
         {
             return;
         }
 
-        slot.KnownFaults = slot.Collector.Faults;
-        string[] now = [.. slot.KnownFaults.Select(f => f.Length > LongestFault ? f[..LongestFault] : f)];
-        foreach (var fault in now.Except(slot.Faults))
+        slot.LastSeenErrors = slot.Collector.Errors;
+        string[] current = [.. slot.LastSeenErrors.Select(f => f.Length > MaxErrorLength ? f[..MaxErrorLength] : f)];
+        foreach (var error in current.Except(slot.Errors))
         {
-            log($"collector {slot.Collector.Name} reports an error: {fault}");
+            log($"collector {slot.Collector.Name} reports an error: {error}");
         }
 
-        foreach (var gone in slot.Faults.Except(now))
+        foreach (var resolved in slot.Errors.Except(current))
         {
-            log($"collector {slot.Collector.Name} no longer reports: {gone}");
+            log($"collector {slot.Collector.Name} no longer reports: {resolved}");
         }
 
-        slot.Faults = now;
+        slot.Errors = current;
     }
 
-    private void TurnOff(Slot slot, string why)
+    private void Disable(Slot slot, string reason)
     {
-        if (!slot.Off)
+        if (!slot.IsDisabled)
         {
-            log($"collector {slot.Collector.Name} is off, tried again every {RetryEvery} s: {why}");
+            log($"collector {slot.Collector.Name} is off, tried again every {RetryIntervalTicks} s: {reason}");
         }
 
-        slot.Off = true;
-        slot.KnownFaults = [];
-        slot.Faults = [];
-        slot.RetryAt = _number - 1 + RetryEvery;
+        slot.IsDisabled = true;
+        slot.LastSeenErrors = [];
+        slot.Errors = [];
+        slot.RetryAtTick = _tickCount - 1 + RetryIntervalTicks;
         slot.Collector.Dispose();
     }
 
-    private void LayOut()
+    private void RebuildSchema()
     {
-        var next = 0;
+        var nextColumn = 0;
         foreach (var slot in _slots)
         {
-            if (next + slot.Columns.Length > MetricSchema.MaxColumns)
+            if (nextColumn + slot.Columns.Length > MetricSchema.MaxColumns)
             {
-                TurnOff(slot, $"its {slot.Columns.Length} columns are too many");
+                Disable(slot, $"its {slot.Columns.Length} columns are too many");
                 slot.Columns = [];
             }
 
-            slot.FirstColumn = next;
-            next += slot.Columns.Length;
+            slot.FirstColumn = nextColumn;
+            nextColumn += slot.Columns.Length;
         }
 
-        _rates = [.. FindSlowCounters().Take(MetricSchema.MaxColumns - next)];
+        _rates = [.. FindSlowCounters().Take(MetricSchema.MaxColumns - nextColumn)];
         Schema = new MetricSchema(_slots.SelectMany(s => s.Columns).Concat(_rates.Select(r => r.State.Rate)));
     }
 
-    // Counters that stay keep their last reading, so a new schema doesn't interrupt their rates.
+    // Existing counters keep their last reading so that a schema change does not interrupt their rates.
     private IEnumerable<RateSlot> FindSlowCounters()
     {
-        var known = _rates.ToDictionary(r => r.State.Counter, r => r.State);
-        var taken = _slots.SelectMany(s => s.Columns).Where(c => c.Unit.EndsWith("/s", StringComparison.Ordinal)).ToHashSet();
+        var existing = _rates.ToDictionary(r => r.State.Counter, r => r.State);
+        var usedDescriptors = _slots.SelectMany(s => s.Columns).Where(c => c.Unit.EndsWith("/s", StringComparison.Ordinal)).ToHashSet();
         foreach (var slot in _slots)
         {
             if (slot.Collector is not ISlowCounters source)
@@ -180,11 +180,11 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
 
             foreach (var (column, metric) in slot.Columns.Index().Where(c => c.Item.Kind == MetricKind.Counter))
             {
-                // A collector that is off may no longer have these columns.
-                if (slot.Off ? known.ContainsKey(metric) : source.IsSlow(column))
+                // A disabled collector may no longer have these columns.
+                if (slot.IsDisabled ? existing.ContainsKey(metric) : source.IsSlow(column))
                 {
-                    var state = known.GetValueOrDefault(metric) ?? new SlowCounter(metric);
-                    if (state.Rate.Name.Length <= MaxNameLength && taken.Add(state.Rate))
+                    var state = existing.GetValueOrDefault(metric) ?? new SlowCounter(metric);
+                    if (state.Rate.Name.Length <= MaxNameLength && usedDescriptors.Add(state.Rate))
                     {
                         yield return new RateSlot(source, column, slot.FirstColumn + column, state);
                     }
@@ -195,16 +195,18 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
 
     private void WriteRates(long[] values)
     {
-        var next = values.Length - _rates.Length;
+        var nextColumn = values.Length - _rates.Length;
         var nowMs = (long)_uptime.TotalMilliseconds;
         foreach (var (source, sourceColumn, column, state) in _rates)
         {
             var total = values[column];
-            values[next++] = total == MetricValue.Missing ? MetricValue.Missing : state.Update(total, source.ReadAt(sourceColumn), nowMs);
+            values[nextColumn++] = total == MetricValue.Missing ? MetricValue.Missing : state.Update(total, source.GetReadingTime(sourceColumn), nowMs);
         }
     }
 
-    /// <summary>A slow counter, with its column in the collector and in the schema. Rate columns follow all other columns.</summary>
+    /// <summary>
+    /// A slow counter and its column indexes in the collector and in the schema. Rate columns come after all other columns.
+    /// </summary>
     private readonly record struct RateSlot(ISlowCounters Source, int SourceColumn, int Column, SlowCounter State);
 
     private sealed class Slot(ICollector collector)
@@ -213,15 +215,15 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
 
         public ImmutableArray<MetricDescriptor> Columns { get; set; } = [];
 
-        /// <summary>The collector's own list, kept to notice when it changes.</summary>
-        public IReadOnlyList<string> KnownFaults { get; set; } = [];
+        /// <summary>Gets or sets the collector's error list instance, which is compared by reference to detect changes.</summary>
+        public IReadOnlyList<string> LastSeenErrors { get; set; } = [];
 
-        public string[] Faults { get; set; } = [];
+        public string[] Errors { get; set; } = [];
 
         public int FirstColumn { get; set; }
 
-        public bool Off { get; set; }
+        public bool IsDisabled { get; set; }
 
-        public long RetryAt { get; set; }
+        public long RetryAtTick { get; set; }
     }
 }

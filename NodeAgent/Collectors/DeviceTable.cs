@@ -1,34 +1,34 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>
-/// The rows of a list of devices that come and go: each has a name and <c>width</c> counters. Reading the same devices again
-/// allocates nothing; <see cref="EndRead"/> returns whether they are the same.
+/// Stores a name and a fixed number of counters for each device in a dynamic list. Rereading the same devices does not allocate, and
+/// <see cref="EndRead"/> reports whether the list changed.
 /// </summary>
-internal sealed class DeviceTable(int width)
+internal sealed class DeviceTable(int countersPerDevice)
 {
     private readonly List<byte[]> _names = [];
     private readonly List<string> _labels = [];
     private long[] _values = [];
     private int _count;
-    private bool _changed;
+    private bool _hasChanged;
 
     public int Count => _count;
 
-    /// <summary>The device's name as text: clean, and unlike any other of this table.</summary>
-    public string Label(int device) => _labels[device];
+    /// <summary>Returns the sanitized device name, which is unique within this table.</summary>
+    public string GetLabel(int deviceIndex) => _labels[deviceIndex];
 
-    public void CopyTo(Span<long> values) => _values.AsSpan(0, _count * width).CopyTo(values);
+    public void CopyTo(Span<long> values) => _values.AsSpan(0, _count * countersPerDevice).CopyTo(values);
 
-    public ReadOnlySpan<long> Values(int device) => _values.AsSpan(device * width, width);
+    public ReadOnlySpan<long> GetValues(int deviceIndex) => _values.AsSpan(deviceIndex * countersPerDevice, countersPerDevice);
 
-    /// <summary>Starts over; the rows follow in the kernel's order.</summary>
+    /// <summary>Starts a new read. Rows must be added in the order that the kernel lists them.</summary>
     public void BeginRead()
     {
         _count = 0;
-        _changed = false;
+        _hasChanged = false;
     }
 
-    /// <summary>Adds a row and gives the place of its counters.</summary>
+    /// <summary>Adds a row and returns the span for its counters.</summary>
     public Span<long> Add(ReadOnlySpan<byte> name)
     {
         if (_count == _names.Count || !name.SequenceEqual(_names[_count]))
@@ -36,31 +36,31 @@ internal sealed class DeviceTable(int width)
             _names.RemoveRange(_count, _names.Count - _count);
             _labels.RemoveRange(_count, _labels.Count - _count);
             _names.Add(name.ToArray());
-            _labels.Add(SafeName.Unlike(SafeName.Of(name), _labels));
-            _changed = true;
+            _labels.Add(SafeName.MakeUnique(SafeName.Sanitize(name), _labels));
+            _hasChanged = true;
         }
 
         _count++;
-        if (_values.Length < _count * width)
+        if (_values.Length < _count * countersPerDevice)
         {
-            Array.Resize(ref _values, Math.Max(_values.Length * 2, _count * width));
+            Array.Resize(ref _values, Math.Max(_values.Length * 2, _count * countersPerDevice));
         }
 
-        return _values.AsSpan((_count - 1) * width, width);
+        return _values.AsSpan((_count - 1) * countersPerDevice, countersPerDevice);
     }
 
-    /// <summary>The name of a row read so far, as the kernel wrote it.</summary>
-    public ReadOnlySpan<byte> RawName(int device) => _names[device];
+    /// <summary>Returns the device name exactly as the kernel reported it.</summary>
+    public ReadOnlySpan<byte> GetRawName(int deviceIndex) => _names[deviceIndex];
 
-    /// <summary>Ends reading. True when the devices are not those of the read before.</summary>
+    /// <summary>Completes the read and returns true if the device list changed since the previous read.</summary>
     public bool EndRead()
     {
-        _changed |= _count != _names.Count;
+        _hasChanged |= _count != _names.Count;
         _names.RemoveRange(_count, _names.Count - _count);
         _labels.RemoveRange(_count, _labels.Count - _count);
-        return _changed;
+        return _hasChanged;
     }
 
-    public ImmutableArray<MetricDescriptor> Describe(Func<string, IEnumerable<MetricDescriptor>> columnsOf) =>
-        [.. _labels.SelectMany(columnsOf)];
+    public ImmutableArray<MetricDescriptor> CreateDescriptors(Func<string, IEnumerable<MetricDescriptor>> describeDevice) =>
+        [.. _labels.SelectMany(describeDevice)];
 }

@@ -1,61 +1,64 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
-/// <param name="Number">Counts the ticks from 0; slow sources are not read at each.</param>
-/// <param name="Elapsed">Time since the tick before, by the steady clock; zero at the first.</param>
+/// <summary>Identifies one sampling cycle.</summary>
+/// <param name="Number">The zero-based tick number. Slow sources use it to skip ticks.</param>
+/// <param name="Elapsed">The monotonic time since the previous tick, or zero for the first tick.</param>
 internal readonly record struct CollectorTick(long Number, TimeSpan Elapsed);
 
 /// <summary>
-/// One source of measurements. Reading is separate from parsing (a static <c>Parse</c> on bytes in each implementation), and
-/// from writing, so that the layout of a source whose columns change is updated before its values are taken.
-/// A missing source throws; the <see cref="CollectorSet"/> turns it off and tries again later.
+/// A source of metrics. Reading is separate from parsing (a static <c>Parse</c> method in each implementation) and from writing, so that
+/// the schema can be updated before the values are copied. A collector throws if its source is missing, and <see cref="CollectorSet"/>
+/// disables it and retries later.
 /// </summary>
 internal interface ICollector : IDisposable
 {
     string Name { get; }
 
-    /// <summary>The columns as of the last <see cref="Read"/>; the same array as before unless they have changed.</summary>
+    /// <summary>
+    /// Gets the series as of the last <see cref="Read"/>. The same array instance must be returned until the series change.
+    /// </summary>
     ImmutableArray<MetricDescriptor> Descriptors { get; }
 
     /// <summary>
-    /// Parts that it can't read while it reads the others, each with the reason in brackets: <c>queue.sh (exit code 1)</c>. The same list
-    /// as before unless they have changed.
+    /// Gets the partial failures, each with its reason in parentheses, such as <c>queue.sh (exit code 1)</c>. The same list instance must
+    /// be returned until the failures change.
     /// </summary>
-    IReadOnlyList<string> Faults => [];
+    IReadOnlyList<string> Errors => [];
 
     void Read(in CollectorTick tick);
 
-    /// <summary>Writes what was read last, one value per descriptor.</summary>
+    /// <summary>Writes the most recently read values, one per descriptor.</summary>
     void Write(Span<long> values);
 
-    /// <summary>Closes files; most collectors that have none need not say so.</summary>
+    /// <summary>Releases open files. The default implementation does nothing.</summary>
     void IDisposable.Dispose()
     {
     }
 }
 
-/// <summary>A collector that also knows the busiest processes.</summary>
+/// <summary>A collector that also reports the top processes.</summary>
 internal interface IProcessSource
 {
-    /// <summary>The busiest as of the last read, at most 5, by CPU.</summary>
-    ImmutableArray<ProcessSample> Busiest();
+    /// <summary>Returns up to five processes with the highest CPU usage as of the last read.</summary>
+    ImmutableArray<ProcessSample> GetTopProcesses();
 }
 
-/// <summary>Containers, units and jobs of this machine, read only while somebody looks.</summary>
+/// <summary>A table of containers, units or jobs that is read only while a user is viewing it.</summary>
 internal interface ILiveTable
 {
-    /// <summary>Whether it knows an earlier state, from which rates are computed.</summary>
-    bool HasLooked { get; }
+    /// <summary>Gets a value indicating whether a previous reading is available for computing rates.</summary>
+    bool HasBaseline { get; }
 
-    /// <summary>A message with the present state.</summary>
-    object Look(TimeProvider time);
+    /// <summary>Returns a message that contains the current state.</summary>
+    object CreateSnapshot(TimeProvider timeProvider);
 
-    void Forget();
+    void Reset();
 }
 
-/// <summary>Source of samples: the collectors, or their substitute in a load test.</summary>
+/// <summary>A source of samples. Load tests substitute their own implementation for the collectors.</summary>
 internal interface ISampleSource : IDisposable
 {
-    IReadOnlyList<string> Failed { get; }
+    IReadOnlyList<string> Failures { get; }
 
     CollectedValues Collect();
 }

@@ -2,36 +2,39 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ClusterMonitor.NodeAgent.Collectors;
 
-/// <summary>Runs the programs of the machine's owner and gets their results: checks, jobs, own metrics.</summary>
+/// <summary>Runs locally configured programs and receives their results for checks, jobs and custom metrics.</summary>
 internal interface ILocalPrograms
 {
-    /// <summary>Resolves a path of the settings on this machine.</summary>
-    string Locate(string path);
+    /// <summary>Resolves a configured path to a path on the host.</summary>
+    string ResolvePath(string path);
 
-    /// <summary>Opens a file for reading, whoever writes to it.</summary>
-    /// <exception cref="IOException">It can't be opened.</exception>
-    SafeFileHandle Open(string path);
+    /// <summary>Opens a file for reading, even if another process is writing to it.</summary>
+    /// <exception cref="IOException">The file cannot be opened.</exception>
+    SafeFileHandle OpenRead(string path);
 
-    /// <summary>Whether a file is meant to be run. This includes files that will fail to start, so that their error is reported.</summary>
-    bool IsProgram(string path);
+    /// <summary>
+    /// Determines whether a file is intended to be executed. This includes files that will fail to start, so that the error is reported.
+    /// </summary>
+    bool IsExecutable(string path);
 
-    /// <summary>Starts a file with the <see cref="PlainEnvironment"/> and no input.</summary>
-    /// <exception cref="System.ComponentModel.Win32Exception">It can't be started.</exception>
+    /// <summary>Starts an executable with the <see cref="PlainEnvironment"/> and no standard input.</summary>
+    /// <exception cref="System.ComponentModel.Win32Exception">The process cannot be started.</exception>
     RunningProgram Start(string path);
 
-    /// <summary>Starts a command line in the same way. Its errors come with its output.</summary>
+    /// <summary>Starts a shell command like <see cref="Start"/>, with standard error redirected to standard output.</summary>
     RunningProgram StartShell(string command);
 
-    /// <summary>Takes the messages that any user of this machine sends, until it is disposed of.</summary>
-    /// <param name="mostBytes">Of a longer message the beginning is taken, which is longer by a byte.</param>
-    /// <returns>Null: there is no such place.</returns>
-    /// <exception cref="IOException">Another agent has it.</exception>
-    IDisposable? Listen(string place, int mostBytes, Action<ReadOnlyMemory<byte>> take) =>
-        Listen(place, mostBytes, (message, _) => take(message));
+    /// <summary>Receives messages from any local user until the returned listener is disposed.</summary>
+    /// <param name="maxBytes">The maximum message size. Longer messages are truncated to this size plus one byte.</param>
+    /// <returns>The listener, or null if the endpoint is unavailable.</returns>
+    /// <exception cref="IOException">Another agent is using the endpoint.</exception>
+    IDisposable? Listen(string endpoint, int maxBytes, Action<ReadOnlyMemory<byte>> onMessage) =>
+        Listen(endpoint, maxBytes, (message, _) => onMessage(message));
 
-    /// <summary>The same, with the user id of the sender where the system provides it.</summary>
-    IDisposable? Listen(string place, int mostBytes, Action<ReadOnlyMemory<byte>, uint?> take);
+    /// <summary>Receives messages together with the sender's user ID, if the operating system provides it.</summary>
+    IDisposable? Listen(string endpoint, int maxBytes, Action<ReadOnlyMemory<byte>, uint?> onMessage);
 
-    /// <returns>False: nobody listens there.</returns>
-    bool Send(string place, byte[] message);
+    /// <summary>Sends a message to a local endpoint.</summary>
+    /// <returns>False if no process is listening on the endpoint.</returns>
+    bool TrySend(string endpoint, byte[] message);
 }

@@ -1,27 +1,28 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
-/// <summary>The machine that an agent samples. It hides everything that depends on the operating system.</summary>
+/// <summary>Abstracts the operating system of the monitored host.</summary>
 internal interface IMachine
 {
     ILocalPrograms Programs { get; }
 
-    MachineInfo Look();
+    MachineInfo GetMachineInfo();
 
-    /// <summary>The sources of its samples, in the order of their columns.</summary>
-    /// <param name="watched">Programs and units that rules name.</param>
-    IEnumerable<ICollector> Collectors(WatchedCommands watched);
+    /// <summary>Creates the host's collectors in column order.</summary>
+    /// <param name="watchedCommands">The programs and units referenced by alert rules.</param>
+    IEnumerable<ICollector> CreateCollectors(WatchedCommands watchedCommands);
 
-    /// <summary>Number of processes that run a program, which is named as rules name it; null if access is denied.</summary>
+    /// <summary>
+    /// Returns the number of processes that run a program, or null if access is denied. Names are matched as in alert rules.
+    /// </summary>
     int? CountProcesses(string program);
 
-    /// <summary>All processes.</summary>
-    ILiveTable Processes();
+    ILiveTable CreateProcessTable();
 
-    ILiveTable Containers();
+    ILiveTable CreateContainerTable();
 
-    /// <summary>Services of systemd, or of Windows.</summary>
-    ILiveTable Units();
+    /// <summary>Creates the table of systemd units or Windows services.</summary>
+    ILiveTable CreateUnitTable();
 
-    /// <summary>Sends one ping, and returns whether an answer came in time. Null: a socket does it.</summary>
+    /// <summary>Gets a function that sends one ping and returns whether a reply arrived in time, or null if pings use a socket.</summary>
     Func<IPAddress, TimeSpan, Task<bool>>? Ping => null;
 }

@@ -1,59 +1,59 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
-/// <summary>The meaning of the words after an interpreter's option.</summary>
+/// <summary>Specifies how an interpreter option affects the arguments that follow it.</summary>
 internal enum OptionKind
 {
-    /// <summary>Not in the table: it may take the next word, so nothing after it is certain.</summary>
+    /// <summary>The option is not recognized. It may consume the next argument, so later arguments are ambiguous.</summary>
     Unknown,
 
-    /// <summary>Takes no value, or one in the same word.</summary>
+    /// <summary>The option takes no value, or its value is part of the same argument.</summary>
     Flag,
 
-    /// <summary>Takes a value, in the same word or the next one.</summary>
+    /// <summary>The option takes a value in the same argument or the next one.</summary>
     Value,
 
-    /// <summary>Its value is the text of a program, so all other words are that program's arguments.</summary>
+    /// <summary>The option's value is inline code, and all remaining arguments are passed to that code.</summary>
     Code,
 
-    /// <summary>The program comes from standard input, so all other words are its arguments.</summary>
-    Input,
+    /// <summary>The program is read from standard input, and all remaining arguments are passed to it.</summary>
+    StandardInput,
 
-    /// <summary>Its value names the program: a file, a module or a class.</summary>
+    /// <summary>The option's value is the file, module or class to run.</summary>
     Program,
 
-    /// <summary>The word after it is the program, whatever it looks like.</summary>
-    End,
+    /// <summary>The next argument is the program, even if it looks like an option.</summary>
+    EndOfOptions,
 }
 
-/// <summary>The options of an interpreter, from its manual: they show which word of its command line is the script.</summary>
+/// <summary>Describes the documented options of an interpreter, which are used to locate the script in its command line.</summary>
 internal sealed class Interpreter
 {
     private static readonly Interpreter Shell = new()
     {
         IsShell = true,
-        Flags = "abefhiklmnpruvxBCEHP",
-        LastValues = "oO",
-        Input = "s",
-        Code = "c",
-        Words = Options(
+        FlagOptions = "abefhiklmnpruvxBCEHP",
+        TrailingValueOptions = "oO",
+        InputOptions = "s",
+        CodeOptions = "c",
+        LongOptions = CreateOptionTable(
             flags: "--login --noediting --noprofile --norc --posix --restricted --verbose",
             values: "--rcfile --init-file"),
     };
 
     private static readonly Interpreter Python = new()
     {
-        Flags = "3bBdEiIJOPqRsStuUvx",
-        Values = "QWX",
-        Code = "c",
-        Program = "m",
-        Words = Options(values: "--check-hash-based-pycs"),
+        FlagOptions = "3bBdEiIJOPqRsStuUvx",
+        ValueOptions = "QWX",
+        CodeOptions = "c",
+        ProgramOptions = "m",
+        LongOptions = CreateOptionTable(values: "--check-hash-based-pycs"),
     };
 
     private static readonly Interpreter Node = new()
     {
-        Code = "ep",
-        Values = "rC",
-        Words = Options(
+        CodeOptions = "ep",
+        ValueOptions = "rC",
+        LongOptions = CreateOptionTable(
             flags: "--abort-on-uncaught-exception --enable-source-maps --experimental-modules --experimental-strip-types --expose-gc "
                 + "--expose_gc --inspect --inspect-brk --no-deprecation --no-warnings --pending-deprecation --preserve-symlinks "
                 + "--preserve-symlinks-main --prof --throw-deprecation --trace-deprecation --trace-uncaught --trace-warnings "
@@ -64,13 +64,13 @@ internal sealed class Interpreter
 
     private static readonly Interpreter Lua = new()
     {
-        // A script may follow the text of -e.
-        Flags = "ivEW",
-        Values = "elj",
-        Attached = "O",
+        // Lua accepts a script after -e, so -e is treated as an ordinary value option.
+        FlagOptions = "ivEW",
+        ValueOptions = "elj",
+        AttachedValueOptions = "O",
     };
 
-    private static readonly Dictionary<string, Interpreter> All = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, Interpreter> KnownInterpreters = new(StringComparer.Ordinal)
     {
         ["sh"] = Shell,
         ["ash"] = Shell,
@@ -87,33 +87,33 @@ internal sealed class Interpreter
         ["luajit"] = Lua,
         ["perl"] = new()
         {
-            // Digits belong to -0 and -l. -x is left out, since -0xFF starts with it too.
-            Flags = "0123456789acdfglnpsStTuUwWX",
-            Values = "I",
-            Attached = "CDFimMV:",
-            Code = "eE",
+            // The digits are values of -0 and -l. The -x flag is omitted because the x can also be part of -0xFF.
+            FlagOptions = "0123456789acdfglnpsStTuUwWX",
+            ValueOptions = "I",
+            AttachedValueOptions = "CDFimMV:",
+            CodeOptions = "eE",
         },
         ["ruby"] = new()
         {
-            Flags = "0123456789acdlnpsSTUvwWy",
-            Values = "CEIrX",
-            Attached = "Fi:",
-            Code = "e",
-            Words = Options(flags: "--debug --jit --verbose --yjit"),
+            FlagOptions = "0123456789acdlnpsSTUvwWy",
+            ValueOptions = "CEIrX",
+            AttachedValueOptions = "Fi:",
+            CodeOptions = "e",
+            LongOptions = CreateOptionTable(flags: "--debug --jit --verbose --yjit"),
         },
         ["php"] = new()
         {
-            Flags = "CeHnqw",
-            Values = "cdSt",
-            Code = "rBRE",
-            Program = "f",
-            Words = Options(input: "--"),
+            FlagOptions = "CeHnqw",
+            ValueOptions = "cdSt",
+            CodeOptions = "rBRE",
+            ProgramOptions = "f",
+            LongOptions = CreateOptionTable(input: "--"),
         },
         ["java"] = new()
         {
-            // Such as -Xmx1g, -Dkey=value, -agentlib:…, -ea, -da, -javaagent:…, -server, -verbose:gc, -client.
-            Attached = "XDaedjsvc",
-            Words = Options(
+            // These prefixes cover options such as -Xmx1g, -Dkey=value, -agentlib, -ea, -da, -javaagent, -server, -verbose:gc and -client.
+            AttachedValueOptions = "XDaedjsvc",
+            LongOptions = CreateOptionTable(
                 flags: "--enable-preview --show-version",
                 values: "-cp -classpath --class-path -p --module-path --upgrade-module-path --add-modules --limit-modules --add-reads "
                     + "--add-exports --add-opens --patch-module --enable-native-access --source",
@@ -121,23 +121,23 @@ internal sealed class Interpreter
         },
         ["dotnet"] = new()
         {
-            Flags = "d",
-            Before = "exec",
-            Words = Options(
+            FlagOptions = "d",
+            Subcommand = "exec",
+            LongOptions = CreateOptionTable(
                 flags: "--diagnostics",
                 values: "--additionalprobingpath --additional-deps --depsfile --fx-version --roll-forward --runtimeconfig"),
         },
-        ["mono"] = new() { Words = Options(flags: "--debug --server --desktop", values: "--config") },
+        ["mono"] = new() { LongOptions = CreateOptionTable(flags: "--debug --server --desktop", values: "--config") },
         ["busybox"] = new(),
 
-        // What Rscript becomes: R --no-echo --no-restore --file=report.R --args …
+        // Rscript executes "R --no-echo --no-restore --file=report.R --args …".
         ["R"] = new()
         {
-            TakesFile = false,
-            Flags = "q",
-            Code = "e",
-            Program = "f",
-            Words = Options(
+            HasPositionalScript = false,
+            FlagOptions = "q",
+            CodeOptions = "e",
+            ProgramOptions = "f",
+            LongOptions = CreateOptionTable(
                 flags: "--interactive --no-echo --no-environ --no-init-file --no-restore --no-save --no-site-file --quiet --silent --slave "
                     + "--vanilla",
                 program: "--file",
@@ -145,112 +145,120 @@ internal sealed class Interpreter
         },
     };
 
-    /// <summary>Its options end with the text of a program behind <c>-c</c>, whose words are no programs of their own.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the interpreter is a shell. Words in the command string after <c>-c</c> are not treated as program
+    /// names.
+    /// </summary>
     public bool IsShell { get; private init; }
 
-    /// <summary>The first word that is no option is the program.</summary>
-    public bool TakesFile { get; private init; } = true;
+    /// <summary>Gets a value indicating whether the first non-option argument is the program.</summary>
+    public bool HasPositionalScript { get; private init; } = true;
 
-    /// <summary>A word that may precede the program.</summary>
-    public string? Before { get; private init; }
+    /// <summary>Gets an optional subcommand that can precede the program.</summary>
+    public string? Subcommand { get; private init; }
 
-    private string Flags { get; init; } = "";
+    private string FlagOptions { get; init; } = "";
 
-    // Their value is the next word or the rest of this one.
-    private string Values { get; init; } = "";
+    // These options take their value from the rest of the argument or from the next argument.
+    private string ValueOptions { get; init; } = "";
 
-    // Their value is the next word. Shells differ in what letters after these mean.
-    private string LastValues { get; init; } = "";
+    // These options take the next argument as their value. Shells differ in how they treat letters that follow them.
+    private string TrailingValueOptions { get; init; } = "";
 
-    // Their value, if they have one, is the rest of the word.
-    private string Attached { get; init; } = "";
+    // These options take an optional value from the rest of the same argument.
+    private string AttachedValueOptions { get; init; } = "";
 
-    private string Code { get; init; } = "";
+    private string CodeOptions { get; init; } = "";
 
-    private string Input { get; init; } = "";
+    private string InputOptions { get; init; } = "";
 
-    private string Program { get; init; } = "";
+    private string ProgramOptions { get; init; } = "";
 
-    private Dictionary<string, OptionKind> Words { get; init; } = [];
+    private Dictionary<string, OptionKind> LongOptions { get; init; } = [];
 
-    /// <summary>The interpreter that a command's first word names, with any folder and version; null for other programs.</summary>
+    /// <summary>
+    /// Returns the interpreter for an executable path, ignoring its directory and version suffix, or null if it is not a known interpreter.
+    /// </summary>
     public static Interpreter? Find(string command) => command.Contains(' ', StringComparison.Ordinal)
-        ? null // a title that the program gave itself
-        : All.GetValueOrDefault(command[(command.LastIndexOf('/') + 1)..].TrimEnd("0123456789.".ToCharArray()));
+        ? null // A custom process title.
+        : KnownInterpreters.GetValueOrDefault(command[(command.LastIndexOf('/') + 1)..].TrimEnd("0123456789.".ToCharArray()));
 
-    /// <summary>The same for a program of Windows, where letter case means nothing.</summary>
-    /// <param name="file">Without folder and <c>.exe</c>.</param>
-    public static Interpreter? FindOnWindows(string file) => Find(file) ?? Find(file.ToLowerInvariant());
+    /// <summary>Returns the interpreter for a Windows executable, ignoring case.</summary>
+    /// <param name="fileName">The file name without its directory or <c>.exe</c> extension.</param>
+    public static Interpreter? FindOnWindows(string fileName) => Find(fileName) ?? Find(fileName.ToLowerInvariant());
 
-    public static bool IsOption(string word) => word.Length > 0 && word[0] is '-' or '+' or '@';
+    public static bool IsOption(string argument) => argument.Length > 0 && argument[0] is '-' or '+' or '@';
 
-    /// <param name="word">The option, or several letters after one dash.</param>
-    /// <param name="value">Start of its value in the word; the word's length when the value is the next word.</param>
-    public OptionKind Read(string word, out int value)
+    /// <summary>Classifies an option.</summary>
+    /// <param name="argument">A single option, or several short options after one dash.</param>
+    /// <param name="valueIndex">
+    /// Receives the index of the value within the argument, or the argument's length if the value is the next argument.
+    /// </param>
+    public OptionKind ParseOption(string argument, out int valueIndex)
     {
-        value = word.Length;
-        if (Words.TryGetValue(word, out var kind))
+        valueIndex = argument.Length;
+        if (LongOptions.TryGetValue(argument, out var kind))
         {
             return kind;
         }
 
-        if (word is "-")
+        if (argument is "-")
         {
-            return OptionKind.Input;
+            return OptionKind.StandardInput;
         }
 
-        if (word.StartsWith("--", StringComparison.Ordinal))
+        if (argument.StartsWith("--", StringComparison.Ordinal))
         {
-            var equals = word.IndexOf('=', StringComparison.Ordinal);
-            value = equals < 0 ? word.Length : equals + 1;
-            return word.Length == 2 ? OptionKind.End
-                : equals < 0 ? OptionKind.Unknown
-                : Words.GetValueOrDefault(word[..equals], OptionKind.Flag) is var known and not OptionKind.Value ? known
+            var separatorIndex = argument.IndexOf('=', StringComparison.Ordinal);
+            valueIndex = separatorIndex < 0 ? argument.Length : separatorIndex + 1;
+            return argument.Length == 2 ? OptionKind.EndOfOptions
+                : separatorIndex < 0 ? OptionKind.Unknown
+                : LongOptions.GetValueOrDefault(argument[..separatorIndex], OptionKind.Flag) is var optionKind and not OptionKind.Value ? optionKind
                 : OptionKind.Flag;
         }
 
-        return word[0] == '-' || (IsShell && word[0] == '+') ? ReadLetters(word, out value) : OptionKind.Unknown;
+        return argument[0] == '-' || (IsShell && argument[0] == '+') ? ParseShortOptions(argument, out valueIndex) : OptionKind.Unknown;
     }
 
-    private OptionKind ReadLetters(string word, out int value)
+    private OptionKind ParseShortOptions(string argument, out int valueIndex)
     {
-        value = word.Length;
-        if (IsShell && word.Contains('c', StringComparison.Ordinal))
+        valueIndex = argument.Length;
+        if (IsShell && argument.Contains('c', StringComparison.Ordinal))
         {
             return OptionKind.Code;
         }
 
-        for (var i = 1; i < word.Length; i++)
+        for (var i = 1; i < argument.Length; i++)
         {
-            var letter = word[i];
-            if (Flags.Contains(letter, StringComparison.Ordinal))
+            var letter = argument[i];
+            if (FlagOptions.Contains(letter, StringComparison.Ordinal))
             {
                 continue;
             }
 
-            value = i + 1;
-            return Attached.Contains(letter, StringComparison.Ordinal) ? OptionKind.Flag
-                : Code.Contains(letter, StringComparison.Ordinal) ? OptionKind.Code
-                : Program.Contains(letter, StringComparison.Ordinal) ? OptionKind.Program
-                : Input.Contains(letter, StringComparison.Ordinal) ? OptionKind.Input
-                : Values.Contains(letter, StringComparison.Ordinal)
-                    || (value == word.Length && LastValues.Contains(letter, StringComparison.Ordinal)) ? OptionKind.Value
+            valueIndex = i + 1;
+            return AttachedValueOptions.Contains(letter, StringComparison.Ordinal) ? OptionKind.Flag
+                : CodeOptions.Contains(letter, StringComparison.Ordinal) ? OptionKind.Code
+                : ProgramOptions.Contains(letter, StringComparison.Ordinal) ? OptionKind.Program
+                : InputOptions.Contains(letter, StringComparison.Ordinal) ? OptionKind.StandardInput
+                : ValueOptions.Contains(letter, StringComparison.Ordinal)
+                    || (valueIndex == argument.Length && TrailingValueOptions.Contains(letter, StringComparison.Ordinal)) ? OptionKind.Value
                 : OptionKind.Unknown;
         }
 
         return OptionKind.Flag;
     }
 
-    private static Dictionary<string, OptionKind> Options(
+    private static Dictionary<string, OptionKind> CreateOptionTable(
         string flags = "", string values = "", string code = "", string program = "", string input = "")
     {
-        (string Words, OptionKind Kind)[] all =
+        (string Words, OptionKind Kind)[] groups =
         [
             (flags, OptionKind.Flag), (values, OptionKind.Value), (code, OptionKind.Code), (program, OptionKind.Program),
-            (input, OptionKind.Input),
+            (input, OptionKind.StandardInput),
         ];
-        return all
-            .SelectMany(a => a.Words.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(word => (word, a.Kind)))
+        return groups
+            .SelectMany(a => a.Words.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(argument => (argument, a.Kind)))
             .ToDictionary(StringComparer.Ordinal);
     }
 }

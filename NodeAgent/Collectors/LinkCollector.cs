@@ -2,8 +2,8 @@ using ClusterMonitor.Hosting.Links;
 
 namespace ClusterMonitor.NodeAgent.Collectors;
 
-/// <summary>The links of this process to its seeds, and what passes over them.</summary>
-internal sealed class LinkCollector(RunningSystem running) : ICollector
+/// <summary>Collects the number of links to seeds and the traffic on those links.</summary>
+internal sealed class LinkCollector(RunningSystem runningSystem) : ICollector
 {
     private LinkTraffic? _traffic;
 
@@ -18,18 +18,18 @@ internal sealed class LinkCollector(RunningSystem running) : ICollector
         MetricDescriptor.Of("actor.remote.io", "By", MetricKind.Counter, 0, ("direction", "transmit")),
     ];
 
-    // Between two systems the columns stay, or each restart would make new schemas.
-    public void Read(in CollectorTick tick) => _traffic = running.System is { } system ? PeerLinks.Of(system).Traffic : null;
+    // Keep the series while the actor system restarts, so that a restart does not create new schemas.
+    public void Read(in CollectorTick tick) => _traffic = runningSystem.System is { } system ? PeerLinks.Get(system).Traffic : null;
 
     public void Write(Span<long> values)
     {
-        if (_traffic is not { } now)
+        if (_traffic is not { } traffic)
         {
             values.Fill(MetricValue.Missing);
             return;
         }
 
-        ReadOnlySpan<long> read = [now.Links, now.FramesIn, now.FramesOut, now.BytesIn, now.BytesOut];
-        read.CopyTo(values);
+        ReadOnlySpan<long> current = [traffic.Links, traffic.FramesIn, traffic.FramesOut, traffic.BytesIn, traffic.BytesOut];
+        current.CopyTo(values);
     }
 }

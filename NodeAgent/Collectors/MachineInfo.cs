@@ -1,19 +1,19 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>
-/// Facts about a machine. All of them may change while the agent runs: cores and memory of a virtual one, the release by an upgrade, the
-/// boot time when the clock is set.
+/// Describes the host. Any value can change while the agent runs, for example when a VM is resized, the OS is upgraded or the clock is
+/// adjusted.
 /// </summary>
-/// <param name="Os">"Debian GNU/Linux 12 (bookworm)".</param>
-/// <param name="Kernel">The kernel's release: "6.1.0-18-amd64".</param>
-/// <param name="Cores">Cores of the machine that are online, whether this process may use them or not.</param>
-/// <param name="MemoryBytes">0 when unknown.</param>
-/// <param name="BootedMs">Unix milliseconds by the current clock; 0 when unknown.</param>
+/// <param name="Os">The operating system name, such as "Debian GNU/Linux 12 (bookworm)".</param>
+/// <param name="Kernel">The kernel release, such as "6.1.0-18-amd64".</param>
+/// <param name="Cores">The number of online cores, including those that this process cannot use.</param>
+/// <param name="MemoryBytes">The total memory, or 0 if unknown.</param>
+/// <param name="BootedMs">The boot time in Unix milliseconds according to the current clock, or 0 if unknown.</param>
 internal sealed record MachineInfo(string Os, string Kernel, int Cores, long MemoryBytes, long BootedMs)
 {
-    // Between two looks; a clock that is being slewed moves by less than this a minute.
+    // The allowed boot time drift between two readings. Clock slewing moves the time by less than this per minute.
     private const long ClockToleranceMs = 2000;
 
-    public bool IsStill(MachineInfo later) =>
-        Math.Abs(later.BootedMs - BootedMs) < ClockToleranceMs && later with { BootedMs = BootedMs } == this;
+    public bool IsEquivalentTo(MachineInfo other) =>
+        Math.Abs(other.BootedMs - BootedMs) < ClockToleranceMs && other with { BootedMs = BootedMs } == this;
 }

@@ -1,14 +1,14 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>
-/// The environment of metrics programs and check commands. The agent's own environment may hold secrets, above all inside a seed, so only
-/// the variables that describe the system and the user are passed on.
+/// Provides the environment for metric scripts and check commands. The agent's environment can contain secrets, especially when it is
+/// embedded in a seed, so only system and user variables are passed through.
 /// </summary>
 internal static class PlainEnvironment
 {
-    private static readonly string[] Unix = ["PATH", "HOME", "USER", "LOGNAME", "LANG", "LC_ALL", "TZ", "TMPDIR"];
+    private static readonly string[] UnixVariableNames = ["PATH", "HOME", "USER", "LOGNAME", "LANG", "LC_ALL", "TZ", "TMPDIR"];
 
-    private static readonly string[] Windows =
+    private static readonly string[] WindowsVariableNames =
     [
         "PATH", "PATHEXT", "ComSpec", "SystemRoot", "SystemDrive", "windir", "TEMP", "TMP", "OS", "COMPUTERNAME", "NUMBER_OF_PROCESSORS",
         "PROCESSOR_ARCHITECTURE", "ProgramData", "ProgramFiles", "ProgramFiles(x86)", "ProgramW6432", "CommonProgramFiles",
@@ -17,7 +17,7 @@ internal static class PlainEnvironment
     ];
 
     public static IEnumerable<KeyValuePair<string, string>> Variables =>
-        from name in OperatingSystem.IsWindows() ? Windows : Unix
+        from name in OperatingSystem.IsWindows() ? WindowsVariableNames : UnixVariableNames
         let value = Environment.GetEnvironmentVariable(name)
         where value is not null
         select KeyValuePair.Create(name, value);

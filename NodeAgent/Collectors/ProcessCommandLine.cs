@@ -1,106 +1,106 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>
-/// The command line of a process, and where in it the program is named: by the first word, and after an interpreter by the script.
-/// A pager, an editor, <c>sudo</c> or a shell that only mentions a program is not that program.
+/// Parses a process command line to locate the program name, which is the first argument or, for an interpreter, the script. A pager,
+/// editor, <c>sudo</c> or shell that only has a program in its arguments does not match that program.
 /// </summary>
 internal sealed class ProcessCommandLine
 {
     private readonly string _text;
-    private readonly List<int> _starts = [];
-    private readonly bool _isOfWindows;
+    private readonly List<int> _nameOffsets = [];
+    private readonly bool _isWindows;
 
-    private ProcessCommandLine(string text, bool isOfWindows = false) => (_text, _isOfWindows) = (text, isOfWindows);
+    private ProcessCommandLine(string text, bool isWindows = false) => (_text, _isWindows) = (text, isWindows);
 
     /// <summary>
-    /// The file, module or class that an interpreter runs, without its folder. Empty for other programs, and unless it is certain which
-    /// word that is: all other words are arguments, which may be secret.
+    /// Gets the file, module or class that an interpreter runs, without its directory. The value is empty for other programs and for
+    /// ambiguous command lines, because other arguments can contain secrets.
     /// </summary>
     public string Script { get; private set; } = "";
 
     /// <summary>
-    /// Reads /proc/PID/cmdline, see proc_pid_cmdline(5): words, each ended by a zero byte; or one text, where a program has put a title in
-    /// their place.
+    /// Parses /proc/PID/cmdline, which contains NUL-terminated arguments or a custom process title. See proc_pid_cmdline(5).
     /// </summary>
     public static ProcessCommandLine Parse(ReadOnlySpan<byte> cmdline)
     {
-        var words = Encoding.UTF8.GetString(cmdline.TrimEnd("\0 "u8)).Split('\0');
-        var line = new ProcessCommandLine(string.Join(' ', words));
+        var arguments = Encoding.UTF8.GetString(cmdline.TrimEnd("\0 "u8)).Split('\0');
+        var line = new ProcessCommandLine(string.Join(' ', arguments));
         if (line._text.Length > 0)
         {
-            line.FindProgram(words[0]);
-            line.FindScript(words, Interpreter.Find(words[0]));
+            line.FindProgram(arguments[0]);
+            line.FindScript(arguments, Interpreter.Find(arguments[0]));
         }
 
         return line;
     }
 
     /// <summary>
-    /// Reads a command line of Windows. There <c>\</c> is as good as <c>/</c>, the ending <c>.exe</c> may be left out, and letter case
-    /// is ignored; all of this is so in patterns too.
+    /// Parses a Windows command line. Matching ignores case and the <c>.exe</c> extension, and treats <c>\</c> and <c>/</c> as equivalent.
     /// </summary>
-    /// <param name="program">The file that runs, without its folder: the command may name it without quotes, and with blanks.</param>
-    public static ProcessCommandLine OfWindows(string commandLine, string program)
+    /// <param name="program">
+    /// The executable's file name, which is needed because the command line can contain an unquoted path with spaces.
+    /// </param>
+    public static ProcessCommandLine ParseWindows(string commandLine, string program)
     {
-        string[] words = [.. WindowsCommandLine.Split(commandLine, program).Select(Plain)];
-        var line = new ProcessCommandLine(string.Join(' ', words), isOfWindows: true);
-        line.AddName(0, words[0], "");
-        line.FindScript(words, Interpreter.FindOnWindows(FileName(words[0])));
+        string[] arguments = [.. WindowsCommandLine.Split(commandLine, program).Select(NormalizeWindowsText)];
+        var line = new ProcessCommandLine(string.Join(' ', arguments), isWindows: true);
+        line.AddNameOffsets(0, arguments[0], "");
+        line.FindScript(arguments, Interpreter.FindOnWindows(GetFileName(arguments[0])));
         return line;
     }
 
     /// <summary>
-    /// Whether the pattern matches this program: its name with or without its folder, and any number of arguments;
-    /// <c>*</c> matches any letters.
+    /// Determines whether a pattern matches the program name, with or without its directory, followed by any arguments. <c>*</c> matches
+    /// any sequence of characters.
     /// </summary>
-    public bool Is(string pattern)
+    public bool Matches(string pattern)
     {
-        pattern = _isOfWindows ? Plain(pattern) : pattern;
-        return _starts.Exists(start => Fits(pattern, _text.AsSpan(start)));
+        pattern = _isWindows ? NormalizeWindowsText(pattern) : pattern;
+        return _nameOffsets.Exists(start => MatchesPrefix(pattern, _text.AsSpan(start)));
     }
 
     public override string ToString() => _text;
 
-    // "/usr/sbin/nginx", and in a title the program that wrote it: "nginx: master process /usr/sbin/nginx -g daemon off;".
-    private void FindProgram(string word)
+    // Handles both a path such as "/usr/sbin/nginx" and a title such as "nginx: master process /usr/sbin/nginx -g daemon off;".
+    private void FindProgram(string argument)
     {
-        var options = word.IndexOf(" -", StringComparison.Ordinal);
-        var colon = word.IndexOf(": ", StringComparison.Ordinal);
-        var title = colon < 0 ? "" : word[..colon];
-        AddName(0, options < 0 ? word : word[..options], title);
+        var optionsIndex = argument.IndexOf(" -", StringComparison.Ordinal);
+        var colonIndex = argument.IndexOf(": ", StringComparison.Ordinal);
+        var title = colonIndex < 0 ? "" : argument[..colonIndex];
+        AddNameOffsets(0, optionsIndex < 0 ? argument : argument[..optionsIndex], title);
     }
 
-    private void FindScript(string[] words, Interpreter? interpreter)
+    private void FindScript(string[] arguments, Interpreter? interpreter)
     {
         if (interpreter is null)
         {
             return;
         }
 
-        var isCertain = true;
+        var isUnambiguous = true;
         var hasName = true;
-        var isNext = false;
-        var at = words[0].Length + 1;
-        for (var w = 1; w < words.Length; at += words[w].Length + 1, w++)
+        var isNextProgram = false;
+        var offset = arguments[0].Length + 1;
+        for (var w = 1; w < arguments.Length; offset += arguments[w].Length + 1, w++)
         {
-            var word = words[w];
-            if (isNext || !Interpreter.IsOption(word))
+            var argument = arguments[w];
+            if (isNextProgram || !Interpreter.IsOption(argument))
             {
-                AddName(at, word, "");
-                if (hasName && word != interpreter.Before)
+                AddNameOffsets(offset, argument, "");
+                if (hasName && argument != interpreter.Subcommand)
                 {
-                    Script = isCertain && (isNext || interpreter.TakesFile) ? FileName(word) : "";
+                    Script = isUnambiguous && (isNextProgram || interpreter.HasPositionalScript) ? GetFileName(argument) : "";
                     return;
                 }
 
                 continue;
             }
 
-            var kind = interpreter.Read(word, out var value);
-            if (kind == OptionKind.Program && value < word.Length)
+            var kind = interpreter.ParseOption(argument, out var valueIndex);
+            if (kind == OptionKind.Program && valueIndex < argument.Length)
             {
-                AddName(at + value, word[value..], "");
-                Script = isCertain && hasName ? FileName(word[value..]) : "";
+                AddNameOffsets(offset + valueIndex, argument[valueIndex..], "");
+                Script = isUnambiguous && hasName ? GetFileName(argument[valueIndex..]) : "";
                 return;
             }
 
@@ -109,68 +109,69 @@ internal sealed class ProcessCommandLine
                 return;
             }
 
-            isCertain &= kind != OptionKind.Unknown;
-            isNext = hasName && kind is OptionKind.Program or OptionKind.End;
+            isUnambiguous &= kind != OptionKind.Unknown;
+            isNextProgram = hasName && kind is OptionKind.Program or OptionKind.EndOfOptions;
 
-            // A program without a file has no name; only its arguments identify it.
-            hasName &= kind is not (OptionKind.Code or OptionKind.Input);
-            if (kind is OptionKind.Value or OptionKind.Code && value == word.Length && w + 1 < words.Length)
+            // Inline code and standard input have no script name, so only the arguments identify the program.
+            hasName &= kind is not (OptionKind.Code or OptionKind.StandardInput);
+            if (kind is OptionKind.Value or OptionKind.Code && valueIndex == argument.Length && w + 1 < arguments.Length)
             {
-                at += word.Length + 1;
+                offset += argument.Length + 1;
                 w++;
             }
         }
     }
 
-    private static string Plain(string text) =>
+    private static string NormalizeWindowsText(string text) =>
         $"{text} ".Replace("\"", "").Replace(".exe ", " ", StringComparison.OrdinalIgnoreCase)[..^1].Replace('\\', '/');
 
-    private static string FileName(string path) => path[(path.LastIndexOf('/') + 1)..];
+    private static string GetFileName(string path) => path[(path.LastIndexOf('/') + 1)..];
 
     /// <summary>
-    /// A name may be written with its folder, a part of that, or without; of the paths in a title only the program's own counts.
+    /// Records each offset at which a pattern can start, so that a name matches with a full path, a partial path or no path. In a process
+    /// title, only the program's own path is considered.
     /// </summary>
-    private void AddName(int at, string word, string title)
+    private void AddNameOffsets(int offset, string argument, string title)
     {
-        _starts.Add(at);
-        for (var slash = word.IndexOf('/'); slash >= 0; slash = word.IndexOf('/', slash + 1))
+        _nameOffsets.Add(offset);
+        for (var slash = argument.IndexOf('/'); slash >= 0; slash = argument.IndexOf('/', slash + 1))
         {
-            if (word.AsSpan(slash + 1).StartsWith(title, StringComparison.Ordinal))
+            if (argument.AsSpan(slash + 1).StartsWith(title, StringComparison.Ordinal))
             {
-                _starts.Add(at + slash + 1);
+                _nameOffsets.Add(offset + slash + 1);
             }
         }
     }
 
-    // The pattern, then the end or a blank.
-    private bool Fits(string pattern, ReadOnlySpan<char> text)
+    // The match must end at a space or at the end of the text.
+    private bool MatchesPrefix(string pattern, ReadOnlySpan<char> text)
     {
-        var p = 0;
-        var t = 0;
-        var star = -1;
-        var mark = 0;
+        var patternIndex = 0;
+        var textIndex = 0;
+        var lastStarIndex = -1;
+        var backtrackIndex = 0;
         while (true)
         {
-            if (p == pattern.Length && (t == text.Length || text[t] == ' '))
+            if (patternIndex == pattern.Length && (textIndex == text.Length || text[textIndex] == ' '))
             {
                 return true;
             }
 
-            if (p < pattern.Length && pattern[p] == '*')
+            if (patternIndex < pattern.Length && pattern[patternIndex] == '*')
             {
-                star = p++;
-                mark = t;
+                lastStarIndex = patternIndex++;
+                backtrackIndex = textIndex;
             }
-            else if (p < pattern.Length && t < text.Length && IsSame(pattern[p], text[t]))
+            else if (patternIndex < pattern.Length && textIndex < text.Length && CharsEqual(pattern[patternIndex], text[textIndex]))
             {
-                p++;
-                t++;
+                patternIndex++;
+                textIndex++;
             }
-            else if (star >= 0 && mark < text.Length)
+            else if (lastStarIndex >= 0 && backtrackIndex < text.Length)
             {
-                // The last star takes one letter more.
-                p = star + 1;
-                t = ++mark;
+                // Backtrack so that the last star consumes one more character.
+                patternIndex = lastStarIndex + 1;
+                textIndex = ++backtrackIndex;
             }
             else
             {
@@ -179,5 +180,5 @@ internal sealed class ProcessCommandLine
         }
     }
 
-    private bool IsSame(char a, char b) => a == b || (_isOfWindows && char.ToUpperInvariant(a) == char.ToUpperInvariant(b));
+    private bool CharsEqual(char a, char b) => a == b || (_isWindows && char.ToUpperInvariant(a) == char.ToUpperInvariant(b));
 }

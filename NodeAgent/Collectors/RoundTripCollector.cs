@@ -2,43 +2,43 @@ using ClusterMonitor.Hosting.Links;
 
 namespace ClusterMonitor.NodeAgent.Collectors;
 
-/// <summary>How far away the seeds of this agent are, over the links that it has with them.</summary>
-internal sealed class RoundTripCollector(RunningSystem running) : ICollector
+/// <summary>Collects the round-trip time of the link to each seed.</summary>
+internal sealed class RoundTripCollector(RunningSystem runningSystem) : ICollector
 {
-    // Measured every 10 s, see Link.
-    private const int ReadEvery = 5;
+    // Links measure the round-trip time every 10 seconds.
+    private const int ReadIntervalTicks = 5;
 
-    private ImmutableSortedDictionary<string, long> _seeds = ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
+    private ImmutableSortedDictionary<string, long> _roundTripsBySeed = ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
 
     public string Name => "round-trip";
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
-    // The column of a seed that is away stays, or each restart would make new schemas.
+    // Keep the series of an unavailable seed, so that a seed restart does not create new schemas.
     public void Read(in CollectorTick tick)
     {
-        if (tick.Number % ReadEvery != 0)
+        if (tick.Number % ReadIntervalTicks != 0)
         {
             return;
         }
 
-        var now = _seeds.ToImmutableSortedDictionary(s => s.Key, _ => MetricValue.Missing, StringComparer.Ordinal)
-            .SetItems(running.All.SelectMany(s => PeerLinks.Of(s).RoundTrips).Select(r => KeyValuePair.Create(r.Peer, r.Microseconds)));
-        if (now.Count != _seeds.Count)
+        var current = _roundTripsBySeed.ToImmutableSortedDictionary(s => s.Key, _ => MetricValue.Missing, StringComparer.Ordinal)
+            .SetItems(runningSystem.All.SelectMany(s => PeerLinks.Get(s).RoundTrips).Select(r => KeyValuePair.Create(r.Peer, r.Microseconds)));
+        if (current.Count != _roundTripsBySeed.Count)
         {
             Descriptors =
-                [.. now.Keys.Select(seed => MetricDescriptor.Of("actor.remote.round_trip", "s", MetricKind.Gauge, -6, ("seed", seed)))];
+                [.. current.Keys.Select(seed => MetricDescriptor.Of("actor.remote.round_trip", "s", MetricKind.Gauge, -6, ("seed", seed)))];
         }
 
-        _seeds = now;
+        _roundTripsBySeed = current;
     }
 
     public void Write(Span<long> values)
     {
-        var at = 0;
-        foreach (var (_, microseconds) in _seeds)
+        var index = 0;
+        foreach (var (_, microseconds) in _roundTripsBySeed)
         {
-            values[at++] = microseconds;
+            values[index++] = microseconds;
         }
     }
 }

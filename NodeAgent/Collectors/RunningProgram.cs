@@ -1,43 +1,43 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
-/// <summary>A started metrics program or check command. Disposing it kills the program if it is still running.</summary>
-/// <param name="exited">The exit code.</param>
-/// <param name="kill">Kills the program and its descendants.</param>
-/// <param name="process">Owned from now on.</param>
+/// <summary>A running metric script or check command. Disposing this instance kills the process if it has not exited.</summary>
+/// <param name="exited">A task that completes with the exit code.</param>
+/// <param name="kill">Kills the process and its descendants.</param>
+/// <param name="process">The underlying process, which this instance disposes.</param>
 internal sealed class RunningProgram(ProgramOutput output, ProgramOutput errors, Task<int> exited, Action kill, IDisposable process)
     : IDisposable
 {
-    private CancellationToken _stop;
+    private CancellationToken _cancellationToken;
     private CancellationTokenRegistration _registration;
     private int _killed;
 
-    public ProgramOutput Output => output;
+    public ProgramOutput StandardOutput => output;
 
-    public ProgramOutput Errors => errors;
+    public ProgramOutput StandardError => errors;
 
     public Task<int> Exited => exited;
 
-    /// <summary>Kills the program during the cancellation itself, because a stopping agent may exit before any continuation runs.</summary>
-    public void KillOn(CancellationToken stop)
+    /// <summary>Kills the process synchronously on cancellation, because a stopping agent may exit before any continuation runs.</summary>
+    public void KillOnCancellation(CancellationToken cancellationToken)
     {
-        _stop = stop;
-        _registration = stop.Register(Kill);
+        _cancellationToken = cancellationToken;
+        _registration = cancellationToken.Register(Kill);
     }
 
     public void Dispose()
     {
         _registration.Dispose();
-        if (!exited.IsCompleted || _stop.IsCancellationRequested)
+        if (!exited.IsCompleted || _cancellationToken.IsCancellationRequested)
         {
             Kill();
         }
 
-        Output.Dispose();
-        Errors.Dispose();
+        StandardOutput.Dispose();
+        StandardError.Dispose();
         process.Dispose();
     }
 
-    /// <summary>Kills the program, and the background processes that it has left behind.</summary>
+    /// <summary>Kills the process and any background processes that it started.</summary>
     public void Kill()
     {
         if (Interlocked.Exchange(ref _killed, 1) == 0)
@@ -47,34 +47,38 @@ internal sealed class RunningProgram(ProgramOutput output, ProgramOutput errors,
     }
 }
 
-/// <summary>A pipe from a program. It ends shortly after the program exits, even if a background process keeps it open.</summary>
-/// <param name="isReadable">Whether the pipe holds data or is closed; null if the system can't tell.</param>
+/// <summary>
+/// Reads an output pipe of a process. The stream ends shortly after the process exits, even if a background process keeps the pipe open.
+/// </summary>
+/// <param name="isReadable">Returns whether the pipe has data or is closed. Null if the platform does not support this check.</param>
 internal sealed class ProgramOutput(Stream pipe, Task exited, Func<bool>? isReadable = null) : IDisposable
 {
     private static readonly TimeSpan GracePeriod = TimeSpan.FromMilliseconds(500);
 
-    private readonly CancellationTokenSource _ended = new();
-    private bool _isEnding;
+    private readonly CancellationTokenSource _gracePeriodSource = new();
+    private bool _isGracePeriodStarted;
     private bool _isDrained;
 
-    /// <summary>Returns 0 at the end. Data that is already in the pipe is returned even after the grace period.</summary>
-    public async Task<int> ReadAsync(Memory<byte> buffer, CancellationToken stop)
+    /// <summary>
+    /// Reads from the pipe and returns 0 at the end of the output. Buffered data is returned even after the grace period.
+    /// </summary>
+    public async Task<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
-        // A short read that starts after the exit gets the last of what the program itself wrote.
+        // A short read that starts after the exit has consumed all output of the process itself.
         var hadExited = exited.IsCompleted;
-        var count = await ReadOnceAsync(buffer, stop).ConfigureAwait(false);
+        var count = await ReadOnceAsync(buffer, cancellationToken).ConfigureAwait(false);
         _isDrained |= hadExited && count < buffer.Length;
         return count;
     }
 
-    /// <summary>Returns the start of the output. The rest is read and discarded, because a full pipe would block the program.</summary>
-    public async Task<string> ReadStartAsync(int maxBytes, CancellationToken stop)
+    /// <summary>Returns the start of the output. The rest is read and discarded, because a full pipe would block the process.</summary>
+    public async Task<string> ReadPrefixAsync(int maxBytes, CancellationToken cancellationToken)
     {
         var buffer = new byte[maxBytes + 4096];
         var length = 0;
-        while (await ReadAsync(buffer.AsMemory(length), stop).ConfigureAwait(false) is > 0 and var read)
+        while (await ReadAsync(buffer.AsMemory(length), cancellationToken).ConfigureAwait(false) is > 0 and var bytesRead)
         {
-            length = Math.Min(length + read, maxBytes);
+            length = Math.Min(length + bytesRead, maxBytes);
         }
 
         return Encoding.UTF8.GetString(buffer, 0, length);
@@ -82,47 +86,47 @@ internal sealed class ProgramOutput(Stream pipe, Task exited, Func<bool>? isRead
 
     public void Dispose()
     {
-        _ended.Cancel();
-        _ended.Dispose();
+        _gracePeriodSource.Cancel();
+        _gracePeriodSource.Dispose();
         pipe.Dispose();
     }
 
     /// <summary>
-    /// Windows reads anonymous pipes on the thread pool, so the read may still be queued. PeekNamedPipe can't tell, because it blocks
-    /// while a synchronous read is pending.
+    /// Waits briefly for a read that may still be queued, because Windows reads anonymous pipes on the thread pool. PeekNamedPipe cannot be
+    /// used because it blocks while a synchronous read is pending.
     /// </summary>
-    private static async Task<bool> CompletesSoonAsync(Task read, CancellationToken stop)
+    private static async Task<bool> CompletesSoonAsync(Task readTask, CancellationToken cancellationToken)
     {
         do
         {
-            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             timeout.CancelAfter(GracePeriod);
-            await read.WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            stop.ThrowIfCancellationRequested();
+            await readTask.WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
         }
-        while (!read.IsCompleted && ThreadPool.PendingWorkItemCount > 0);
-        return read.IsCompleted;
+        while (!readTask.IsCompleted && ThreadPool.PendingWorkItemCount > 0);
+        return readTask.IsCompleted;
     }
 
-    private async Task<int> ReadOnceAsync(Memory<byte> buffer, CancellationToken stop)
+    private async Task<int> ReadOnceAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
-        var ended = _ended.Token;
-        var read = pipe.ReadAsync(buffer, stop).AsTask();
-        if (!_isEnding && await Task.WhenAny(read, exited).WaitAsync(stop).ConfigureAwait(false) != read)
+        var gracePeriodToken = _gracePeriodSource.Token;
+        var readTask = pipe.ReadAsync(buffer, cancellationToken).AsTask();
+        if (!_isGracePeriodStarted && await Task.WhenAny(readTask, exited).WaitAsync(cancellationToken).ConfigureAwait(false) != readTask)
         {
-            _isEnding = true;
-            _ended.CancelAfter(GracePeriod);
+            _isGracePeriodStarted = true;
+            _gracePeriodSource.CancelAfter(GracePeriod);
         }
 
         try
         {
-            return await read.WaitAsync(ended).ConfigureAwait(false);
+            return await readTask.WaitAsync(gracePeriodToken).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             // On a busy thread pool, the timer can fire before a read that has data completes.
-            var hasData = isReadable?.Invoke() ?? (!_isDrained && await CompletesSoonAsync(read, stop).ConfigureAwait(false));
-            return hasData || read.IsCompleted ? await read.ConfigureAwait(false) : 0;
+            var hasData = isReadable?.Invoke() ?? (!_isDrained && await CompletesSoonAsync(readTask, cancellationToken).ConfigureAwait(false));
+            return hasData || readTask.IsCompleted ? await readTask.ConfigureAwait(false) : 0;
         }
     }
 }

@@ -1,20 +1,19 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>
-/// Which actor systems run in this process: an agent has one for each of its seeds, and may have several of them, one after the other. Set
-/// by whoever starts one, read by the sampler.
+/// Tracks the actor systems in this process for the sampler. An agent has one system per seed and replaces it on restart.
 /// </summary>
 internal sealed class RunningSystem
 {
-    private ImmutableArray<ActorSystem> _all = [];
+    private ImmutableArray<ActorSystem> _systems = [];
 
-    /// <summary>The newest; null before the first.</summary>
+    /// <summary>Gets the most recently started system, or null if none has started. Setting this property registers a new system.</summary>
     public ActorSystem? System
     {
-        get => _all is [.., var newest] ? newest : null;
-        set => ImmutableInterlocked.Update(ref _all, (all, one) => [.. all.Where(s => !s.WhenTerminated.IsCompleted), one!], value);
+        get => _systems is [.., var newest] ? newest : null;
+        set => ImmutableInterlocked.Update(ref _systems, (systems, added) => [.. systems.Where(s => !s.WhenTerminated.IsCompleted), added!], value);
     }
 
-    /// <summary>The running systems, and maybe some that have just ended.</summary>
-    public ImmutableArray<ActorSystem> All => _all;
+    /// <summary>Gets the running systems. The list can include recently terminated ones.</summary>
+    public ImmutableArray<ActorSystem> All => _systems;
 }

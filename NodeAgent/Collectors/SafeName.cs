@@ -1,51 +1,51 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>
-/// Names from the machine as text that is safe to show and send: valid Unicode, without control characters, of bounded length.
-/// Anyone may name a process or a mount point, so nothing else can be taken for granted.
+/// Sanitizes names for display and transmission. The result is valid Unicode of bounded length without control characters. Process and
+/// mount point names are untrusted because any user can choose them.
 /// </summary>
 internal static class SafeName
 {
-    private const int MostChars = 200;
+    private const int DefaultMaxChars = 200;
 
-    /// <param name="name">UTF-8.</param>
-    public static string Of(ReadOnlySpan<byte> name, int maxChars = MostChars) =>
-        Of(Encoding.UTF8.GetString(name[..Math.Min(name.Length, 4 * maxChars)]), maxChars);
+    /// <param name="name">The name, encoded as UTF-8.</param>
+    public static string Sanitize(ReadOnlySpan<byte> name, int maxChars = DefaultMaxChars) =>
+        Sanitize(Encoding.UTF8.GetString(name[..Math.Min(name.Length, 4 * maxChars)]), maxChars);
 
-    public static string Of(string text, int maxChars = MostChars)
+    public static string Sanitize(string text, int maxChars = DefaultMaxChars)
     {
         if (text.Length <= maxChars && !text.Any(IsUnsafe))
         {
             return text;
         }
 
-        var clean = new StringBuilder(maxChars);
+        var builder = new StringBuilder(maxChars);
         foreach (var rune in text.EnumerateRunes())
         {
-            if (clean.Length + rune.Utf16SequenceLength > maxChars)
+            if (builder.Length + rune.Utf16SequenceLength > maxChars)
             {
                 break;
             }
 
-            clean.Append(rune.Value < 0x10000 && IsUnsafe((char)rune.Value) ? "\uFFFD" : rune.ToString());
+            builder.Append(rune.Value < 0x10000 && IsUnsafe((char)rune.Value) ? "\uFFFD" : rune.ToString());
         }
 
-        return clean.ToString();
+        return builder.ToString();
     }
 
-    /// <summary>A text that is not among those taken: with "#2", "#3", … behind it if need be.</summary>
-    public static string Unlike(string text, IReadOnlyCollection<string> taken)
+    /// <summary>Appends a suffix such as "#2" or "#3" if needed to make the text unique.</summary>
+    public static string MakeUnique(string text, IReadOnlyCollection<string> existing)
     {
         var candidate = text;
-        for (var n = 2; taken.Contains(candidate); n++)
+        for (var suffix = 2; existing.Contains(candidate); suffix++)
         {
-            candidate = $"{text}#{n}";
+            candidate = $"{text}#{suffix}";
         }
 
         return candidate;
     }
 
-    // Control characters, those that turn the direction of text, and halves of letters, which Windows allows in names.
+    // Rejects control characters, bidirectional formatting characters and surrogates. Windows allows unpaired surrogates in names.
     private static bool IsUnsafe(char c) =>
         char.IsControl(c) || char.IsSurrogate(c)
             || c is '\u2028' or '\u2029' or '\u200E' or '\u200F' or (>= '\u202A' and <= '\u202E') or (>= '\u2066' and <= '\u2069');

@@ -1,52 +1,52 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>
-/// The number of failed units, a column for each that failed or kept crashing in the last hour, and whether those run that rules name.
-/// A machine without units has no columns.
+/// Collects the number of failed units, one series per unit that failed or crashed repeatedly in the last hour, and the state of the units
+/// referenced by alert rules. A host without units reports no series.
 /// </summary>
-/// <param name="name">Name of what runs them.</param>
-internal sealed class UnitCollector(string name, IUnits source, WatchedCommands watched) : ICollector
+/// <param name="name">The name of the service manager.</param>
+internal sealed class UnitCollector(string name, IUnitSource source, WatchedCommands watchedCommands) : ICollector
 {
-    private const int LookEvery = 10;
-    private const int Hour = 3600;
+    private const int RefreshIntervalTicks = 10;
+    private const int RetentionSeconds = 3600;
     private const int MaxUnits = 50;
 
-    // A new column is a new schema, which a single crash is not worth.
+    // Each new series creates a new schema, so a single crash is not reported.
     private const int MinCrashes = 2;
 
     private readonly RecentUnits _failed = new("failed");
     private readonly RecentUnits _crashing = new("crashing");
     private IReadOnlyList<ServiceUnit> _units = [];
-    private ImmutableArray<string> _wanted = [];
+    private ImmutableArray<string> _watchedUnits = [];
     private long[] _values = [];
-    private double _seconds;
-    private long _next;
+    private double _elapsedSeconds;
+    private long _nextRefreshTick;
 
     public string Name => name;
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
-    public IReadOnlyList<string> Faults { get; private set; } = [];
+    public IReadOnlyList<string> Errors { get; private set; } = [];
 
     public void Read(in CollectorTick tick)
     {
-        _seconds += tick.Elapsed.TotalSeconds;
-        var wanted = watched.Units;
-        if (tick.Number >= _next || _wanted != wanted)
+        _elapsedSeconds += tick.Elapsed.TotalSeconds;
+        var watchedUnits = watchedCommands.Units;
+        if (tick.Number >= _nextRefreshTick || _watchedUnits != watchedUnits)
         {
-            _next = tick.Number + LookEvery;
-            source.Watch(wanted);
-            source.Look();
+            _nextRefreshTick = tick.Number + RefreshIntervalTicks;
+            source.Watch(watchedUnits);
+            source.Refresh();
         }
 
-        if (source.Problem is { } problem)
+        if (source.LastError is { } error)
         {
-            throw new IOException(problem);
+            throw new IOException(error);
         }
 
-        if (!ReferenceEquals(_units, source.Units) || _wanted != wanted)
+        if (!ReferenceEquals(_units, source.Units) || _watchedUnits != watchedUnits)
         {
-            Update(wanted);
+            Update(watchedUnits);
         }
     }
 
@@ -54,77 +54,79 @@ internal sealed class UnitCollector(string name, IUnits source, WatchedCommands 
 
     public void Dispose() => source.Dispose();
 
-    /// <param name="failed">Units that have failed.</param>
-    /// <param name="wanted">Units that rules name.</param>
-    /// <param name="crashing">Units that were restarted after failures.</param>
-    internal static ImmutableArray<MetricDescriptor> DescriptorsOf(
-        IEnumerable<string> failed, IEnumerable<string> wanted, params IEnumerable<string> crashing) =>
+    /// <param name="failed">The units that have failed.</param>
+    /// <param name="watchedUnits">The units referenced by alert rules.</param>
+    /// <param name="crashing">The units that were restarted after failures.</param>
+    internal static ImmutableArray<MetricDescriptor> CreateDescriptors(
+        IEnumerable<string> failed, IEnumerable<string> watchedUnits, params IEnumerable<string> crashing) =>
     [
         MetricDescriptor.Of("systemd.units.failed", "{unit}", MetricKind.Gauge, 0),
         .. failed.Select(n => MetricDescriptor.Of("systemd.unit.failed", "1", MetricKind.Gauge, 0, ("unit", n))),
-        .. wanted.Select(n => MetricDescriptor.Of("systemd.unit.active", "1", MetricKind.Gauge, 0, ("unit", n))),
+        .. watchedUnits.Select(n => MetricDescriptor.Of("systemd.unit.active", "1", MetricKind.Gauge, 0, ("unit", n))),
         .. crashing.Select(n => MetricDescriptor.Of("systemd.unit.crashes", "{restart}", MetricKind.Gauge, 0, ("unit", n))),
     ];
 
-    private void Update(ImmutableArray<string> wanted)
+    private void Update(ImmutableArray<string> watchedUnits)
     {
         _units = source.Units;
-        var now = (long)_seconds;
-        var crashes = source.Crashes;
-        var failed = _units.Where(u => u.Active == "failed").Select(u => u.Name).ToHashSet(StringComparer.Ordinal);
-        var isNew = _failed.Update(failed, now) | _crashing.Update([.. crashes.Keys.Where(unit => crashes[unit] >= MinCrashes)], now);
-        if (isNew || _wanted != wanted || (Descriptors.IsEmpty && _units.Count > 0))
+        var nowSeconds = (long)_elapsedSeconds;
+        var crashes = source.CrashCounts;
+        var failed = _units.Where(u => u.ActiveState == "failed").Select(u => u.Name).ToHashSet(StringComparer.Ordinal);
+        var hasNamesChanged = _failed.Update(failed, nowSeconds) | _crashing.Update([.. crashes.Keys.Where(unit => crashes[unit] >= MinCrashes)], nowSeconds);
+        if (hasNamesChanged || _watchedUnits != watchedUnits || (Descriptors.IsEmpty && _units.Count > 0))
         {
-            _wanted = wanted;
-            Descriptors = DescriptorsOf(_failed.Names, _wanted, _crashing.Names);
+            _watchedUnits = watchedUnits;
+            Descriptors = CreateDescriptors(_failed.Names, _watchedUnits, _crashing.Names);
         }
 
         _values = Descriptors.IsEmpty ? [] :
         [
             failed.Count,
             .. _failed.Names.Select(unit => failed.Contains(unit) ? 1L : 0),
-            .. _wanted.Select(unit => source.IsRunning(unit) is { } isRunning ? (isRunning ? 1 : 0) : MetricValue.Missing),
+            .. _watchedUnits.Select(unit => source.IsRunning(unit) is { } isRunning ? (isRunning ? 1 : 0) : MetricValue.Missing),
             .. _crashing.Names.Select(unit => (long)crashes.GetValueOrDefault(unit)),
         ];
-        watched.SetAliasTargets(source.AliasTargets);
-        string[] faults = [.. source.Faults, .. _failed.Faults, .. _crashing.Faults];
-        Faults = faults.SequenceEqual(Faults) ? Faults : faults;
+        watchedCommands.SetAliasTargets(source.AliasTargets);
+        string[] errors = [.. source.Errors, .. _failed.Errors, .. _crashing.Errors];
+        Errors = errors.SequenceEqual(Errors) ? Errors : errors;
     }
 
-    /// <summary>The units that were in some state during the last hour. Those that still are get their columns first.</summary>
+    /// <summary>
+    /// Tracks the units that were in a given state during the last hour. Units that are still in that state take priority.
+    /// </summary>
     private sealed class RecentUnits(string state)
     {
-        // Up to this many units get a column, and so an alert, without the delay that limits changes of the schema.
-        private const int MaxWithoutDelay = 10;
+        // Up to this many units bypass schema change throttling, so that their alerts are not delayed.
+        private const int MaxUnthrottledUnits = 10;
 
         private readonly Dictionary<string, long> _lastSeen = new(StringComparer.Ordinal);
-        private ColumnSet _columns = new();
+        private ThrottledNameSet _nameSet = new();
 
-        public ImmutableArray<string> Names => _columns.Names;
+        public ImmutableArray<string> Names => _nameSet.Names;
 
-        public string[] Faults { get; private set; } = [];
+        public string[] Errors { get; private set; } = [];
 
-        /// <summary>Returns whether <see cref="Names"/> has changed.</summary>
-        public bool Update(HashSet<string> current, long now)
+        /// <summary>Updates the tracked units and returns true if <see cref="Names"/> changed.</summary>
+        public bool Update(HashSet<string> current, long nowSeconds)
         {
             foreach (var unit in current)
             {
-                _lastSeen[unit] = now;
+                _lastSeen[unit] = nowSeconds;
             }
 
             var ranked = _lastSeen.OrderByDescending(u => u.Value).ThenBy(u => u.Key, StringComparer.Ordinal).ToList();
-            foreach (var (unit, _) in ranked.Where((u, rank) => rank >= MaxUnits || now - u.Value > Hour))
+            foreach (var (unit, _) in ranked.Where((u, rank) => rank >= MaxUnits || nowSeconds - u.Value > RetentionSeconds))
             {
                 _lastSeen.Remove(unit);
             }
 
-            Faults = current.Count > MaxUnits ? [$"{state} units (only the first {MaxUnits} are reported by name)"] : [];
-            if (Names.Length < MaxWithoutDelay && !current.IsSubsetOf(Names))
+            Errors = current.Count > MaxUnits ? [$"{state} units (only the first {MaxUnits} are reported by name)"] : [];
+            if (Names.Length < MaxUnthrottledUnits && !current.IsSubsetOf(Names))
             {
-                _columns = new ColumnSet();
+                _nameSet = new ThrottledNameSet();
             }
 
-            return _columns.Change([.. _lastSeen.Keys.Order(StringComparer.Ordinal)], now);
+            return _nameSet.TryUpdate([.. _lastSeen.Keys.Order(StringComparer.Ordinal)], nowSeconds);
         }
     }
 }

@@ -1,13 +1,12 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>
-/// The command lines and units of systemd that a seed's rules name. The seed sends them, because the rules are there: one file, and no
-/// agent to configure when a rule is written. The agent returns only the number of processes of each. Written by the uplink, read by the
-/// sampler.
+/// Holds the commands and systemd units referenced by a seed's alert rules. The seed sends them so that adding a rule requires no agent
+/// configuration, and the agent reports only a process count for each command. The uplink writes this state and the sampler reads it.
 /// </summary>
 internal sealed class WatchedCommands
 {
-    public const int Most = 64;
+    public const int MaxNames = 64;
 
     private volatile object _commands = ImmutableArray<string>.Empty;
 
@@ -17,35 +16,36 @@ internal sealed class WatchedCommands
 
     private volatile IReadOnlyList<string> _aliasTargets = [];
 
-    /// <summary><see cref="Units"/> and the main names of those that are aliases. A cgroup has its unit's main name.</summary>
+    /// <summary>
+    /// Gets <see cref="Units"/> and the canonical names of any aliases among them. A cgroup uses the canonical name of its unit.
+    /// </summary>
     public ImmutableArray<string> MeasuredUnits => (ImmutableArray<string>)_measuredUnits;
 
-    /// <summary>Units of systemd that rules name, in the order of their columns.</summary>
+    /// <summary>Gets the systemd units referenced by alert rules, in column order.</summary>
     public ImmutableArray<string> Units => (ImmutableArray<string>)_units;
 
-    /// <summary>In the order of their columns.</summary>
-    public ImmutableArray<string> All => (ImmutableArray<string>)_commands;
+    /// <summary>Gets the commands referenced by alert rules, in column order.</summary>
+    public ImmutableArray<string> Commands => (ImmutableArray<string>)_commands;
 
-    /// <summary>Whether a text can be the name of a program or unit.</summary>
-    public static bool IsName(string text) => text.Length is > 0 and <= 255;
+    public static bool IsValidName(string text) => text.Length is > 0 and <= 255;
 
-    public void Use(IEnumerable<string> commands, IEnumerable<string> units)
+    public void Update(IEnumerable<string> commands, IEnumerable<string> units)
     {
-        _commands = Next(All, commands);
-        _units = Next(Units, units);
+        _commands = GetUpdatedNames(Commands, commands);
+        _units = GetUpdatedNames(Units, units);
         SetAliasTargets(_aliasTargets);
     }
 
     public void SetAliasTargets(IReadOnlyList<string> names)
     {
         _aliasTargets = names;
-        _measuredUnits = Next(MeasuredUnits, Units.Concat(names));
+        _measuredUnits = GetUpdatedNames(MeasuredUnits, Units.Concat(names));
     }
 
-    /// <summary>The same array as before unless they have changed.</summary>
-    private static ImmutableArray<string> Next(ImmutableArray<string> before, IEnumerable<string> wanted)
+    /// <summary>Returns the existing array instance if the names are unchanged.</summary>
+    private static ImmutableArray<string> GetUpdatedNames(ImmutableArray<string> current, IEnumerable<string> names)
     {
-        ImmutableArray<string> next = [.. wanted.Where(IsName).Distinct(StringComparer.Ordinal).Take(Most)];
-        return before.AsSpan().SequenceEqual(next.AsSpan()) ? before : next;
+        ImmutableArray<string> updated = [.. names.Where(IsValidName).Distinct(StringComparer.Ordinal).Take(MaxNames)];
+        return current.AsSpan().SequenceEqual(updated.AsSpan()) ? current : updated;
     }
 }

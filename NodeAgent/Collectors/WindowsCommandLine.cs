@@ -1,67 +1,67 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
-/// <summary>The words of a command line, as programs of Windows split it: see CommandLineToArgvW.</summary>
+/// <summary>Splits a Windows command line into arguments, following the rules of CommandLineToArgvW.</summary>
 internal static class WindowsCommandLine
 {
-    /// <param name="program">The file that runs. Its folder may have blanks, and no quotes around it.</param>
-    public static IEnumerable<string> Split(string line, string program)
+    /// <param name="program">The executable's file name. Its directory can be unquoted and contain spaces.</param>
+    public static IEnumerable<string> Split(string commandLine, string program)
     {
-        if (line.Length == 0)
+        if (commandLine.Length == 0)
         {
             return [program];
         }
 
-        var end = line.IndexOf(program, StringComparison.OrdinalIgnoreCase) + program.Length;
-        return program.Length == 0 || end < program.Length || line[..end].Contains("\" ", StringComparison.Ordinal)
-            ? Split(line)
-            : Split(line[end..].TrimStart('"')).Prepend(line[..end].TrimStart('"'));
+        var programEnd = commandLine.IndexOf(program, StringComparison.OrdinalIgnoreCase) + program.Length;
+        return program.Length == 0 || programEnd < program.Length || commandLine[..programEnd].Contains("\" ", StringComparison.Ordinal)
+            ? Split(commandLine)
+            : Split(commandLine[programEnd..].TrimStart('"')).Prepend(commandLine[..programEnd].TrimStart('"'));
     }
 
-    private static List<string> Split(string line)
+    private static List<string> Split(string commandLine)
     {
-        var words = new List<string>();
-        var word = new StringBuilder();
+        var arguments = new List<string>();
+        var current = new StringBuilder();
         var isQuoted = false;
-        var isWord = false;
-        for (var i = 0; i < line.Length; i++)
+        var hasArgument = false;
+        for (var i = 0; i < commandLine.Length; i++)
         {
-            var letter = line[i];
-            if (letter == ' ' && !isQuoted)
+            var character = commandLine[i];
+            if (character == ' ' && !isQuoted)
             {
-                End();
+                FlushArgument();
                 continue;
             }
 
-            isWord = true;
-            var slashes = line.AsSpan(i).IndexOfAnyExcept('\\') is >= 0 and var count ? count : line.Length - i;
-            i += slashes;
-            if (i < line.Length && line[i] == '"')
+            hasArgument = true;
+            var backslashCount = commandLine.AsSpan(i).IndexOfAnyExcept('\\') is >= 0 and var count ? count : commandLine.Length - i;
+            i += backslashCount;
+            if (i < commandLine.Length && commandLine[i] == '"')
             {
-                // Before a quote two of them are one, and one makes the quote a letter.
-                word.Append('\\', slashes / 2);
-                isQuoted ^= slashes % 2 == 0;
-                word.Append('"', slashes % 2);
+                // Before a quote, each pair of backslashes produces one backslash, and an odd backslash escapes the quote.
+                current.Append('\\', backslashCount / 2);
+                isQuoted ^= backslashCount % 2 == 0;
+                current.Append('"', backslashCount % 2);
             }
             else
             {
-                word.Append('\\', slashes);
-                i -= slashes > 0 ? 1 : 0;
-                word.Append(slashes > 0 ? "" : letter);
+                current.Append('\\', backslashCount);
+                i -= backslashCount > 0 ? 1 : 0;
+                current.Append(backslashCount > 0 ? "" : character);
             }
         }
 
-        End();
-        return words;
+        FlushArgument();
+        return arguments;
 
-        void End()
+        void FlushArgument()
         {
-            if (isWord)
+            if (hasArgument)
             {
-                words.Add(word.ToString());
+                arguments.Add(current.ToString());
             }
 
-            word.Clear();
-            isWord = false;
+            current.Clear();
+            hasArgument = false;
         }
     }
 }

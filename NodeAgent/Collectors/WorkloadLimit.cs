@@ -1,18 +1,20 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
-/// <summary>Limits the size of a machine's list of containers or services.</summary>
+/// <summary>Limits the size of a node's container or unit list.</summary>
 internal static class WorkloadLimit
 {
-    private const int MaxLines = 1000;
+    private const int MaxWorkloads = 1000;
 
-    /// <summary>The busiest come first. Failed and unhealthy workloads, which may use no CPU, are the last to be left out.</summary>
-    public static WorkloadList Apply(IReadOnlyCollection<WorkloadLine> lines, long timeMs) => new()
+    /// <summary>
+    /// Returns the workloads in descending order of usage. Failed and unhealthy workloads are dropped last, even if they use no CPU.
+    /// </summary>
+    public static WorkloadList Apply(IReadOnlyCollection<WorkloadLine> workloads, long timeMs) => new()
     {
         TimeMs = timeMs,
-        Total = lines.Count,
-        Workloads = { BusiestFirst(BusiestFirst(lines).OrderByDescending(l => l.InTrouble).Take(MaxLines)) },
+        Total = workloads.Count,
+        Workloads = { OrderByUsage(OrderByUsage(workloads).OrderByDescending(l => l.InTrouble).Take(MaxWorkloads)) },
     };
 
-    private static IEnumerable<WorkloadLine> BusiestFirst(IEnumerable<WorkloadLine> lines) =>
-        lines.OrderByDescending(l => l.CpuPermyriad).ThenByDescending(l => l.MemoryBytes);
+    private static IEnumerable<WorkloadLine> OrderByUsage(IEnumerable<WorkloadLine> workloads) =>
+        workloads.OrderByDescending(l => l.CpuPermyriad).ThenByDescending(l => l.MemoryBytes);
 }

@@ -5,43 +5,43 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
-/// <summary>How a child process ended.</summary>
-/// <param name="Code">The exit code, or 128 plus the signal number, as shells report it.</param>
-/// <param name="Signal">The signal that terminated the process, or 0.</param>
+/// <summary>The exit status of a child process.</summary>
+/// <param name="Code">The exit code, or 128 plus the signal number, as reported by shells.</param>
+/// <param name="Signal">The signal that terminated the process, or 0 if it exited normally.</param>
 internal readonly record struct ChildExit(int Code, int Signal);
 
 /// <summary>
-/// A Linux child process, started with posix_spawn(3). <c>Process.Start</c> searches the current directory before PATH, leaves SIGPIPE
-/// ignored, re-encodes arguments and cannot create a process group.
+/// A Linux child process started with posix_spawn(3). <c>Process.Start</c> is not used because it searches the current directory before
+/// PATH, leaves SIGPIPE ignored, re-encodes arguments and cannot create a process group.
 /// </summary>
 internal sealed unsafe partial class ChildProcess : IDisposable
 {
-    /// <summary>ENOENT.</summary>
-    public const int NotFound = 2;
+    /// <summary>The errno value ENOENT.</summary>
+    public const int FileNotFoundErrno = 2;
 
-    /// <summary>ENOEXEC.</summary>
-    public const int BadFormat = 8;
+    /// <summary>The errno value ENOEXEC.</summary>
+    public const int ExecFormatErrno = 8;
 
     public const int SigKill = 9;
     public const int SigTerm = 15;
 
-    private const int Interrupted = 4; // EINTR
-    private const int AccessDenied = 13; // EACCES
-    private const int NotADirectory = 20; // ENOTDIR
+    private const int InterruptedErrno = 4; // EINTR
+    private const int AccessDeniedErrno = 13; // EACCES
+    private const int NotADirectoryErrno = 20; // ENOTDIR
     private const int CloseOnExec = 0x80000; // O_CLOEXEC
     private const int ReadWrite = 2; // O_RDWR
     private const short SetProcessGroup = 2; // POSIX_SPAWN_SETPGROUP
     private const short SetSignalDefaults = 4; // POSIX_SPAWN_SETSIGDEF
     private const short SetSignalMask = 8; // POSIX_SPAWN_SETSIGMASK
 
-    // SIGPIPE, and signals 32 and 33, which glibc's posix_spawn would leave ignored. Signal N is bit N - 1.
-    private const ulong AlwaysReset = (1UL << 12) | (1UL << 31) | (1UL << 32);
+    // Resets SIGPIPE and signals 32 and 33, which posix_spawn in glibc would leave ignored. Signal N corresponds to bit N - 1.
+    private const ulong AlwaysResetSignals = (1UL << 12) | (1UL << 31) | (1UL << 32);
 
-    // Room for posix_spawnattr_t (336 bytes in glibc and musl), posix_spawn_file_actions_t (80) or sigset_t (128).
-    private const int OpaqueWords = 64;
+    // Large enough for posix_spawnattr_t (336 bytes in glibc and musl), posix_spawn_file_actions_t (80 bytes) or sigset_t (128 bytes).
+    private const int OpaqueStructWords = 64;
     private const int WaiterStackBytes = 256 * 1024;
 
-    // Missing before glibc 2.29.
+    // This function requires glibc 2.29 or later.
     private static readonly bool CanChangeDirectory =
         NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "posix_spawn_file_actions_addchdir_np", out _);
 
@@ -53,7 +53,7 @@ internal sealed unsafe partial class ChildProcess : IDisposable
 
     public int Id { get; private set; }
 
-    /// <summary>Completes when the process exits, even if its descendants still hold its pipes.</summary>
+    /// <summary>Gets a task that completes when the process exits, even if descendants still hold its pipes open.</summary>
     public Task<ChildExit> Exited => _exit.Task;
 
     public PipeStream StandardInput => _pipes[0] ?? throw new InvalidOperationException("Standard input is not a pipe.");
@@ -62,20 +62,24 @@ internal sealed unsafe partial class ChildProcess : IDisposable
 
     public PipeStream StandardError => _pipes[2] ?? throw new InvalidOperationException("Standard error is not a pipe.");
 
-    /// <exception cref="Win32Exception">The program cannot be started. The native error code is the errno.</exception>
-    public static ChildProcess Start(ChildStartInfo start)
+    /// <exception cref="Win32Exception">The program cannot be started. The native error code is the errno value.</exception>
+    public static ChildProcess Start(ChildStartInfo startInfo)
     {
-        var child = new ChildProcess(start.NewProcessGroup);
+        var child = new ChildProcess(startInfo.NewProcessGroup);
         var started = new TaskCompletionSource();
 
-        // As PID 1 the runtime reaps every child on SIGCHLD. Spawning on the thread that waits puts our waitpid ahead of that.
-        new Thread(() => child.Run(start, started), WaiterStackBytes) { IsBackground = true, Name = "Child process" }.Start();
+        // When running as PID 1, the runtime reaps all children on SIGCHLD. Spawning on the waiting thread lets waitpid collect the exit
+        // status first.
+        new Thread(() => child.SpawnAndWait(startInfo, started), WaiterStackBytes) { IsBackground = true, Name = "Child process" }.Start();
         started.Task.GetAwaiter().GetResult();
         return child;
     }
 
-    /// <summary>Signals the process if it is running. If it has its own process group, signals all that remains of the group.</summary>
-    public void Signal(int signal)
+    /// <summary>
+    /// Sends a signal to the process if it is running. If the process was started in its own group, the signal is sent to all remaining
+    /// group members.
+    /// </summary>
+    public void SendSignal(int signal)
     {
         if (_isGroupLeader || !Exited.IsCompleted)
         {
@@ -83,7 +87,7 @@ internal sealed unsafe partial class ChildProcess : IDisposable
         }
     }
 
-    /// <summary>Closes the pipes. The process keeps running, and is reaped when it exits.</summary>
+    /// <summary>Closes the pipes. The process continues to run and is reaped when it exits.</summary>
     public void Dispose()
     {
         foreach (var pipe in _pipes)
@@ -92,16 +96,16 @@ internal sealed unsafe partial class ChildProcess : IDisposable
         }
     }
 
-    private void Run(ChildStartInfo start, TaskCompletionSource started)
+    private void SpawnAndWait(ChildStartInfo startInfo, TaskCompletionSource started)
     {
         try
         {
-            if (!start.InheritNetRaw)
+            if (!startInfo.InheritNetRaw)
             {
                 AmbientCapabilities.DropNetRaw();
             }
 
-            Id = Spawn(start);
+            Id = Spawn(startInfo);
         }
 #pragma warning disable CA1031 // Start rethrows it on the caller's thread.
         catch (Exception e)
@@ -116,7 +120,7 @@ internal sealed unsafe partial class ChildProcess : IDisposable
         int status;
         while (waitpid(Id, &status, 0) < 0)
         {
-            if (Marshal.GetLastPInvokeError() is not Interrupted and var error)
+            if (Marshal.GetLastPInvokeError() is not InterruptedErrno and var error)
             {
                 _exit.SetException(new Win32Exception(error, $"failed to read the exit status: {Marshal.GetPInvokeErrorMessage(error)}"));
                 return;
@@ -127,116 +131,118 @@ internal sealed unsafe partial class ChildProcess : IDisposable
         _exit.SetResult(new ChildExit(signal == 0 ? (status >> 8) & 0xff : 128 + signal, signal));
     }
 
-    private int Spawn(ChildStartInfo start)
+    private int Spawn(ChildStartInfo startInfo)
     {
-        var actions = stackalloc ulong[OpaqueWords];
-        var attributes = stackalloc ulong[OpaqueWords];
-        var childEnds = new List<SafeHandle>();
-        Check(posix_spawn_file_actions_init(actions));
+        var actions = stackalloc ulong[OpaqueStructWords];
+        var attributes = stackalloc ulong[OpaqueStructWords];
+        var childHandles = new List<SafeHandle>();
+        ThrowIfError(posix_spawn_file_actions_init(actions));
         try
         {
-            // In glibc and musl the attributes own no memory, so they need no destroy call.
-            SetAttributes(attributes, start);
-            Redirect(actions, start, childEnds);
-            if (start.WorkingDirectory is { } directory && CanChangeDirectory)
+            // In glibc and musl, spawn attributes do not allocate memory, so posix_spawnattr_destroy is not needed.
+            SetAttributes(attributes, startInfo);
+            RedirectStreams(actions, startInfo, childHandles);
+            if (startInfo.WorkingDirectory is { } directory && CanChangeDirectory)
             {
-                Check(posix_spawn_file_actions_addchdir_np(actions, directory));
+                ThrowIfError(posix_spawn_file_actions_addchdir_np(actions, directory));
             }
-            else if (start.WorkingDirectory is not null)
+            else if (startInfo.WorkingDirectory is not null)
             {
-                string[] shell = ["/bin/sh", "-c", "cd \"$0\" && exec \"$@\"", start.WorkingDirectory];
-                start = start with { Command = [.. shell.Select(Encoding.UTF8.GetBytes), .. start.Command] };
+                string[] shell = ["/bin/sh", "-c", "cd \"$0\" && exec \"$@\"", startInfo.WorkingDirectory];
+                startInfo = startInfo with { Command = [.. shell.Select(Encoding.UTF8.GetBytes), .. startInfo.Command] };
             }
 
-            return Search(start, actions, attributes);
+            return SpawnFromPath(startInfo, actions, attributes);
         }
         finally
         {
             _ = posix_spawn_file_actions_destroy(actions);
-            childEnds.ForEach(end => end.Dispose());
+            childHandles.ForEach(handle => handle.Dispose());
         }
     }
 
-    private static void SetAttributes(ulong* attributes, ChildStartInfo start)
+    private static void SetAttributes(ulong* attributes, ChildStartInfo startInfo)
     {
-        Check(posix_spawnattr_init(attributes));
-        var signals = stackalloc ulong[OpaqueWords];
-        new Span<ulong>(signals, OpaqueWords).Clear();
-        Check(posix_spawnattr_setsigmask(attributes, signals));
-        signals[0] = start.InheritSignals ? AlwaysReset : ulong.MaxValue;
-        Check(posix_spawnattr_setsigdefault(attributes, signals));
-        var flags = SetSignalDefaults | (start.InheritSignals ? 0 : SetSignalMask) | (start.NewProcessGroup ? SetProcessGroup : 0);
-        Check(posix_spawnattr_setflags(attributes, (short)flags));
+        ThrowIfError(posix_spawnattr_init(attributes));
+        var signals = stackalloc ulong[OpaqueStructWords];
+        new Span<ulong>(signals, OpaqueStructWords).Clear();
+        ThrowIfError(posix_spawnattr_setsigmask(attributes, signals));
+        signals[0] = startInfo.InheritSignals ? AlwaysResetSignals : ulong.MaxValue;
+        ThrowIfError(posix_spawnattr_setsigdefault(attributes, signals));
+        var flags = SetSignalDefaults | (startInfo.InheritSignals ? 0 : SetSignalMask) | (startInfo.NewProcessGroup ? SetProcessGroup : 0);
+        ThrowIfError(posix_spawnattr_setflags(attributes, (short)flags));
     }
 
-    private void Redirect(ulong* actions, ChildStartInfo start, List<SafeHandle> childEnds)
+    private void RedirectStreams(ulong* actions, ChildStartInfo startInfo, List<SafeHandle> childHandles)
     {
-        var ends = stackalloc int[2];
-        ChildStream[] streams = [start.Input, start.Output, start.Error];
+        var pipeFds = stackalloc int[2];
+        ChildStream[] streams = [startInfo.Input, startInfo.Output, startInfo.Error];
         for (var fd = 0; fd < streams.Length; fd++)
         {
-            if (fd == 0 && start.InputHandle is { } input)
+            if (fd == 0 && startInfo.InputHandle is { } input)
             {
-                Check(posix_spawn_file_actions_adddup2(actions, (int)input.DangerousGetHandle(), fd));
+                ThrowIfError(posix_spawn_file_actions_adddup2(actions, (int)input.DangerousGetHandle(), fd));
             }
             else if (streams[fd] == ChildStream.Null)
             {
-                Check(posix_spawn_file_actions_addopen(actions, fd, "/dev/null", ReadWrite, 0));
+                ThrowIfError(posix_spawn_file_actions_addopen(actions, fd, "/dev/null", ReadWrite, 0));
             }
             else if (streams[fd] == ChildStream.Output)
             {
-                Check(posix_spawn_file_actions_adddup2(actions, 1, fd));
+                ThrowIfError(posix_spawn_file_actions_adddup2(actions, 1, fd));
             }
             else if (streams[fd] == ChildStream.Pipe)
             {
-                Check(pipe2(ends, CloseOnExec) == 0 ? 0 : Marshal.GetLastPInvokeError());
-                var (ours, theirs, direction) = fd == 0 ? (ends[1], ends[0], PipeDirection.Out) : (ends[0], ends[1], PipeDirection.In);
-                childEnds.Add(new SafePipeHandle(theirs, ownsHandle: true));
-                _pipes[fd] = new AnonymousPipeClientStream(direction, new SafePipeHandle(ours, ownsHandle: true));
-                Check(posix_spawn_file_actions_adddup2(actions, theirs, fd));
+                ThrowIfError(pipe2(pipeFds, CloseOnExec) == 0 ? 0 : Marshal.GetLastPInvokeError());
+                var (parentFd, childFd, direction) = fd == 0 ? (pipeFds[1], pipeFds[0], PipeDirection.Out) : (pipeFds[0], pipeFds[1], PipeDirection.In);
+                childHandles.Add(new SafePipeHandle(childFd, ownsHandle: true));
+                _pipes[fd] = new AnonymousPipeClientStream(direction, new SafePipeHandle(parentFd, ownsHandle: true));
+                ThrowIfError(posix_spawn_file_actions_adddup2(actions, childFd, fd));
             }
         }
     }
 
-    /// <summary>Follows execvp(3): a file that is not executable is skipped, and is the error only if no other one is found.</summary>
-    private static int Search(ChildStartInfo start, ulong* actions, ulong* attributes)
+    /// <summary>
+    /// Searches PATH like execvp(3): non-executable files are skipped, and EACCES is reported only if no executable is found.
+    /// </summary>
+    private static int SpawnFromPath(ChildStartInfo startInfo, ulong* actions, ulong* attributes)
     {
-        var failure = NotFound;
-        foreach (var path in Candidates(start))
+        var lastError = FileNotFoundErrno;
+        foreach (var path in GetCandidatePaths(startInfo))
         {
-            var error = SpawnFile(path, start.Command, start.Environment, actions, attributes, out var id);
-            if (error == BadFormat && start.ShellFallback)
+            var error = SpawnFile(path, startInfo.Command, startInfo.Environment, actions, attributes, out var id);
+            if (error == ExecFormatErrno && startInfo.ShellFallback)
             {
                 var shell = "/bin/sh"u8.ToArray();
-                error = SpawnFile(shell, [shell, path, .. start.Command.Skip(1)], start.Environment, actions, attributes, out id);
+                error = SpawnFile(shell, [shell, path, .. startInfo.Command.Skip(1)], startInfo.Environment, actions, attributes, out id);
             }
 
-            if (error is not (NotFound or NotADirectory or AccessDenied))
+            if (error is not (FileNotFoundErrno or NotADirectoryErrno or AccessDeniedErrno))
             {
-                Check(error);
+                ThrowIfError(error);
                 return id;
             }
 
-            failure = failure == AccessDenied ? failure : error;
+            lastError = lastError == AccessDeniedErrno ? lastError : error;
         }
 
-        throw new Win32Exception(failure);
+        throw new Win32Exception(lastError);
     }
 
-    private static List<byte[]> Candidates(ChildStartInfo start)
+    private static List<byte[]> GetCandidatePaths(ChildStartInfo startInfo)
     {
-        var name = start.Command[0];
+        var name = startInfo.Command[0];
         if (name.Length == 0 || name.Contains((byte)'/'))
         {
             return [name];
         }
 
-        var variable = start.Environment.FirstOrDefault(entry => entry.AsSpan().StartsWith("PATH="u8));
-        var path = variable is null ? "/bin:/usr/bin"u8 : variable.AsSpan("PATH=".Length);
+        var pathVariable = startInfo.Environment.FirstOrDefault(entry => entry.AsSpan().StartsWith("PATH="u8));
+        var path = pathVariable is null ? "/bin:/usr/bin"u8 : pathVariable.AsSpan("PATH=".Length);
         var candidates = new List<byte[]>();
         foreach (var range in path.Split((byte)':'))
         {
-            // POSIX: an empty entry is the current directory.
+            // POSIX treats an empty PATH entry as the current directory.
             candidates.Add([.. path[range].IsEmpty ? "."u8 : path[range], (byte)'/', .. name]);
         }
 
@@ -246,7 +252,7 @@ internal sealed unsafe partial class ChildProcess : IDisposable
     private static int SpawnFile(
         byte[] path, IReadOnlyList<byte[]> arguments, IReadOnlyList<byte[]> environment, ulong* actions, ulong* attributes, out int id)
     {
-        // One block of C strings, and one table: the path, the arguments, NULL, the environment, NULL.
+        // Pack all strings into one buffer and build a single pointer table: path, arguments, NULL, environment, NULL.
         byte[]?[] strings = [path, .. arguments, null, .. environment, null];
         var block = new byte[strings.Sum(s => (s?.Length ?? 0) + 1)];
         var table = new nint[strings.Length];
@@ -267,7 +273,7 @@ internal sealed unsafe partial class ChildProcess : IDisposable
         }
     }
 
-    private static void Check(int error)
+    private static void ThrowIfError(int error)
     {
         if (error != 0)
         {
@@ -299,7 +305,7 @@ internal sealed unsafe partial class ChildProcess : IDisposable
     [LibraryImport("libc")]
     private static partial int posix_spawn_file_actions_adddup2(ulong* actions, int from, int to);
 
-    // musl and glibc (since 2.20) copy the paths of these two.
+    // musl and glibc 2.20 or later copy the path argument of these two functions, so a temporary marshalled string is safe.
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int posix_spawn_file_actions_addopen(ulong* actions, int fd, string path, int flags, int mode);
 

@@ -2,25 +2,25 @@ using System.Runtime.InteropServices;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
-/// <summary>What a standard stream of a child process is connected to.</summary>
+/// <summary>Specifies how a standard stream of a child process is connected.</summary>
 internal enum ChildStream
 {
-    /// <summary><c>/dev/null</c>.</summary>
+    /// <summary>The stream is redirected to <c>/dev/null</c>.</summary>
     Null,
 
-    /// <summary>The same stream of this process.</summary>
+    /// <summary>The stream is inherited from the parent process.</summary>
     Inherit,
 
-    /// <summary>A pipe to this process.</summary>
+    /// <summary>The stream is connected to the parent process through a pipe.</summary>
     Pipe,
 
-    /// <summary>The child's standard output, like <c>2&gt;&amp;1</c>. Valid for standard error only.</summary>
+    /// <summary>The stream is redirected to standard output, like <c>2&gt;&amp;1</c>. Valid only for standard error.</summary>
     Output,
 }
 
-/// <summary>Describes how to start a <see cref="ChildProcess"/>. Arguments are bytes, because Unix does not require UTF-8.</summary>
-/// <param name="Command">The program and its arguments. A name without a slash is looked up in the child's PATH, and nowhere else.</param>
-/// <param name="Environment">The child's entire environment, as <c>NAME=value</c> entries.</param>
+/// <summary>Specifies how to start a <see cref="ChildProcess"/>. Arguments are byte arrays because Unix does not require UTF-8.</summary>
+/// <param name="Command">The program and its arguments. A name without a slash is resolved only against the child's PATH.</param>
+/// <param name="Environment">The complete environment of the child, as <c>NAME=value</c> entries.</param>
 internal sealed record ChildStartInfo(IReadOnlyList<byte[]> Command, IReadOnlyList<byte[]> Environment)
 {
     public ChildStream Input { get; init; }
@@ -29,28 +29,30 @@ internal sealed record ChildStartInfo(IReadOnlyList<byte[]> Command, IReadOnlyLi
 
     public ChildStream Error { get; init; }
 
-    /// <summary>An open file to use as standard input instead of <see cref="Input"/>.</summary>
+    /// <summary>Gets an open file to use as standard input instead of <see cref="Input"/>.</summary>
     public SafeHandle? InputHandle { get; init; }
 
-    /// <summary>Null keeps the current directory. If it is set, the program and the entries of PATH must not be relative paths.</summary>
+    /// <summary>
+    /// Gets the working directory, or null to inherit it. If set, the program path and the PATH entries must not be relative.
+    /// </summary>
     public string? WorkingDirectory { get; init; }
 
-    /// <summary>Starts a process group, so that <see cref="ChildProcess.Signal"/> also reaches the child's descendants.</summary>
+    /// <summary>Gets whether to create a new process group, so that <see cref="ChildProcess.SendSignal"/> also reaches descendants.</summary>
     public bool NewProcessGroup { get; init; }
 
-    /// <summary>Runs an executable file that has no <c>#!</c> line with <c>/bin/sh</c>, as execvp(3) does.</summary>
+    /// <summary>Gets whether an executable file without a <c>#!</c> line is run with <c>/bin/sh</c>, as in execvp(3).</summary>
     public bool ShellFallback { get; init; }
 
     /// <summary>
-    /// Keeps the signals that this process ignores or blocks, as <c>nohup</c> requires. Otherwise all are reset. SIGPIPE is always reset,
-    /// because the .NET runtime ignores it.
+    /// Gets whether ignored and blocked signals are inherited, as <c>nohup</c> requires. SIGPIPE is always reset because the .NET runtime
+    /// ignores it.
     /// </summary>
     public bool InheritSignals { get; init; }
 
-    /// <summary>Passes an ambient CAP_NET_RAW on to the child. See <see cref="AmbientCapabilities"/>.</summary>
+    /// <summary>Gets whether the child inherits the ambient CAP_NET_RAW capability. See <see cref="AmbientCapabilities"/>.</summary>
     public bool InheritNetRaw { get; init; }
 
-    /// <summary>Encodes a command and its environment as UTF-8.</summary>
+    /// <summary>Creates an instance by encoding the command and environment as UTF-8.</summary>
     public static ChildStartInfo Create(IEnumerable<string> command, IEnumerable<KeyValuePair<string, string>> environment) =>
         new([.. command.Select(Encoding.UTF8.GetBytes)], [.. environment.Select(v => Encoding.UTF8.GetBytes($"{v.Key}={v.Value}"))]);
 }

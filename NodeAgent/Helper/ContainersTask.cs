@@ -3,8 +3,8 @@ using System.Text.Json.Nodes;
 namespace ClusterMonitor.NodeAgent.Helper;
 
 /// <summary>
-/// Answers with the containers of all engines on the machine, a JSON object in each line (see <see cref="ContainerInfo"/>). With the two
-/// times of an <see cref="EventWindow"/> as arguments, the answer is a complete <see cref="EngineReport"/>.
+/// Writes the containers of all local engines as JSON lines (see <see cref="ContainerInfo"/>). If the arguments specify an
+/// <see cref="EventWindow"/>, the response is a complete <see cref="EngineReport"/>.
 /// </summary>
 internal static class ContainersTask
 {
@@ -12,14 +12,14 @@ internal static class ContainersTask
     {
         var report = request.Arguments switch
         {
-            [] => new EngineReport(await ContainerEngines.ListAsync(request.Root, request.Stop).ConfigureAwait(false)),
-            [var first, var second] when TryParseTime(first, out var since) && TryParseTime(second, out var until) =>
-                await ContainerEngines.ReportAsync(request.Root, new EventWindow(since, until), request.Stop).ConfigureAwait(false),
+            [] => new EngineReport(await ContainerEngines.ListAsync(request.Root, request.CancellationToken).ConfigureAwait(false)),
+            [var sinceText, var untilText] when TryParseTime(sinceText, out var since) && TryParseTime(untilText, out var until) =>
+                await ContainerEngines.GetReportAsync(request.Root, new EventWindow(since, until), request.CancellationToken).ConfigureAwait(false),
             _ => throw new IOException("the arguments must be a start and an end time in Unix seconds"),
         };
         foreach (var line in report.ToLines())
         {
-            await request.AnswerAsync(line).ConfigureAwait(false);
+            await request.WriteLineAsync(line).ConfigureAwait(false);
         }
     }
 
@@ -27,20 +27,23 @@ internal static class ContainersTask
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out seconds);
 }
 
-/// <summary>Facts about a container that only its engine knows.</summary>
-/// <param name="Engine">docker or podman.</param>
-/// <param name="Id">64 hexadecimal digits.</param>
-/// <param name="State">The engine's word: running, exited, paused, …</param>
-/// <param name="Health">healthy, unhealthy, starting, or empty: it has no health check.</param>
+/// <summary>Container information reported by a container engine.</summary>
+/// <param name="Engine">The engine name, either docker or podman.</param>
+/// <param name="Id">The 64-digit hexadecimal container ID.</param>
+/// <param name="State">The state reported by the engine, such as running, exited or paused.</param>
+/// <param name="Health">One of healthy, unhealthy or starting, or empty if the container has no health check.</param>
 internal sealed record ContainerInfo(string Engine, string Id, string Name, string Image, string State, string Health)
 {
-    /// <summary>Socket of its engine; empty: not known here.</summary>
+    /// <summary>Gets the engine socket path, or an empty string if unknown.</summary>
     public string Socket { get; init; } = "";
 
-    /// <summary>The version segment of its engine's URLs, such as <c>v1.47/</c>; empty: not known here.</summary>
+    /// <summary>Gets the API version segment for engine URLs, such as <c>v1.47/</c>, or an empty string if unknown.</summary>
     public string ApiPrefix { get; init; } = "";
 
-    /// <summary>Restarts by the engine's restart policy. Null: not requested, as it can't have changed, or not available.</summary>
+    /// <summary>
+    /// Gets the number of restarts by the restart policy, or null if the count is unavailable or was not queried because it cannot have
+    /// changed.
+    /// </summary>
     public long? RestartCount { get; init; }
 
     public bool IsLive => State is "running" or "restarting" or "paused";
@@ -56,13 +59,13 @@ internal sealed record ContainerInfo(string Engine, string Id, string Name, stri
         ["restarts"] = RestartCount,
     }.ToJsonString();
 
-    public static ContainerInfo From(JsonNode? fields)
+    public static ContainerInfo FromJson(JsonNode? fields)
     {
-        return new ContainerInfo(Text("engine"), Text("id"), Text("name"), Text("image"), Text("state"), Text("health"))
+        return new ContainerInfo(GetString("engine"), GetString("id"), GetString("name"), GetString("image"), GetString("state"), GetString("health"))
         {
             RestartCount = (long?)fields?["restarts"],
         };
 
-        string Text(string key) => (string?)fields?[key] ?? "";
+        string GetString(string key) => (string?)fields?[key] ?? "";
     }
 }

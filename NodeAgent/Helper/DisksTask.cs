@@ -3,119 +3,120 @@ using System.Text.Json;
 namespace ClusterMonitor.NodeAgent.Helper;
 
 /// <summary>
-/// Answers with the health of all disks, a JSON object in each line (see <see cref="DiskHealth"/>), from smartctl(8). It doesn't wake those
-/// that sleep. Without smartctl there are none.
+/// Writes the smartctl(8) health of each disk as JSON lines (see <see cref="DiskHealth"/>). Disks in standby are not woken. The response is
+/// empty if smartctl is not installed.
 /// </summary>
 internal static class DisksTask
 {
-    private const string NvmeLog = "nvme_smart_health_information_log";
+    private const string NvmeHealthLogKey = "nvme_smart_health_information_log";
 
-    private const int MaxParallel = 8;
+    private const int MaxConcurrency = 8;
 
-    // Exit statuses, see smartctl(8). By default a sleeping disk gets 2, like one that does not respond; 3 is otherwise unused.
-    private const int NoResponse = 2;
-    private const int LowPower = 3;
+    // smartctl(8) exit statuses. By default, both standby and unresponsive disks return 2, so the otherwise unused status 3 is requested
+    // for standby.
+    private const int NoResponseExitCode = 2;
+    private const int LowPowerExitCode = 3;
 
-    // Two attempts fit into the task's minute.
+    // Allows two attempts within the one-minute task timeout.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(25);
 
-    // Attributes whose normalized value is the remaining life in percent, the most specific first (smartmontools, drivedb.h).
-    private static readonly string[] LifeLeft =
+    // Attributes whose normalized value is the remaining life in percent, most specific first. See drivedb.h in smartmontools.
+    private static readonly string[] RemainingLifeAttributes =
     [
         "Percent_Lifetime_Remain", "SSD_Life_Left", "SSD_Life_Left_Perc", "Remaining_Lifetime_Perc", "Percent_Life_Remaining",
         "Perc_Rated_Life_Remain", "Life_Remaining_Percent", "PCT_Life_Remaining", "Lifetime_Left", "Wear_Leveling_Count",
         "Media_Wearout_Indicator",
     ];
 
-    // Names under which attributes 197 and 198 count pending or uncorrectable sectors. Some SSDs use these ids for other things.
-    private static readonly string[] BadSectors =
+    // The names under which attributes 197 and 198 count pending or uncorrectable sectors. Some SSDs use these IDs for other purposes.
+    private static readonly string[] BadSectorAttributes =
     [
         "Current_Pending_Sector", "Pending_Sector_Count", "Total_Pending_Sectors", "Total_Unc_Read_Failures", "Read_Failure_Blk_Ct",
         "Offline_Uncorrectable", "Offline_UErr_Media_Scan", "Total_Offl_Uncorrectabl", "Uncor_Read_Error_Ct", "Uncorrectable_Sector_Ct",
     ];
 
-    // In the sysfs path of disks on USB, iSCSI, Fibre Channel, NVMe over Fabrics, virtio and Hyper-V.
+    // Substrings of the sysfs path that identify USB, iSCSI, Fibre Channel, NVMe over Fabrics, virtio and Hyper-V disks.
     private static readonly string[] RemovableBuses = ["/usb", "/session", "/rport-", "/nvme-fabrics/", "/virtio", "vmbus"];
 
     private static readonly string[] VirtualModels = ["Elastic Block Stor", "nvme_card-pd", "MSFT NVMe", "Virtual", "QEMU", "VBOX"];
 
     public static async Task RunAsync(HelperRequest request)
     {
-        if (MachineTool.Find(request.Root, "smartctl") is not { } smartctl)
+        if (SystemTool.Find(request.Root, "smartctl") is not { } smartctl)
         {
             return;
         }
 
-        var (_, list) = await smartctl.RunAsync(["--json=c", "--scan"], Timeout, request.Stop).ConfigureAwait(false);
+        var (_, scanOutput) = await smartctl.RunAsync(["--json=c", "--scan"], Timeout, request.CancellationToken).ConfigureAwait(false);
 
-        // In parallel, so that a few hung disks do not use up the time of the others.
-        using var slots = new SemaphoreSlim(MaxParallel);
-        var disks = await Task.WhenAll(Devices(list).Select(async device =>
+        // Query disks concurrently so that a few hung disks do not cause the whole task to time out.
+        using var semaphore = new SemaphoreSlim(MaxConcurrency);
+        var disks = await Task.WhenAll(ParseDevices(scanOutput).Select(async device =>
         {
-            await slots.WaitAsync(request.Stop).ConfigureAwait(false);
+            await semaphore.WaitAsync(request.CancellationToken).ConfigureAwait(false);
             try
             {
                 return await QueryAsync(smartctl, device.Name, device.Type, request).ConfigureAwait(false);
             }
             finally
             {
-                slots.Release();
+                semaphore.Release();
             }
         })).ConfigureAwait(false);
         foreach (var disk in disks.OfType<DiskHealth>())
         {
-            await request.AnswerAsync(disk.ToJson()).ConfigureAwait(false);
+            await request.WriteLineAsync(disk.ToJson()).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Reads smartctl's answer about one disk; null: it has no health to tell, as virtual ones.</summary>
-    /// <exception cref="JsonException">It is no JSON.</exception>
+    /// <summary>Parses the smartctl output for one disk. Returns null if the disk does not report health, as with virtual disks.</summary>
+    /// <exception cref="JsonException">The output is not valid JSON.</exception>
     public static DiskHealth? Parse(string disk, string json, bool isRemovable = false)
     {
-        using var parsed = JsonDocument.Parse(json);
-        var root = parsed.RootElement;
+        using var document = JsonDocument.Parse(json);
+        var root = document.RootElement;
 
-        var isHealthy = Number(root, NvmeLog, "critical_warning") is { } warning
-            ? IsHealthy(warning, Number(root, NvmeLog, "percentage_used"), Number(root, NvmeLog, "media_errors"))
-            : Find(root, "smart_status", "passed")?.GetBoolean();
+        var isHealthy = GetInt64(root, NvmeHealthLogKey, "critical_warning") is { } warning
+            ? IsNvmeHealthy(warning, GetInt64(root, NvmeHealthLogKey, "percentage_used"), GetInt64(root, NvmeHealthLogKey, "media_errors"))
+            : FindProperty(root, "smart_status", "passed")?.GetBoolean();
         if (isHealthy is null)
         {
-            return WithoutHealth(disk, root, isRemovable) is { } facts ? facts with { IsRemovable = isRemovable } : null;
+            return ParseFromExitStatus(disk, root, isRemovable) is { } health ? health with { IsRemovable = isRemovable } : null;
         }
 
-        var attributes = Items(root, "ata_smart_attributes", "table");
+        var attributes = GetArray(root, "ata_smart_attributes", "table");
         List<long> errors =
         [
-            .. new[] { Number(root, NvmeLog, "media_errors"), Number(root, "scsi_grown_defect_list") }
+            .. new[] { GetInt64(root, NvmeHealthLogKey, "media_errors"), GetInt64(root, "scsi_grown_defect_list") }
                 .Concat(attributes
-                    .Where(a => Number(a, "id") is var id && (id == 5 || (id is 197 or 198 && BadSectors.Contains(Text(a, "name")))))
-                    .Select(RawValue))
+                    .Where(a => GetInt64(a, "id") is var id && (id == 5 || (id is 197 or 198 && BadSectorAttributes.Contains(GetString(a, "name")))))
+                    .Select(GetRawValue))
                 .OfType<long>(),
         ];
-        var model = Text(root, "model_name") ?? Text(root, "scsi_model_name") ?? "";
-        return new DiskHealth(disk, isHealthy, PercentLeft(root, attributes), errors.Count > 0 ? errors.Sum() : null)
+        var model = GetString(root, "model_name") ?? GetString(root, "scsi_model_name") ?? "";
+        return new DiskHealth(disk, isHealthy, GetRemainingLifePercent(root, attributes), errors.Count > 0 ? errors.Sum() : null)
         {
-            Serial = Text(root, "serial_number")?.Trim() is { Length: > 0 } serial ? serial : null,
+            SerialNumber = GetString(root, "serial_number")?.Trim() is { Length: > 0 } serial ? serial : null,
             IsRemovable = isRemovable || VirtualModels.Any(m => model.Contains(m, StringComparison.OrdinalIgnoreCase)),
         };
     }
 
-    private static async Task<DiskHealth?> QueryAsync(MachineTool smartctl, string path, string type, HelperRequest request)
+    private static async Task<DiskHealth?> QueryAsync(SystemTool smartctl, string path, string type, HelperRequest request)
     {
         string[] device = type.Contains(',', StringComparison.Ordinal) ? ["-d", type, path] : [path];
         var disk = Path.GetFileName(path) + (device.Length > 1 ? $" {type}" : "");
         var isRemovable = IsRemovable(request.Root, Path.GetFileName(path));
         try
         {
-            // The retry leaves out the power mode check, which some controllers fail for a healthy disk.
-            var facts = await AttemptAsync("-n", $"standby,{LowPower}").ConfigureAwait(false);
-            return facts is null or { IsUnresponsive: true } && !isRemovable ? await AttemptAsync().ConfigureAwait(false) : facts;
+            // The retry omits the power mode check, which fails on some controllers even if the disk is healthy.
+            var health = await AttemptAsync("-n", $"standby,{LowPowerExitCode}").ConfigureAwait(false);
+            return health is null or { IsUnresponsive: true } && !isRemovable ? await AttemptAsync().ConfigureAwait(false) : health;
         }
-        catch (OperationCanceledException) when (!request.Stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (!request.CancellationToken.IsCancellationRequested)
         {
-            // Some USB bridges hang on SMART commands although the disk works.
+            // Some USB bridges hang on SMART commands even though the disk is healthy.
             request.Log($"smartctl timed out for {disk}");
-            return isRemovable ? null : DiskHealth.Unresponsive(disk);
+            return isRemovable ? null : DiskHealth.CreateUnresponsive(disk);
         }
         catch (JsonException e)
         {
@@ -126,124 +127,126 @@ internal static class DisksTask
         async Task<DiskHealth?> AttemptAsync(params string[] options)
         {
             string[] arguments = ["--json=c", .. options, "-i", "-H", "-A", "-l", "devstat", .. device];
-            return Parse(disk, (await smartctl.RunAsync(arguments, Timeout, request.Stop).ConfigureAwait(false)).Output, isRemovable);
+            return Parse(disk, (await smartctl.RunAsync(arguments, Timeout, request.CancellationToken).ConfigureAwait(false)).Output, isRemovable);
         }
     }
 
-    private static DiskHealth? WithoutHealth(string disk, JsonElement root, bool isRemovable)
+    private static DiskHealth? ParseFromExitStatus(string disk, JsonElement root, bool isRemovable)
     {
-        // smartctl calls any failure of the power mode command SLEEP. USB bridges fail it while the disk is spun down.
-        var hasFailedCheck = Items(root, "smartctl", "messages")
-            .Exists(m => Text(m, "string")?.Contains("SLEEP mode", StringComparison.Ordinal) ?? false);
-        return Number(root, "smartctl", "exit_status") switch
+        // smartctl reports any failure of the power mode command as SLEEP. The command fails on USB bridges while the disk is spun down.
+        var hasFailedCheck = GetArray(root, "smartctl", "messages")
+            .Exists(m => GetString(m, "string")?.Contains("SLEEP mode", StringComparison.Ordinal) ?? false);
+        return GetInt64(root, "smartctl", "exit_status") switch
         {
-            LowPower => hasFailedCheck && !isRemovable ? DiskHealth.Unresponsive(disk) : new DiskHealth(disk, null, null, null),
+            LowPowerExitCode => hasFailedCheck && !isRemovable ? DiskHealth.CreateUnresponsive(disk) : new DiskHealth(disk, null, null, null),
 
-            // Empty card readers and volumes of RAID controllers get this status too. They are SCSI devices, or are not opened.
-            NoResponse when Text(root, "device", "protocol") is "ATA" or "NVMe" => DiskHealth.Unresponsive(disk),
+            // Empty card readers and RAID controller volumes also return this status, but they either use SCSI or cannot be opened.
+            NoResponseExitCode when GetString(root, "device", "protocol") is "ATA" or "NVMe" => DiskHealth.CreateUnresponsive(disk),
             _ => null,
         };
     }
 
-    private static long? PercentLeft(JsonElement root, List<JsonElement> attributes)
+    private static long? GetRemainingLifePercent(JsonElement root, List<JsonElement> attributes)
     {
-        // Percentage Used Endurance Indicator of the ATA device statistics.
-        var statistic = Items(root, "ata_device_statistics", "pages")
-            .Where(page => Number(page, "number") == 7)
-            .SelectMany(page => Items(page, "table"))
-            .Where(entry => Number(entry, "offset") == 8)
-            .Select(entry => Number(entry, "value"))
+        // Page 7, offset 8 of the ATA device statistics is the Percentage Used Endurance Indicator.
+        var statistic = GetArray(root, "ata_device_statistics", "pages")
+            .Where(page => GetInt64(page, "number") == 7)
+            .SelectMany(page => GetArray(page, "table"))
+            .Where(entry => GetInt64(entry, "offset") == 8)
+            .Select(entry => GetInt64(entry, "value"))
             .FirstOrDefault();
 
-        // Without that statistic, smartctl 7.5 derives endurance_used from a normalized attribute, with none of the exceptions below.
-        var used = Number(root, NvmeLog, "percentage_used") ?? statistic ?? Number(root, "scsi_percentage_used_endurance_indicator")
-            ?? (attributes.Count == 0 ? Number(root, "endurance_used", "current_percent") : null);
-        if (used is { } share)
+        // Without that statistic, smartctl 7.5 derives endurance_used from a normalized attribute and ignores the vendor quirks handled
+        // below.
+        var used = GetInt64(root, NvmeHealthLogKey, "percentage_used") ?? statistic ?? GetInt64(root, "scsi_percentage_used_endurance_indicator")
+            ?? (attributes.Count == 0 ? GetInt64(root, "endurance_used", "current_percent") : null);
+        if (used is { } percentUsed)
         {
-            return Math.Max(0, 100 - share);
+            return Math.Max(0, 100 - percentUsed);
         }
 
-        var isUnknownModel = Find(root, "in_smartctl_database")?.ValueKind == JsonValueKind.False;
+        var isUnknownModel = FindProperty(root, "in_smartctl_database")?.ValueKind == JsonValueKind.False;
 
-        // The Kingston A400 with firmware 03070009 is in this family too, but only its normalized value is the remaining life.
-        var isPhison = (Text(root, "model_family")?.StartsWith("Phison", StringComparison.Ordinal) ?? false)
-            && Text(root, "firmware_version") != "03070009";
-        var isSbfk = Text(root, "firmware_version")?.StartsWith("SBFK", StringComparison.Ordinal) ?? false;
-        return LifeLeft
-            .SelectMany(name => attributes.Where(a => Text(a, "name") == name))
-            .Select(a => (Text(a, "name"), Number(a, "value")) switch
+        // The Kingston A400 with firmware 03070009 belongs to this family but reports the remaining life only in the normalized value.
+        var isPhison = (GetString(root, "model_family")?.StartsWith("Phison", StringComparison.Ordinal) ?? false)
+            && GetString(root, "firmware_version") != "03070009";
+        var isSbfk = GetString(root, "firmware_version")?.StartsWith("SBFK", StringComparison.Ordinal) ?? false;
+        return RemainingLifeAttributes
+            .SelectMany(name => attributes.Where(a => GetString(a, "name") == name))
+            .Select(a => (GetString(a, "name"), GetInt64(a, "value")) switch
             {
-                // As id 230 (WD) it counts up. For a model that smartctl does not know, the name is only the default for id 233.
-                ("Media_Wearout_Indicator", _) when Number(a, "id") != 233 || isUnknownModel => null,
+                // On WD drives (ID 230), this value counts up. For models that are not in the smartctl database, the name is only the
+                // default for ID 233.
+                ("Media_Wearout_Indicator", _) when GetInt64(a, "id") != 233 || isUnknownModel => null,
 
-                // Also a default name. SandForce controllers use id 177 for something else, and keep it at 0.
+                // This is also a default name. SandForce controllers use ID 177 for a different purpose and report 0.
                 ("Wear_Leveling_Count", 0) when isUnknownModel => null,
 
                 // Depending on the firmware, the normalized value counts up or stays at 100.
-                ("SSD_Life_Left", _) when isPhison && RawValue(a) is > 0 and <= 100 and var raw => raw,
+                ("SSD_Life_Left", _) when isPhison && GetRawValue(a) is > 0 and <= 100 and var raw => raw,
 
-                // SBFK firmware always fills in the raw value, so 0 means worn out. Other firmware may leave it unused.
-                ("SSD_Life_Left", _) when isPhison && isSbfk && RawValue(a) == 0 => 0,
+                // SBFK firmware always populates the raw value, so 0 means worn out. Other firmware can leave the raw value unused.
+                ("SSD_Life_Left", _) when isPhison && isSbfk && GetRawValue(a) == 0 => 0,
 
                 // Some firmware keeps this normalized value constant.
-                ("Remaining_Lifetime_Perc", 0 or 100) when RawValue(a) is > 0 and <= 100 and var raw => raw,
+                ("Remaining_Lifetime_Perc", 0 or 100) when GetRawValue(a) is > 0 and <= 100 and var raw => raw,
                 (_, var value) => value <= 100 ? value : null,
             })
-            .FirstOrDefault(left => left is not null);
+            .FirstOrDefault(remaining => remaining is not null);
     }
 
     private static bool IsRemovable(string root, string name)
     {
-        var folder = name.StartsWith("nvme", StringComparison.Ordinal) ? $"{root}/sys/class/nvme/{name}" : $"{root}/sys/block/{name}";
-        var path = new DirectoryInfo(folder).LinkTarget ?? "";
+        var sysfsPath = name.StartsWith("nvme", StringComparison.Ordinal) ? $"{root}/sys/class/nvme/{name}" : $"{root}/sys/block/{name}";
+        var path = new DirectoryInfo(sysfsPath).LinkTarget ?? "";
         return RemovableBuses.Any(bus => path.Contains(bus, StringComparison.OrdinalIgnoreCase));
     }
 
     /// <summary>
-    /// Whether the warnings of an NVMe disk mean less than a failure: heat passes, and some disks call themselves unreliable as soon as
-    /// they have written what their warranty covers.
+    /// Evaluates the NVMe critical warning bits. Temperature warnings are transient and ignored. The reliability warning is ignored for
+    /// error-free disks past their rated endurance, because some models always set it at that point.
     /// </summary>
-    private static bool IsHealthy(long warnings, long? percentUsed, long? errors)
+    private static bool IsNvmeHealthy(long warnings, long? percentUsed, long? errors)
     {
-        const long Heat = 2;
-        const long Unreliable = 4;
-        return (warnings & ~(percentUsed >= 100 && errors == 0 ? Heat | Unreliable : Heat)) == 0;
+        const long TemperatureWarning = 2;
+        const long ReliabilityWarning = 4;
+        return (warnings & ~(percentUsed >= 100 && errors == 0 ? TemperatureWarning | ReliabilityWarning : TemperatureWarning)) == 0;
     }
 
-    private static IEnumerable<(string Name, string Type)> Devices(string json)
+    private static IEnumerable<(string Name, string Type)> ParseDevices(string json)
     {
-        using var parsed = JsonDocument.Parse(json);
-        return Find(parsed.RootElement, "devices")?.EnumerateArray()
-            .Select(d => (Find(d, "name")?.GetString() ?? "", Find(d, "type")?.GetString() ?? ""))
+        using var document = JsonDocument.Parse(json);
+        return FindProperty(document.RootElement, "devices")?.EnumerateArray()
+            .Select(d => (FindProperty(d, "name")?.GetString() ?? "", FindProperty(d, "type")?.GetString() ?? ""))
             .Where(d => d.Item1.StartsWith("/dev/", StringComparison.Ordinal))
             .ToList() ?? [];
     }
 
-    // Makers pack more numbers behind the first: "8 (0 3)".
-    private static long? RawValue(JsonElement attribute) =>
-        long.TryParse(Text(attribute, "raw", "string")?.Split(' ')[0], NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+    // Some vendors append additional numbers to the raw value, as in "8 (0 3)".
+    private static long? GetRawValue(JsonElement attribute) =>
+        long.TryParse(GetString(attribute, "raw", "string")?.Split(' ')[0], NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
             : null;
 
-    private static string? Text(JsonElement of, params ReadOnlySpan<string> path) =>
-        Find(of, path) is { ValueKind: JsonValueKind.String } value ? value.GetString() : null;
+    private static string? GetString(JsonElement element, params ReadOnlySpan<string> path) =>
+        FindProperty(element, path) is { ValueKind: JsonValueKind.String } value ? value.GetString() : null;
 
-    private static List<JsonElement> Items(JsonElement of, params ReadOnlySpan<string> path) =>
-        Find(of, path) is { ValueKind: JsonValueKind.Array } array ? [.. array.EnumerateArray()] : [];
+    private static List<JsonElement> GetArray(JsonElement element, params ReadOnlySpan<string> path) =>
+        FindProperty(element, path) is { ValueKind: JsonValueKind.Array } array ? [.. array.EnumerateArray()] : [];
 
-    private static long? Number(JsonElement of, params ReadOnlySpan<string> path) =>
-        Find(of, path) is { ValueKind: JsonValueKind.Number } value && value.TryGetInt64(out var number) ? number : null;
+    private static long? GetInt64(JsonElement element, params ReadOnlySpan<string> path) =>
+        FindProperty(element, path) is { ValueKind: JsonValueKind.Number } value && value.TryGetInt64(out var number) ? number : null;
 
-    private static JsonElement? Find(JsonElement of, params ReadOnlySpan<string> path)
+    private static JsonElement? FindProperty(JsonElement element, params ReadOnlySpan<string> path)
     {
         foreach (var key in path)
         {
-            if (of.ValueKind != JsonValueKind.Object || !of.TryGetProperty(key, out of))
+            if (element.ValueKind != JsonValueKind.Object || !element.TryGetProperty(key, out element))
             {
                 return null;
             }
         }
 
-        return of;
+        return element;
     }
 }

@@ -4,24 +4,24 @@ using System.Text.Json;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
-/// <summary>Speaks HTTP with an engine of containers over its Unix socket: the API of Docker, which Podman has too.</summary>
+/// <summary>Calls the Docker Engine API, which Podman also implements, over a Unix socket.</summary>
 internal static class EngineClient
 {
-    /// <summary>A container gets 10 s to stop, and some take their time to start.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    /// <summary>Stopping a container can take 10 seconds, and some containers are slow to start.</summary>
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromMinutes(2);
 
-    private const int LongestAnswer = 1024 * 1024;
+    private const int MaxResponseBytes = 1024 * 1024;
 
-    public static HttpClient Of(string socketPath, TimeSpan patience, int longestAnswer) => new(
+    public static HttpClient Create(string socketPath, TimeSpan timeout, int maxResponseBytes) => new(
         new SocketsHttpHandler
         {
             UseProxy = false,
-            ConnectCallback = async (_, cancel) =>
+            ConnectCallback = async (_, cancellationToken) =>
             {
                 var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
                 try
                 {
-                    await socket.ConnectAsync(new UnixDomainSocketEndPoint(socketPath), cancel).ConfigureAwait(false);
+                    await socket.ConnectAsync(new UnixDomainSocketEndPoint(socketPath), cancellationToken).ConfigureAwait(false);
                     return new NetworkStream(socket, ownsSocket: true);
                 }
                 catch
@@ -32,53 +32,53 @@ internal static class EngineClient
             },
         },
         disposeHandler: true)
-    { Timeout = patience, MaxResponseContentBufferSize = longestAnswer };
+    { Timeout = timeout, MaxResponseContentBufferSize = maxResponseBytes };
 
-    public static string UrlOf(ContainerInfo container) =>
+    public static string GetContainerUrl(ContainerInfo container) =>
         $"http://engine/{container.ApiPrefix}containers/{Uri.EscapeDataString(container.Id)}";
 
-    /// <param name="verb">restart, start or stop.</param>
-    /// <exception cref="IOException">The engine refuses; the message is its own.</exception>
-    public static async Task DoAsync(ContainerInfo container, string verb, CancellationToken stop)
+    /// <param name="action">The action to perform: restart, start or stop.</param>
+    /// <exception cref="IOException">The request failed. The message contains the error returned by the engine.</exception>
+    public static async Task RunActionAsync(ContainerInfo container, string action, CancellationToken cancellationToken)
     {
-        using var client = Of(container.Socket, Patience, LongestAnswer);
-        using var answer = await CallAsync(
-            () => client.PostAsync($"{UrlOf(container)}/{verb}", content: null, stop)).ConfigureAwait(false);
-        if (!answer.IsSuccessStatusCode && answer.StatusCode != System.Net.HttpStatusCode.NotModified) // it was so already
+        using var client = Create(container.Socket, RequestTimeout, MaxResponseBytes);
+        using var response = await SendAsync(
+            () => client.PostAsync($"{GetContainerUrl(container)}/{action}", content: null, cancellationToken)).ConfigureAwait(false);
+        if (!response.IsSuccessStatusCode && response.StatusCode != System.Net.HttpStatusCode.NotModified) // Already in that state.
         {
-            throw new IOException(MessageOf(await answer.Content.ReadAsStringAsync(stop).ConfigureAwait(false)));
+            throw new IOException(ParseErrorMessage(await response.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false)));
         }
     }
 
     public static async Task ReadLogAsync(
-        ContainerInfo container, int lines, bool follow, Func<string, Task> print, CancellationToken stop)
+        ContainerInfo container, int tailLines, bool follow, Func<string, Task> writeLine, CancellationToken cancellationToken)
     {
-        using var client = Of(container.Socket, Patience, LongestAnswer);
-        var address = $"{UrlOf(container)}/logs?stdout=1&stderr=1&tail={lines}&follow={(follow ? 1 : 0)}";
-        using var answer = await CallAsync(
-            () => client.GetAsync(address, HttpCompletionOption.ResponseHeadersRead, stop)).ConfigureAwait(false);
-        if (!answer.IsSuccessStatusCode)
+        using var client = Create(container.Socket, RequestTimeout, MaxResponseBytes);
+        var url = $"{GetContainerUrl(container)}/logs?stdout=1&stderr=1&tail={tailLines}&follow={(follow ? 1 : 0)}";
+        using var response = await SendAsync(
+            () => client.GetAsync(url, HttpCompletionOption.ResponseHeadersRead, cancellationToken)).ConfigureAwait(false);
+        if (!response.IsSuccessStatusCode)
         {
-            throw new IOException(MessageOf(await answer.Content.ReadAsStringAsync(stop).ConfigureAwait(false)));
+            throw new IOException(ParseErrorMessage(await response.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false)));
         }
 
-        var facts = await client.GetStringAsync($"{UrlOf(container)}/json", stop).ConfigureAwait(false);
-        using var document = JsonDocument.Parse(facts);
-        var hasTerminal = document.RootElement.GetProperty("Config").GetProperty("Tty").GetBoolean();
-        await using var body = await answer.Content.ReadAsStreamAsync(stop).ConfigureAwait(false);
-        await using var plain = hasTerminal ? body : new FramedLog(body);
-        using var text = new StreamReader(plain, Encoding.UTF8);
-        await foreach (var line in PrintedLines.ReadAsync(text, stop).ConfigureAwait(false))
+        var inspectJson = await client.GetStringAsync($"{GetContainerUrl(container)}/json", cancellationToken).ConfigureAwait(false);
+        using var document = JsonDocument.Parse(inspectJson);
+        var hasTty = document.RootElement.GetProperty("Config").GetProperty("Tty").GetBoolean();
+        await using var body = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
+        await using var logStream = hasTty ? body : new MultiplexedLogStream(body);
+        using var reader = new StreamReader(logStream, Encoding.UTF8);
+        await foreach (var line in OutputLineReader.ReadAsync(reader, cancellationToken).ConfigureAwait(false))
         {
-            await print(line).ConfigureAwait(false);
+            await writeLine(line).ConfigureAwait(false);
         }
     }
 
-    private static async Task<HttpResponseMessage> CallAsync(Func<Task<HttpResponseMessage>> call)
+    private static async Task<HttpResponseMessage> SendAsync(Func<Task<HttpResponseMessage>> send)
     {
         try
         {
-            return await call().ConfigureAwait(false);
+            return await send().ConfigureAwait(false);
         }
         catch (HttpRequestException e)
         {
@@ -86,7 +86,7 @@ internal static class EngineClient
         }
     }
 
-    private static string MessageOf(string json)
+    private static string ParseErrorMessage(string json)
     {
         try
         {

@@ -2,26 +2,28 @@ using System.Text.Json;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
-/// <summary>Builds the query for an engine's <c>/events</c> endpoint and parses the response.</summary>
+/// <summary>Builds requests for the container engine <c>/events</c> endpoint and parses the responses.</summary>
 internal static class EngineEvents
 {
-    // Exit codes of a process that a signal ended: 128 + the signal's number.
-    private const string Interrupted = "130";
-    private const string Killed = "137";
-    private const string Terminated = "143";
+    // A process that is terminated by a signal exits with 128 plus the signal number.
+    private const string SigIntExitCode = "130";
+    private const string SigKillExitCode = "137";
+    private const string SigTermExitCode = "143";
 
-    // Podman's name for "die" is "died".
+    // Podman uses "died" instead of "die".
     private static readonly string Filters =
         Uri.EscapeDataString("""{"type":["container"],"event":["start","die","died","kill","stop","restart","remove"]}""");
 
-    /// <summary>Docker ends the response at <c>until</c>. Podman 4.3 drops events with that parameter, but has <c>stream</c>.</summary>
-    public static string Query(EventWindow window, bool isPodman) =>
+    /// <summary>
+    /// Docker ends the response at <c>until</c>. Podman 4.3 drops events if that parameter is set, so <c>stream=false</c> is used instead.
+    /// </summary>
+    public static string BuildQuery(EventWindow window, bool isPodman) =>
         $"events?since={window.Since}&{(isPodman ? "stream=false" : $"until={window.Until}")}&filters={Filters}";
 
-    /// <param name="response">One JSON object in each line.</param>
-    /// <exception cref="JsonException">A line is malformed.</exception>
-    /// <exception cref="KeyNotFoundException">An event lacks a field.</exception>
-    /// <exception cref="InvalidOperationException">A field has another type.</exception>
+    /// <param name="response">The response body, with one JSON object per line.</param>
+    /// <exception cref="JsonException">A line is not valid JSON.</exception>
+    /// <exception cref="KeyNotFoundException">A required field is missing.</exception>
+    /// <exception cref="InvalidOperationException">A field has an unexpected type.</exception>
     public static List<ContainerEvent> Parse(string response, EventWindow window, bool isPodman)
     {
         var events = new List<ContainerEvent>();
@@ -29,36 +31,37 @@ internal static class EngineEvents
         {
             using var document = JsonDocument.Parse(line);
             var message = document.RootElement;
-            if (ContainerEngines.Text(message, "Type") != "container")
+            if (ContainerEngines.GetString(message, "Type") != "container")
             {
                 continue;
             }
 
             var actor = message.GetProperty("Actor");
             var attributes = actor.GetProperty("Attributes");
-            var exitCode = ContainerEngines.Text(attributes, "exitCode");
-            var isOomKilled = ContainerEngines.Text(attributes, "oomKilled") == "true"; // recent Podman versions only
+            var exitCode = ContainerEngines.GetString(attributes, "exitCode");
+            var isOomKilled = ContainerEngines.GetString(attributes, "oomKilled") == "true"; // Recent Podman versions only.
             if (message.GetProperty("time").TryGetInt64(out var time) && time >= window.Since && time < window.Until
-                && ActionOf(ContainerEngines.Text(message, "Action"), exitCode, isPodman, isOomKilled) is { } action)
+                && MapAction(ContainerEngines.GetString(message, "Action"), exitCode, isPodman, isOomKilled) is { } action)
             {
-                events.Add(new ContainerEvent(time, action, ContainerEngines.Text(actor, "ID"), ContainerEngines.Text(attributes, "name")));
+                events.Add(new ContainerEvent(time, action, ContainerEngines.GetString(actor, "ID"), ContainerEngines.GetString(attributes, "name")));
             }
         }
 
         return events;
     }
 
-    private static ContainerAction? ActionOf(string action, string exitCode, bool isPodman, bool isOomKilled) => (action, exitCode) switch
+    private static ContainerAction? MapAction(string action, string exitCode, bool isPodman, bool isOomKilled) => (action, exitCode) switch
     {
         ("start", _) => ContainerAction.Start,
         ("kill" or "stop", _) => ContainerAction.Stop,
 
-        // Podman logs "restart" before it stops the container, Docker after it has started it again.
+        // Podman emits "restart" before stopping the container, whereas Docker emits it after the container has started again.
         ("restart", _) when isPodman => ContainerAction.Stop,
-        ("die", "0" or Interrupted or Terminated) => null,
+        ("die", "0" or SigIntExitCode or SigTermExitCode) => null,
 
-        // "podman rm --force", with which Quadlet stops a container, may log no "stop". Docker logs a "kill" for each signal.
-        ("die", Killed) when isPodman && !isOomKilled => ContainerAction.Killed,
+        // Quadlet stops containers with "podman rm --force", which might not emit a "stop" event. Docker emits a "kill" event for every
+        // signal.
+        ("die", SigKillExitCode) when isPodman && !isOomKilled => ContainerAction.Killed,
         ("remove", _) when isPodman => ContainerAction.Remove,
         ("die", _) => ContainerAction.Fail,
         _ => null,

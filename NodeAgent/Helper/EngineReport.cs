@@ -2,10 +2,10 @@ using System.Text.Json.Nodes;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
-/// <summary>The period whose events are requested, in Unix seconds. The start is inclusive, the end exclusive.</summary>
+/// <summary>The time range for an event query, in Unix seconds. The start is inclusive and the end is exclusive.</summary>
 internal readonly record struct EventWindow(long Since, long Until)
 {
-    /// <summary>The first request has an empty window: it only establishes the restart counts.</summary>
+    /// <summary>Gets whether the window is empty. The first request uses an empty window to establish baseline restart counts.</summary>
     public bool IsEmpty => Since >= Until;
 }
 
@@ -13,34 +13,36 @@ internal enum ContainerAction
 {
     Start,
 
-    /// <summary>A user or an orchestrator asked the engine to stop or signal the container.</summary>
+    /// <summary>A user or an orchestrator requested that the container be stopped or signaled.</summary>
     Stop,
 
     /// <summary>The main process exited with an error.</summary>
     Fail,
 
-    /// <summary>Podman only: SIGKILL ended the main process. That is a failure unless it is part of a forced removal.</summary>
+    /// <summary>
+    /// The main process was terminated by SIGKILL (Podman only). This counts as a failure unless it is part of a forced removal.
+    /// </summary>
     Killed,
 
-    /// <summary>Podman only: the container was removed.</summary>
+    /// <summary>The container was removed (Podman only).</summary>
     Remove,
 }
 
-/// <param name="Time">Unix seconds.</param>
+/// <param name="Time">The event time in Unix seconds.</param>
 internal sealed record ContainerEvent(long Time, ContainerAction Action, string Id, string Name);
 
-/// <summary>The result of one poll of all container engines.</summary>
+/// <summary>The combined result of polling all container engines.</summary>
 internal sealed record EngineReport(IReadOnlyCollection<ContainerInfo> Containers)
 {
     public static EngineReport Empty { get; } = new([]);
 
-    /// <summary>In chronological order for each engine.</summary>
+    /// <summary>Gets the events, in chronological order per engine.</summary>
     public IReadOnlyList<ContainerEvent> Events { get; init; } = [];
 
-    /// <summary>Host names of Proxmox containers, by guest id.</summary>
+    /// <summary>Gets the host names of Proxmox containers, keyed by guest ID.</summary>
     public IReadOnlyDictionary<string, string> Guests { get; init; } = ImmutableDictionary<string, string>.Empty;
 
-    /// <summary>One JSON object for each container, event and guest.</summary>
+    /// <summary>Serializes the report as one JSON line per container, event and guest.</summary>
     public IEnumerable<string> ToLines() =>
     [
         .. Containers.Select(c => c.ToJson()),
@@ -49,7 +51,7 @@ internal sealed record EngineReport(IReadOnlyCollection<ContainerInfo> Container
         .. Guests.Select(g => new JsonObject { ["guest"] = g.Key, ["name"] = g.Value }.ToJsonString()),
     ];
 
-    /// <exception cref="System.Text.Json.JsonException">A line is malformed.</exception>
+    /// <exception cref="System.Text.Json.JsonException">A line is not valid JSON.</exception>
     public static EngineReport Parse(IEnumerable<string> lines)
     {
         var containers = new List<ContainerInfo>();
@@ -68,7 +70,7 @@ internal sealed record EngineReport(IReadOnlyCollection<ContainerInfo> Container
             }
             else
             {
-                containers.Add(ContainerInfo.From(fields));
+                containers.Add(ContainerInfo.FromJson(fields));
             }
         }
 

@@ -2,18 +2,18 @@ using ClusterMonitor.NodeAgent.Helper.Actions;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
-/// <summary>The only list of the helper's tasks; a new one needs its file, a line here and its word in agent.reference.conf.</summary>
+/// <summary>Registers the helper tasks. New tasks must also be listed in agent.reference.conf.</summary>
 internal static class HelperCatalog
 {
-    public const string AllowedKey = "monitor.agent.helper";
-    public const string ListActions = "actions";
-    public const string Act = "act";
-    public const string ReadLog = "log";
+    public const string AllowedTasksKey = "monitor.agent.helper";
+    public const string ListActionsTaskName = "actions";
+    public const string RunActionTaskName = "act";
+    public const string ReadLogTaskName = "log";
 
-    /// <summary>clustermonitor-helper@.service ends it a little later.</summary>
-    public static readonly TimeSpan LongestAction = TimeSpan.FromDays(1);
+    /// <summary>The runtime limit in clustermonitor-helper@.service is slightly longer than this value.</summary>
+    public static readonly TimeSpan MaxActionDuration = TimeSpan.FromDays(1);
 
-    public static ImmutableArray<HelperTask> All { get; } =
+    public static ImmutableArray<HelperTask> CollectorTasks { get; } =
     [
         new("containers", ContainersTask.RunAsync),
         new("disks", DisksTask.RunAsync),
@@ -21,60 +21,64 @@ internal static class HelperCatalog
         new("updates", UpdatesTask.RunAsync),
     ];
 
-    /// <summary>Tasks for operators. They have a setting of their own: <see cref="ActionRights.Key"/>.</summary>
-    public static ImmutableArray<HelperTask> ForOperators { get; } =
+    /// <summary>
+    /// Gets the tasks that operators can invoke. They are controlled by a separate setting, <see cref="ActionPermissions.ConfigKey"/>.
+    /// </summary>
+    public static ImmutableArray<HelperTask> OperatorTasks { get; } =
     [
-        new(ListActions, ActionsTask.RunAsync),
-        new(Act, RunActionTask.RunAsync) { Limit = LongestAction, GoesOn = true },
-        new(ReadLog, LogTask.RunAsync) { Limit = LongestAction },
+        new(ListActionsTaskName, ListActionsTask.RunAsync),
+        new(RunActionTaskName, RunActionTask.RunAsync) { Timeout = MaxActionDuration, ContinuesOnDisconnect = true },
+        new(ReadLogTaskName, LogTask.RunAsync) { Timeout = MaxActionDuration },
     ];
 
-    /// <summary>The tasks that the owner of the machine allows.</summary>
-    /// <exception cref="UserError">A word is no task.</exception>
-    public static ImmutableArray<string> AllowedBy(MonitorSettings settings)
+    /// <summary>Returns the names of the tasks that are enabled in the configuration.</summary>
+    /// <exception cref="UserError">The setting contains an unknown task name.</exception>
+    public static ImmutableArray<string> GetAllowedTasks(MonitorSettings settings)
     {
-        var known = All.Select(t => t.Name).ToList();
-        var words = settings.WordOrTexts(AllowedKey);
-        return words switch
+        var knownTasks = CollectorTasks.Select(t => t.Name).ToList();
+        var values = settings.GetCommaSeparatedStrings(AllowedTasksKey);
+        return values switch
         {
             ["off" or "false" or "no"] => [],
-            ["on" or "true" or "yes"] => [.. known],
-            _ when words.All(known.Contains) => [.. words],
-            _ => throw settings.Wrong(AllowedKey, $"on, off, or a list of {string.Join(", ", known)}"),
+            ["on" or "true" or "yes"] => [.. knownTasks],
+            _ when values.All(knownTasks.Contains) => [.. values],
+            _ => throw settings.InvalidValueError(AllowedTasksKey, $"on, off, or a list of {string.Join(", ", knownTasks)}"),
         };
     }
 }
 
-/// <param name="Name">The word by which the agent requests it and the owner of the machine allows it.</param>
-/// <param name="RunAsync">Writes the lines of the answer. Its exceptions become the answer's last line.</param>
+/// <param name="Name">The task name, as used in requests and in the configuration.</param>
+/// <param name="RunAsync">Writes the response lines. An exception is reported as the last line of the response.</param>
 internal sealed record HelperTask(string Name, Func<HelperRequest, Task> RunAsync)
 {
-    /// <summary>It is ended after this time.</summary>
-    public TimeSpan Limit { get; init; } = TimeSpan.FromMinutes(1);
+    /// <summary>Gets the time after which the task is canceled.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>It goes on when the agent hangs up, as it may be the agent that is started again.</summary>
-    public bool GoesOn { get; init; }
+    /// <summary>Gets whether the task continues after the agent disconnects. This is required for actions that restart the agent.</summary>
+    public bool ContinuesOnDisconnect { get; init; }
 }
 
-/// <param name="Arguments">The words after the task's name. Anybody in the agent's group can send them.</param>
-/// <param name="Root">Mount point of the machine's root, without a slash at the end.</param>
-/// <param name="AnswerAsync">Sends a line at once. Line breaks in it become spaces.</param>
-/// <param name="Stop">The agent has hung up, or the time is over.</param>
-internal sealed record HelperRequest(ImmutableArray<string> Arguments, string Root, Func<string, Task> AnswerAsync, CancellationToken Stop)
+/// <param name="Arguments">
+/// The arguments that follow the task name. They are untrusted because any member of the agent's group can send them.
+/// </param>
+/// <param name="Root">The mount point of the host root file system, without a trailing slash.</param>
+/// <param name="WriteLineAsync">Sends a response line immediately. Line breaks are replaced with spaces.</param>
+/// <param name="CancellationToken">Canceled when the agent disconnects or the task times out.</param>
+internal sealed record HelperRequest(ImmutableArray<string> Arguments, string Root, Func<string, Task> WriteLineAsync, CancellationToken CancellationToken)
 {
-    public ActionRights Rights { get; init; } = ActionRights.None;
+    public ActionPermissions Permissions { get; init; } = ActionPermissions.None;
 
-    /// <summary>Reads the allowed actions from the config file again.</summary>
-    public Func<ActionRights> ReloadRights { get; init; } = () => ActionRights.None;
+    /// <summary>Gets a delegate that reloads the allowed actions from the config file.</summary>
+    public Func<ActionPermissions> ReloadPermissions { get; init; } = () => ActionPermissions.None;
 
     public required TimeProvider Time { get; init; }
 
-    /// <summary>Writes a line into the machine's journal.</summary>
+    /// <summary>Gets a delegate that writes a message to the system journal.</summary>
     public Action<string> Log { get; init; } = _ => { };
 }
 
-/// <summary>The owner of the machine doesn't allow this.</summary>
-/// <param name="what">Such as "restart of nginx.service".</param>
-/// <param name="key">The setting that would allow it.</param>
-internal sealed class NotAllowedException(string what, string key) : Exception(
-    $"the owner of this machine doesn't allow the {what}: {key} in its agent.conf lists what is allowed");
+/// <summary>The exception that is thrown when the node configuration does not allow an operation.</summary>
+/// <param name="operation">A description of the operation, such as "restart of nginx.service".</param>
+/// <param name="configKey">The config key that controls the operation.</param>
+internal sealed class NotAllowedException(string operation, string configKey) : Exception(
+    $"the owner of this machine doesn't allow the {operation}: {configKey} in its agent.conf lists what is allowed");

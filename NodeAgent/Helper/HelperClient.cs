@@ -2,28 +2,28 @@ using System.Runtime.CompilerServices;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
-/// <summary>The agent's side of a request to the helper; <see cref="HelperServer"/> describes it.</summary>
-/// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
+/// <summary>Sends requests from the agent to the privileged helper. See <see cref="HelperServer"/> for the protocol.</summary>
+/// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
 internal sealed class HelperClient(string root, TimeProvider time)
 {
     private const string SocketPath = "/run/clustermonitor-helper";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(70);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(70);
 
-    /// <summary>Whether systemd listens for requests. It doesn't where the helper is not installed.</summary>
-    public bool IsThere => File.Exists(root + SocketPath);
+    /// <summary>Gets whether the helper socket exists. The socket is absent if the helper is not installed.</summary>
+    public bool IsAvailable => File.Exists(root + SocketPath);
 
-    /// <summary>The lines of the answer.</summary>
-    /// <exception cref="IOException">The helper is not there, refused, or failed; the message is its own.</exception>
-    public async Task<IReadOnlyList<string>> AskAsync(string task, params IEnumerable<string> arguments)
+    /// <summary>Runs a task and returns all response lines.</summary>
+    /// <exception cref="IOException">The helper is unavailable, rejected the request, or failed.</exception>
+    public async Task<IReadOnlyList<string>> RequestAsync(string task, params IEnumerable<string> arguments)
     {
-        using var stop = new CancellationTokenSource(Patience, time);
+        using var timeoutCts = new CancellationTokenSource(RequestTimeout, time);
         var lines = new List<string>();
         try
         {
-            await foreach (var line in FollowAsync(task, arguments, stop.Token).ConfigureAwait(false))
+            await foreach (var responseLine in StreamAsync(task, arguments, timeoutCts.Token).ConfigureAwait(false))
             {
-                lines.Add(line);
+                lines.Add(responseLine);
             }
         }
         catch (OperationCanceledException e)
@@ -34,44 +34,44 @@ internal sealed class HelperClient(string root, TimeProvider time)
         return lines;
     }
 
-    /// <summary>The lines of the answer as they come.</summary>
-    /// <param name="stop">Hangs up, which ends the task and all that it has started.</param>
-    /// <exception cref="IOException">The helper is not there, refused, or failed; the message is its own.</exception>
-    public async IAsyncEnumerable<string> FollowAsync(
-        string task, IEnumerable<string> arguments, [EnumeratorCancellation] CancellationToken stop)
+    /// <summary>Runs a task and returns the response lines as they arrive.</summary>
+    /// <param name="cancellationToken">Closes the connection, which cancels the task and its child processes.</param>
+    /// <exception cref="IOException">The helper is unavailable, rejected the request, or failed.</exception>
+    public async IAsyncEnumerable<string> StreamAsync(
+        string task, IEnumerable<string> arguments, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(root + SocketPath), stop).ConfigureAwait(false);
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(root + SocketPath), cancellationToken).ConfigureAwait(false);
         }
         catch (SocketException e)
         {
-            var reason = IsThere ? e.Message : "it is not installed; it comes with the agent's package for Linux";
+            var reason = IsAvailable ? e.Message : "it is not installed; it comes with the agent's package for Linux";
             throw new IOException($"the helper does not answer: {reason}", e);
         }
 
         using var stream = new NetworkStream(socket);
         var request = string.Join('\t', arguments.Prepend(task)) + "\n";
-        await stream.WriteAsync(Encoding.UTF8.GetBytes(request), stop).ConfigureAwait(false);
+        await stream.WriteAsync(Encoding.UTF8.GetBytes(request), cancellationToken).ConfigureAwait(false);
         using var reader = new StreamReader(stream, Encoding.UTF8);
-        while (await reader.ReadLineAsync(stop).ConfigureAwait(false) is { } line)
+        while (await reader.ReadLineAsync(cancellationToken).ConfigureAwait(false) is { } responseLine)
         {
-            if (line == HelperServer.Done)
+            if (responseLine == HelperServer.DoneStatus)
             {
                 yield break;
             }
 
-            yield return line.StartsWith(' ') ? line[1..] : throw new HelperException(line);
+            yield return responseLine.StartsWith(' ') ? responseLine[1..] : throw new HelperException(responseLine);
         }
 
         throw new IOException("the helper's answer was cut off: journalctl -u 'clustermonitor-helper@*' on its machine has the reason");
     }
 }
 
-/// <summary>The helper refused or failed.</summary>
-/// <param name="line">The last of its answer: refused: WHY, or failed: WHY.</param>
-internal sealed class HelperException(string line) : IOException($"the helper {line}")
+/// <summary>The exception that is thrown when the helper rejects a request or the task fails.</summary>
+/// <param name="responseLine">The last response line, in the format "refused: REASON" or "failed: REASON".</param>
+internal sealed class HelperException(string responseLine) : IOException($"the helper {responseLine}")
 {
-    public string Why { get; } = line[(line.IndexOf(':', StringComparison.Ordinal) + 1)..].TrimStart();
+    public string Reason { get; } = responseLine[(responseLine.IndexOf(':', StringComparison.Ordinal) + 1)..].TrimStart();
 }

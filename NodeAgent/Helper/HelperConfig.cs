@@ -2,25 +2,25 @@ using ClusterMonitor.NodeAgent.Helper.Actions;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
-/// <summary>The part of agent.conf that the helper obeys.</summary>
-/// <param name="Tasks">The tasks that the owner of the machine allows.</param>
-/// <param name="Root">Mount point of the machine's root, without a trailing slash.</param>
-/// <param name="ReadActions">Parses the allowed actions on demand, so that an error in them doesn't fail the other tasks.</param>
-internal sealed record HelperConfig(IReadOnlyCollection<string> Tasks, string Root, Func<ActionRights> ReadActions)
+/// <summary>The settings from agent.conf that apply to the helper.</summary>
+/// <param name="AllowedTasks">The names of the enabled tasks.</param>
+/// <param name="Root">The mount point of the host root file system, without a trailing slash.</param>
+/// <param name="ReadPermissions">Parses the allowed actions on demand, so that an error in that section does not affect other tasks.</param>
+internal sealed record HelperConfig(IReadOnlyCollection<string> AllowedTasks, string Root, Func<ActionPermissions> ReadPermissions)
 {
-    /// <summary>Reads the config file and its includes.</summary>
-    /// <param name="load">Loads the settings, and calls its argument with the path of each file before reading it.</param>
-    /// <exception cref="UserError">A file is invalid, or a user other than root can change it.</exception>
-    public static HelperConfig Load(Func<Action<string>, MonitorSettings> load)
+    /// <summary>Loads the config file and its includes.</summary>
+    /// <param name="loadSettings">Loads the settings and invokes the given callback with each file path before reading the file.</param>
+    /// <exception cref="UserError">A file is invalid or is writable by a user other than root.</exception>
+    public static HelperConfig Load(Func<Action<string>, MonitorSettings> loadSettings)
     {
-        var settings = load(path =>
+        var settings = loadSettings(path =>
         {
-            if (TrustedPath.FindProblem(path) is { } problem)
+            if (TrustedPath.Validate(path) is { } trustError)
             {
-                throw new UserError($"{path} is ignored because it grants root access and others can change it: {problem}");
+                throw new UserError($"{path} is ignored because it grants root access and others can change it: {trustError}");
             }
         });
         return new HelperConfig(
-            HelperCatalog.AllowedBy(settings), settings.Text("monitor.agent.root").TrimEnd('/'), () => ActionRights.Of(settings));
+            HelperCatalog.GetAllowedTasks(settings), settings.GetString("monitor.agent.root").TrimEnd('/'), () => ActionPermissions.FromSettings(settings));
     }
 }

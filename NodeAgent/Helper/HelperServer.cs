@@ -3,41 +3,40 @@ using ClusterMonitor.NodeAgent.Helper.Actions;
 namespace ClusterMonitor.NodeAgent.Helper;
 
 /// <summary>
-/// Answers one request of the agent with the rights that the agent lacks. The request is a line: the task's name and its arguments,
-/// separated by tabs. Each line of the answer starts with a blank; the last line doesn't, and is <c>done</c>, <c>refused: WHY</c> or
-/// <c>failed: WHY</c>. An answer without a last line was cut off.
+/// Handles a single agent request with elevated privileges. A request is one line with the task name and arguments, separated by tabs. Each
+/// response line starts with a space, except the final status line: <c>done</c>, <c>refused: REASON</c> or <c>failed: REASON</c>. A
+/// response without a status line is truncated.
 /// </summary>
-/// <param name="loadConfig">Called after the request has been read, so that the agent gets config errors as the response.</param>
+/// <param name="loadConfig">Called after the request is read, so that configuration errors are returned to the agent.</param>
 internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider time, Action<string> log)
 {
-    public const string Done = "done";
-    public const string Refused = "refused: ";
-    public const string Failed = "failed: ";
+    public const string DoneStatus = "done";
+    public const string RefusedPrefix = "refused: ";
+    public const string FailedPrefix = "failed: ";
 
-    /// <summary>The most bytes of a request.</summary>
-    private const int Longest = 4096;
+    private const int MaxRequestBytes = 4096;
 
-    public async Task AnswerAsync(Stream agent, CancellationToken stop)
+    public async Task HandleRequestAsync(Stream connection, CancellationToken cancellationToken)
     {
         try
         {
-            var last = await ReadAsync(agent, stop).ConfigureAwait(false) is { } line
-                ? await RunAsync(line.Split('\t'), agent, stop).ConfigureAwait(false)
-                : $"{Refused}a request is one line of at most {Longest} bytes";
-            await WriteAsync(agent, last, stop).ConfigureAwait(false);
+            var statusLine = await ReadRequestAsync(connection, cancellationToken).ConfigureAwait(false) is { } line
+                ? await RunTaskAsync(line.Split('\t'), connection, cancellationToken).ConfigureAwait(false)
+                : $"{RefusedPrefix}a request is one line of at most {MaxRequestBytes} bytes";
+            await WriteLineAsync(connection, statusLine, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            // The agent has hung up.
+            // The agent disconnected.
         }
     }
 
-    private async Task<string> RunAsync(string[] words, Stream agent, CancellationToken stop)
+    private async Task<string> RunTaskAsync(string[] fields, Stream connection, CancellationToken cancellationToken)
     {
-        var forOperators = HelperCatalog.ForOperators.FirstOrDefault(t => t.Name == words[0]);
-        if ((forOperators ?? HelperCatalog.All.FirstOrDefault(t => t.Name == words[0])) is not { } task)
+        var operatorTask = HelperCatalog.OperatorTasks.FirstOrDefault(t => t.Name == fields[0]);
+        if ((operatorTask ?? HelperCatalog.CollectorTasks.FirstOrDefault(t => t.Name == fields[0])) is not { } task)
         {
-            return $"{Refused}this version of the helper has no task \"{words[0]}\"";
+            return $"{RefusedPrefix}this version of the helper has no task \"{fields[0]}\"";
         }
 
         HelperConfig config;
@@ -48,89 +47,91 @@ internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider t
         catch (UserError e)
         {
             log($"{task.Name} failed: {e.Message}");
-            return Failed + e.Message;
+            return FailedPrefix + e.Message;
         }
 
-        if (forOperators is null && !config.Tasks.Contains(task.Name))
+        if (operatorTask is null && !config.AllowedTasks.Contains(task.Name))
         {
-            log($"refused {task.Name}: {HelperCatalog.AllowedKey} doesn't have it");
-            return $"{Refused}the owner of this machine doesn't allow it: add {task.Name} to {HelperCatalog.AllowedKey}";
+            log($"refused {task.Name}: {HelperCatalog.AllowedTasksKey} doesn't have it");
+            return $"{RefusedPrefix}the owner of this machine doesn't allow it: add {task.Name} to {HelperCatalog.AllowedTasksKey}";
         }
 
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        end.CancelAfter(task.Limit);
-        using var gone = CancellationTokenSource.CreateLinkedTokenSource(end.Token);
-        var hangingUp = NoticeEndAsync(agent, gone);
+        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutCts.CancelAfter(task.Timeout);
+        using var disconnectCts = CancellationTokenSource.CreateLinkedTokenSource(timeoutCts.Token);
+        var disconnectTask = WaitForDisconnectAsync(connection, disconnectCts);
         try
         {
-            var request = new HelperRequest([.. words[1..]], config.Root, AnswerLineAsync, task.GoesOn ? end.Token : gone.Token)
+            var request = new HelperRequest([.. fields[1..]], config.Root, WriteResponseLineAsync, task.ContinuesOnDisconnect ? timeoutCts.Token : disconnectCts.Token)
             {
-                Rights = forOperators is null ? ActionRights.None : config.ReadActions(),
-                ReloadRights = () => loadConfig().ReadActions(),
+                Permissions = operatorTask is null ? ActionPermissions.None : config.ReadPermissions(),
+                ReloadPermissions = () => loadConfig().ReadPermissions(),
                 Time = time,
                 Log = log,
             };
             await task.RunAsync(request).ConfigureAwait(false);
-            return Done;
+            return DoneStatus;
         }
         catch (NotAllowedException e)
         {
             log($"refused: {e.Message}");
-            return Refused + e.Message;
+            return RefusedPrefix + e.Message;
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
             log($"{task.Name} failed: {e.Message}");
-            return Failed + e.Message;
+            return FailedPrefix + e.Message;
         }
         finally
         {
-            await gone.CancelAsync().ConfigureAwait(false);
-            await hangingUp.ConfigureAwait(false);
+            await disconnectCts.CancelAsync().ConfigureAwait(false);
+            await disconnectTask.ConfigureAwait(false);
         }
 
-        Task AnswerLineAsync(string line) =>
-            task.GoesOn && gone.IsCancellationRequested ? Task.CompletedTask : WriteAsync(agent, " " + line, end.Token);
+        Task WriteResponseLineAsync(string line) =>
+            task.ContinuesOnDisconnect && disconnectCts.IsCancellationRequested ? Task.CompletedTask : WriteLineAsync(connection, " " + line, timeoutCts.Token);
     }
 
-    /// <summary>An agent sends nothing after its request, so its next byte, or the end of its connection, means that it is gone.</summary>
-    private static async Task NoticeEndAsync(Stream agent, CancellationTokenSource gone)
+    /// <summary>
+    /// Waits for the agent to disconnect. The agent sends nothing after the request, so any further data is also treated as a disconnect.
+    /// </summary>
+    private static async Task WaitForDisconnectAsync(Stream connection, CancellationTokenSource disconnectCts)
     {
         try
         {
-            _ = await agent.ReadAsync(new byte[1], gone.Token).ConfigureAwait(false);
+            _ = await connection.ReadAsync(new byte[1], disconnectCts.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            // The connection is broken, or the task is done.
+            // The connection failed or the task completed.
         }
 
-        await gone.CancelAsync().ConfigureAwait(false);
+        await disconnectCts.CancelAsync().ConfigureAwait(false);
     }
 
-    private static async Task<string?> ReadAsync(Stream agent, CancellationToken stop)
+    private static async Task<string?> ReadRequestAsync(Stream connection, CancellationToken cancellationToken)
     {
-        var request = new byte[Longest];
+        var request = new byte[MaxRequestBytes];
         for (var length = 0; length < request.Length;)
         {
-            var read = await agent.ReadAsync(request.AsMemory(length), stop).ConfigureAwait(false);
-            var end = request.AsSpan(length, read).IndexOf((byte)'\n');
-            if (end >= 0)
+            var bytesRead = await connection.ReadAsync(request.AsMemory(length), cancellationToken).ConfigureAwait(false);
+            var newlineIndex = request.AsSpan(length, bytesRead).IndexOf((byte)'\n');
+            if (newlineIndex >= 0)
             {
-                return Encoding.UTF8.GetString(request, 0, length + end);
+                return Encoding.UTF8.GetString(request, 0, length + newlineIndex);
             }
 
-            if (read == 0)
+            if (bytesRead == 0)
             {
                 return null;
             }
 
-            length += read;
+            length += bytesRead;
         }
 
         return null;
     }
 
-    private static async Task WriteAsync(Stream agent, string line, CancellationToken stop) =>
-        await agent.WriteAsync(Encoding.UTF8.GetBytes(line.ReplaceLineEndings(" ") + "\n"), stop).ConfigureAwait(false);
+    private static async Task WriteLineAsync(Stream connection, string line, CancellationToken cancellationToken) =>
+        await connection.WriteAsync(Encoding.UTF8.GetBytes(line.ReplaceLineEndings(" ") + "\n"), cancellationToken).ConfigureAwait(false);
 }

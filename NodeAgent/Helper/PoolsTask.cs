@@ -2,33 +2,35 @@ using System.Text.Json.Nodes;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
-/// <summary>Answers with the errors of each ZFS pool, one JSON object per line (see <see cref="PoolErrors"/>).</summary>
+/// <summary>Writes the error counts of each ZFS pool as JSON lines (see <see cref="PoolErrors"/>).</summary>
 internal static class PoolsTask
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(45);
 
     public static async Task RunAsync(HelperRequest request)
     {
-        if (MachineTool.Find(request.Root, "zpool") is not { } zpool)
+        if (SystemTool.Find(request.Root, "zpool") is not { } zpool)
         {
             return;
         }
 
-        // -p prints exact counts. JSON output needs OpenZFS 2.3.
-        var (code, output) = await zpool.RunAsync(["status", "-p"], Timeout, request.Stop).ConfigureAwait(false);
+        // -p prints exact counts. JSON output is not used because it requires OpenZFS 2.3.
+        var (exitCode, output) = await zpool.RunAsync(["status", "-p"], Timeout, request.CancellationToken).ConfigureAwait(false);
         var pools = Parse(output);
-        if (code != 0 && pools.Count == 0)
+        if (exitCode != 0 && pools.Count == 0)
         {
-            throw new IOException(string.Create(CultureInfo.InvariantCulture, $"zpool status -p exits with {code}"));
+            throw new IOException(string.Create(CultureInfo.InvariantCulture, $"zpool status -p exits with {exitCode}"));
         }
 
         foreach (var pool in pools)
         {
-            await request.AnswerAsync(pool.ToJson()).ConfigureAwait(false);
+            await request.WriteLineAsync(pool.ToJson()).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Reads the lines "pool: NAME", "NAME STATE READ WRITE CKSUM" of each vdev, and "errors: N data errors".</summary>
+    /// <summary>
+    /// Parses the "pool: NAME" lines, the "NAME STATE READ WRITE CKSUM" line of each vdev, and the "errors: N data errors" lines.
+    /// </summary>
     private static List<PoolErrors> Parse(string output)
     {
         var pools = new List<PoolErrors>();
@@ -40,28 +42,30 @@ internal static class PoolsTask
                     pools.Add(new PoolErrors(line.Split(':', 2)[1].Trim(), 0, 0));
                     break;
                 case ["errors:", var count, "data", ..] when pools.Count > 0:
-                    pools[^1] = pools[^1] with { Data = Count(count) };
+                    pools[^1] = pools[^1] with { DataErrors = ParseCount(count) };
                     break;
                 case [_, "ONLINE" or "DEGRADED" or "FAULTED" or "OFFLINE" or "UNAVAIL" or "REMOVED", var read, var write, var checksum, ..]
                     when pools.Count > 0:
-                    pools[^1] = pools[^1] with { Device = pools[^1].Device + Count(read) + Count(write) + Count(checksum) };
+                    pools[^1] = pools[^1] with { DeviceErrors = pools[^1].DeviceErrors + ParseCount(read) + ParseCount(write) + ParseCount(checksum) };
                     break;
             }
         }
 
         return pools;
 
-        static long Count(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : 0;
+        static long ParseCount(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : 0;
     }
 }
 
-/// <param name="Device">Read, write and checksum errors of all vdevs since the import or <c>zpool clear</c>.</param>
-/// <param name="Data">Blocks that could not be repaired.</param>
-internal sealed record PoolErrors(string Pool, long Device, long Data)
+/// <param name="DeviceErrors">
+/// The total read, write and checksum errors of all vdevs since the pool was imported or cleared with <c>zpool clear</c>.
+/// </param>
+/// <param name="DataErrors">The number of blocks that could not be repaired.</param>
+internal sealed record PoolErrors(string Pool, long DeviceErrors, long DataErrors)
 {
-    public string ToJson() => new JsonObject { ["pool"] = Pool, ["device"] = Device, ["data"] = Data }.ToJsonString();
+    public string ToJson() => new JsonObject { ["pool"] = Pool, ["device"] = DeviceErrors, ["data"] = DataErrors }.ToJsonString();
 
-    /// <exception cref="System.Text.Json.JsonException">It is malformed.</exception>
+    /// <exception cref="System.Text.Json.JsonException">The JSON is malformed.</exception>
     public static PoolErrors Parse(string json)
     {
         var fields = JsonNode.Parse(json);

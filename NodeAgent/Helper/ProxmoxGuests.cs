@@ -1,18 +1,20 @@
 namespace ClusterMonitor.NodeAgent.Helper;
 
-/// <summary>Reads the host names of Proxmox containers from their config files, see pct.conf(5). Only root can read them.</summary>
+/// <summary>Reads the host names of Proxmox containers from their config files, which requires root. See pct.conf(5).</summary>
 internal static class ProxmoxGuests
 {
     private const string HostnameKey = "hostname:";
 
     public static bool IsProxmox(string root) => Directory.Exists($"{root}/etc/pve");
 
-    /// <summary>Host names by guest id. A guest whose file can't be read is left out, and keeps its id as its name.</summary>
-    public static Dictionary<string, string> Read(string root)
+    /// <summary>
+    /// Returns the host names keyed by guest ID. Guests with an unreadable config file are omitted and keep their ID as their name.
+    /// </summary>
+    public static Dictionary<string, string> ReadHostnames(string root)
     {
-        var folder = $"{root}/etc/pve/lxc";
+        var directory = $"{root}/etc/pve/lxc";
         var names = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var file in Directory.Exists(folder) ? Directory.GetFiles(folder, "*.conf", new EnumerationOptions()) : [])
+        foreach (var file in Directory.Exists(directory) ? Directory.GetFiles(directory, "*.conf", new EnumerationOptions()) : [])
         {
             if (ReadHostname(file) is { Length: > 0 } name)
             {
@@ -27,14 +29,14 @@ internal static class ProxmoxGuests
     {
         try
         {
-            // Sections in brackets describe snapshots.
+            // Stop at the first bracketed section, because sections describe snapshots.
             return File.ReadLines(file)
                 .TakeWhile(line => !line.StartsWith('['))
                 .FirstOrDefault(line => line.StartsWith(HostnameKey, StringComparison.Ordinal))?[HostnameKey.Length..].Trim();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return null; // migrated or removed since the listing
+            return null; // The guest was migrated or removed.
         }
     }
 }

@@ -4,47 +4,47 @@ using System.Text.Json.Nodes;
 namespace ClusterMonitor.NodeAgent.Helper;
 
 /// <summary>
-/// Answers with the number of updates that wait, a JSON object (see <see cref="UpdateStatus"/>). The package manager reads the lists that
-/// the machine has; nothing is fetched and nothing is changed.
+/// Writes the number of pending updates as a JSON object (see <see cref="UpdateStatus"/>). Only the local package index is used, so nothing
+/// is downloaded or modified.
 /// </summary>
 internal static class UpdatesTask
 {
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(50);
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(50);
 
     public static async Task RunAsync(HelperRequest request)
     {
-        if (await CountAsync(request.Root, request.Stop).ConfigureAwait(false) is { } facts)
+        if (await CountAsync(request.Root, request.CancellationToken).ConfigureAwait(false) is { } status)
         {
-            await request.AnswerAsync(facts.ToJson()).ConfigureAwait(false);
+            await request.WriteLineAsync(status.ToJson()).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Null: the machine has no package manager that is known here.</summary>
-    /// <exception cref="IOException">The package manager fails.</exception>
-    public static async Task<UpdateStatus?> CountAsync(string root, CancellationToken stop)
+    /// <summary>Counts the pending updates. Returns null if no supported package manager is installed.</summary>
+    /// <exception cref="IOException">The package manager failed.</exception>
+    public static async Task<UpdateStatus?> CountAsync(string root, CancellationToken cancellationToken)
     {
-        if (MachineTool.Find(root, "apt-get") is { } apt)
+        if (SystemTool.Find(root, "apt-get") is { } apt)
         {
-            // A package on hold stays vulnerable, so its update counts.
-            var simulated = Run(
+            // Held packages remain vulnerable, so their updates are counted.
+            var simulation = RunToolAsync(
                 apt, 0, "-s", "--ignore-hold", "-o", "Debug::NoLocking=true", "-o", "APT::Get::Upgrade-Allow-New=true", "upgrade");
-            return ReadApt(await simulated.ConfigureAwait(false));
+            return ParseAptOutput(await simulation.ConfigureAwait(false));
         }
 
-        if (MachineTool.Find(root, "dnf") is { } dnf)
+        if (SystemTool.Find(root, "dnf") is { } dnf)
         {
-            var all = await CountDnfAsync(dnf).ConfigureAwait(false);
-            var security = all == 0 ? 0 : await CountDnfAsync(dnf, "--security").ConfigureAwait(false);
-            return new UpdateStatus(security, all - security);
+            var total = await CountDnfAsync(dnf).ConfigureAwait(false);
+            var security = total == 0 ? 0 : await CountDnfAsync(dnf, "--security").ConfigureAwait(false);
+            return new UpdateStatus(security, total - security);
         }
 
-        return MachineTool.Find(root, "apk") is { } apk ? ReadApk(await Run(apk, 0, "version", "-l", "<").ConfigureAwait(false)) : null;
+        return SystemTool.Find(root, "apk") is { } apk ? ParseApkOutput(await RunToolAsync(apk, 0, "version", "-l", "<").ConfigureAwait(false)) : null;
 
-        async Task<int> CountDnfAsync(MachineTool tool, params string[] filter)
+        async Task<int> CountDnfAsync(SystemTool tool, params string[] filter)
         {
-            const int SomeWait = 100;
+            const int UpdatesAvailableExitCode = 100;
 
-            // Version locks are a plugin in dnf 4. dnf5 can only disable them together with all excludes, which takes a second query.
+            // In dnf 4, version locks are a plugin. dnf5 can only disable them together with all excludes, which requires a second query.
             var locks = ReadDnf5Locks($"{root}/etc/dnf/versionlock.toml");
             var hasPlugin = locks is null && File.Exists($"{root}/etc/dnf/plugins/versionlock.list");
             var updates = await ListAsync(hasPlugin ? ["--disableplugin=versionlock"] : []).ConfigureAwait(false);
@@ -58,21 +58,21 @@ internal static class UpdatesTask
                 pattern => FileSystemName.MatchesSimpleExpression(pattern, package.AsSpan(0, package.LastIndexOf('.')), false)));
 
             async Task<List<string>> ListAsync(string[] options) =>
-                ReadDnf(await Run(tool, SomeWait, ["-C", "-q", .. options, "check-update", .. filter]).ConfigureAwait(false));
+                ParseDnfOutput(await RunToolAsync(tool, UpdatesAvailableExitCode, ["-C", "-q", .. options, "check-update", .. filter]).ConfigureAwait(false));
         }
 
-        async Task<string> Run(MachineTool tool, int alsoGood, params string[] arguments)
+        async Task<string> RunToolAsync(SystemTool tool, int allowedExitCode, params string[] arguments)
         {
-            var (code, output) = await tool.RunAsync(arguments, Longest, stop).ConfigureAwait(false);
+            var (exitCode, output) = await tool.RunAsync(arguments, CommandTimeout, cancellationToken).ConfigureAwait(false);
             var command = $"{Path.GetFileName(tool.Path)} {string.Join(' ', arguments)}";
-            return code == 0 || code == alsoGood
+            return exitCode == 0 || exitCode == allowedExitCode
                 ? output
-                : throw new IOException(string.Create(CultureInfo.InvariantCulture, $"{command} exits with {code}"));
+                : throw new IOException(string.Create(CultureInfo.InvariantCulture, $"{command} exits with {exitCode}"));
         }
     }
 
-    /// <summary>Lines such as "Inst openssl [3.0.15-1] (3.0.16-1 Debian-Security:12/stable-security [amd64])".</summary>
-    public static UpdateStatus ReadApt(string output)
+    /// <summary>Parses lines such as "Inst openssl [3.0.15-1] (3.0.16-1 Debian-Security:12/stable-security [amd64])".</summary>
+    public static UpdateStatus ParseAptOutput(string output)
     {
         var lines = output.Split('\n').Where(l => l.StartsWith("Inst ", StringComparison.Ordinal)).ToList();
         var security = lines.Count(l => l.IndexOf("security", l.IndexOf('(') + 1, StringComparison.OrdinalIgnoreCase) > 0);
@@ -80,10 +80,10 @@ internal static class UpdatesTask
     }
 
     /// <summary>
-    /// Lines such as "openssl.x86_64    1:3.2.2-9.fc41    updates"; what replaces other packages is listed again behind them.
+    /// Parses lines such as "openssl.x86_64 1:3.2.2-9.fc41 updates". The trailing "Obsoleting" section repeats packages and is ignored.
     /// </summary>
-    /// <returns>The packages, as NAME.ARCH.</returns>
-    public static List<string> ReadDnf(string output) => output
+    /// <returns>The packages in NAME.ARCH format.</returns>
+    public static List<string> ParseDnfOutput(string output) => output
         .Split('\n')
         .TakeWhile(l => !l.StartsWith("Obsoleting", StringComparison.OrdinalIgnoreCase))
         .Where(l => l.Length > 0 && !char.IsWhiteSpace(l[0]))
@@ -91,11 +91,13 @@ internal static class UpdatesTask
         .Where(package => package.Contains('.', StringComparison.Ordinal))
         .ToList();
 
-    /// <summary>Lines such as "openssl-3.3.2-r1 &lt; 3.3.3-r0". Alpine doesn't mark what is about security.</summary>
-    public static UpdateStatus ReadApk(string output) =>
+    /// <summary>Parses lines such as "openssl-3.3.2-r1 &lt; 3.3.3-r0". Alpine does not identify security updates.</summary>
+    public static UpdateStatus ParseApkOutput(string output) =>
         new(null, output.Split('\n').Count(l => l.Contains(" < ", StringComparison.Ordinal)));
 
-    /// <summary>The name patterns of locked packages, from lines such as <c>name = "openssl"</c>. Null if there is no file.</summary>
+    /// <summary>
+    /// Returns the name patterns of locked packages from lines such as <c>name = "openssl"</c>, or null if the file does not exist.
+    /// </summary>
     private static List<string>? ReadDnf5Locks(string path) => !File.Exists(path) ? null :
     [
         .. File.ReadLines(path)
@@ -105,13 +107,13 @@ internal static class UpdatesTask
     ];
 }
 
-/// <param name="Security">Updates that wait and close a hole; null: the distribution doesn't mark them.</param>
-/// <param name="Other">All others.</param>
-internal sealed record UpdateStatus(int? Security, int Other)
+/// <param name="SecurityCount">The number of pending security updates, or null if the distribution does not identify them.</param>
+/// <param name="OtherCount">The number of other pending updates.</param>
+internal sealed record UpdateStatus(int? SecurityCount, int OtherCount)
 {
-    public string ToJson() => new JsonObject { ["security"] = Security, ["other"] = Other }.ToJsonString();
+    public string ToJson() => new JsonObject { ["security"] = SecurityCount, ["other"] = OtherCount }.ToJsonString();
 
-    /// <exception cref="System.Text.Json.JsonException">It is malformed.</exception>
+    /// <exception cref="System.Text.Json.JsonException">The JSON is malformed.</exception>
     public static UpdateStatus Parse(string json)
     {
         var fields = JsonNode.Parse(json);

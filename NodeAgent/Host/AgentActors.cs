@@ -1,34 +1,34 @@
 namespace ClusterMonitor.NodeAgent;
 
 /// <summary>
-/// The actors of an agent in an actor system: <see cref="AgentHost"/> starts them in an agent's own process; a seed starts them
-/// in its process, to monitor its machine.
+/// Starts the agent actors in an actor system. Used by <see cref="AgentHost"/> for a standalone agent, and by the seed to monitor its own
+/// host.
 /// </summary>
 internal static class AgentActors
 {
-    /// <summary>Path of the registry of nodes in the seed's own process.</summary>
-    public const string LocalRegistry = "/user/nodes";
+    /// <summary>The actor path of the node registry when the agent runs inside the seed process.</summary>
+    public const string LocalRegistryPath = "/user/nodes";
 
-    /// <summary>Starts uplink and sampler, and lets a shutdown in good order send what is in the outbox.</summary>
-    /// <param name="state">Outlives them; the caller disposes it.</param>
-    /// <param name="dice">Spreads retries, so that many agents do not come back all at once.</param>
-    /// <param name="report">Hears what becomes of the link; called on an actor's thread.</param>
+    /// <summary>Starts the uplink and sampler actors, and registers a task that flushes the outbox on graceful shutdown.</summary>
+    /// <param name="state">The agent state, which outlives the actors. The caller is responsible for disposing it.</param>
+    /// <param name="random">The source of retry jitter, which prevents agents from reconnecting simultaneously.</param>
+    /// <param name="onReport">Receives link status changes. Invoked on an actor thread.</param>
     public static IActorRef Start(
-        ActorSystem system, AgentState state, UplinkSettings settings, TimeProvider time, Random dice, Action<UplinkReport> report)
+        ActorSystem system, AgentState state, UplinkSettings settings, TimeProvider time, Random random, Action<UplinkReport> onReport)
     {
         state.Running.System = system;
-        var uplink = system.ActorOf(Props.Create(() => new UplinkActor(state, settings, time, dice, report)), "uplink");
+        var uplink = system.ActorOf(Props.Create(() => new UplinkActor(state, settings, time, random, onReport)), "uplink");
         system.ActorOf(Props.Create(() => new SamplerActor(state, time)), "sampler");
         var shutdown = ProgramShutdown.Get(system);
         CoordinatedShutdown.Get(system).AddTask(
-            CoordinatedShutdown.PhaseServiceRequestsDone, "agent-flush", () => Flush(shutdown, state, uplink));
+            CoordinatedShutdown.PhaseServiceRequestsDone, "agent-flush", () => FlushAsync(shutdown, state, uplink));
         return uplink;
     }
 
-    // Half a second is plenty for a seed that answers; one that does not has seen the last samples live.
-    private static async Task<Done> Flush(ProgramShutdown shutdown, AgentState state, IActorRef uplink)
+    // 500 ms is sufficient for a responsive seed, and the most recent samples have already been sent on the live stream.
+    private static async Task<Done> FlushAsync(ProgramShutdown shutdown, AgentState state, IActorRef uplink)
     {
-        // The process goes on, and so does sampling; the outbox keeps what there is.
+        // The process keeps running after being downed, so sampling continues and the outbox retains its data.
         if (shutdown.Reason is CoordinatedShutdown.ClusterDowningReason)
         {
             return Done.Instance;
@@ -36,8 +36,8 @@ internal static class AgentActors
 
         try
         {
-            // A sample taken after the last block would be in none.
-            state.End();
+            // Stop sampling first, because a sample taken after the final block would be lost.
+            state.StopSampling();
             return await uplink.Ask<Done>(new FlushOutbox(), TimeSpan.FromMilliseconds(500)).ConfigureAwait(false);
         }
         catch (AskTimeoutException)

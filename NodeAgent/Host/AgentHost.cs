@@ -3,143 +3,144 @@ using System.Collections.Concurrent;
 namespace ClusterMonitor.NodeAgent;
 
 /// <summary>
-/// Keeps an agent connected to all seeds of its cluster: those it was given and those that seeds report, each by its own
-/// <see cref="SeedSession"/>, so that trouble with one does not affect the others. Everything that must survive is in
-/// <see cref="AgentState"/>.
+/// Keeps an agent connected to all configured and discovered seeds. Each seed has its own <see cref="SeedSession"/>, so a failure of one
+/// seed does not affect the others. State that outlives a session is stored in <see cref="AgentState"/>.
 /// </summary>
-internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnvironment around)
+internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnvironment environment)
 {
     public const string LogSource = "agent";
 
-    private readonly ConcurrentDictionary<string, Part> _parts = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, ActiveSession> _sessions = new(StringComparer.Ordinal);
 
-    /// <summary>Runs until it is asked to stop, and then leaves in good order.</summary>
-    /// <exception cref="UserError">It cannot even start: a certificate that may not be read.</exception>
-    public async Task RunAsync(CancellationToken stop)
+    /// <summary>Runs until cancellation is requested, then leaves the cluster gracefully.</summary>
+    /// <exception cref="UserError">The agent cannot start, for example because its certificate is not readable.</exception>
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
-        var remembered = around.SeedsFile is { } file ? SeedList.Read(file) : SeedRoster.Empty;
-        state.Seeds.Learn(known => options.Seeds.Count > 0 ? SeedRoster.Of(options.Seeds, remembered) : known);
-        var certificate = await FindCertificate(stop).ConfigureAwait(false);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var savedSeeds = environment.SeedsFile is { } file ? SeedList.Read(file) : SeedRoster.Empty;
+        state.Seeds.Update(known => options.Seeds.Count > 0 ? SeedRoster.Create(options.Seeds, savedSeeds) : known);
+        var certificate = await WaitForCertificateAsync(cancellationToken).ConfigureAwait(false);
+        using var shutdownSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
         {
-            while (!stop.IsCancellationRequested && !_parts.Values.Any(p => p.Running.IsCompleted))
+            while (!cancellationToken.IsCancellationRequested && !_sessions.Values.Any(p => p.Completion.IsCompleted))
             {
                 var changed = state.Seeds.Changed;
-                await FollowAsync(certificate, end.Token).ConfigureAwait(false);
-                await Task.WhenAny(_parts.Values.Select(p => p.Running).Append(changed.WaitAsync(stop))).ConfigureAwait(false);
+                await ReconcileSessionsAsync(certificate, shutdownSource.Token).ConfigureAwait(false);
+                await Task.WhenAny(_sessions.Values.Select(p => p.Completion).Append(changed.WaitAsync(cancellationToken))).ConfigureAwait(false);
             }
         }
         finally
         {
-            // One that can't start ends the others.
-            await end.CancelAsync().ConfigureAwait(false);
-            await Task.WhenAll(_parts.Values.Select(p => p.Running)).ConfigureAwait(false);
+            // If one session fails to start, the remaining sessions must be stopped too.
+            await shutdownSource.CancelAsync().ConfigureAwait(false);
+            await Task.WhenAll(_sessions.Values.Select(p => p.Completion)).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Begins with the seeds that are new and leaves those that are gone.</summary>
-    private async Task FollowAsync(CertificateFiles certificate, CancellationToken stop)
+    /// <summary>Starts sessions for new seeds and stops the sessions of removed seeds.</summary>
+    private async Task ReconcileSessionsAsync(CertificateFiles certificate, CancellationToken cancellationToken)
     {
-        // The certificate of the seed's own machine is good for that machine's seed only.
+        // The local agent certificate is only valid for the seed on the same host.
         var isLocal = certificate == options.Data.LocalAgentCertificate;
-        var seeds = state.Seeds.Now.Seeds
-            .Where(s => s.Name != around.Own && (!isLocal || s.Addresses.Intersect(options.Seeds).Any()))
+        var seeds = state.Seeds.Current.Seeds
+            .Where(s => s.Name != environment.LocalSeedName && (!isLocal || s.Addresses.Intersect(options.Seeds).Any()))
             .Select(s => s.Key)
             .ToList();
-        foreach (var (key, part) in _parts.Where(p => !seeds.Contains(p.Key)).ToList())
+        foreach (var (key, session) in _sessions.Where(p => !seeds.Contains(p.Key)).ToList())
         {
-            around.Say($"seed {key} has another address, or left this cluster: disconnects from it");
-            _parts.TryRemove(key, out _);
-            await part.Leave.CancelAsync().ConfigureAwait(false);
-            await part.Running.ConfigureAwait(false);
-            part.Leave.Dispose();
+            environment.LogInfo($"seed {key} has another address, or left this cluster: disconnects from it");
+            _sessions.TryRemove(key, out _);
+            await session.LeaveSource.CancelAsync().ConfigureAwait(false);
+            await session.Completion.ConfigureAwait(false);
+            session.LeaveSource.Dispose();
         }
 
-        // Before any of them takes a block: what one has is kept until all have it.
-        seeds.ForEach(seed => state.Outbox.To(seed));
-        state.Outbox.KeepFor(seeds);
-        foreach (var seed in seeds.Where(s => !_parts.ContainsKey(s)))
+        // Register all cursors before any session starts, so that blocks are retained until every seed has acknowledged them.
+        seeds.ForEach(seed => state.Outbox.GetOrCreateCursor(seed));
+        state.Outbox.RetainCursors(seeds);
+        foreach (var seed in seeds.Where(s => !_sessions.ContainsKey(s)))
         {
-            var leave = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            var life = new SeedSession(seed, options, state, around) { Renewed = Renewed };
-            _parts[seed] = new Part(life, life.RunAsync(certificate, leave.Token, stop), leave);
+            var leaveSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            var seedSession = new SeedSession(seed, options, state, environment) { OnCertificateRenewed = OnCertificateRenewed };
+            _sessions[seed] = new ActiveSession(seedSession, seedSession.RunAsync(certificate, leaveSource.Token, cancellationToken), leaveSource);
         }
 
-        if (around.SeedsFile is { } file)
+        if (environment.SeedsFile is { } file)
         {
-            Remember(file);
+            SaveSeedList(file);
         }
     }
 
-    /// <summary>A seed issued a new certificate: shows it to all of them.</summary>
-    private void Renewed()
+    /// <summary>Restarts all sessions so that every seed is presented with the renewed certificate.</summary>
+    private void OnCertificateRenewed()
     {
-        foreach (var part in _parts.Values)
+        foreach (var session in _sessions.Values)
         {
-            part.Life.BeginAnew("its certificate was renewed");
+            session.Session.Restart("its certificate was renewed");
         }
     }
 
-    private void Remember(string file)
+    private void SaveSeedList(string file)
     {
         try
         {
-            SeedList.Write(file, state.Seeds.Now, FileModes.OwnerFile);
+            SeedList.Write(file, state.Seeds.Current, FileModes.OwnerFile);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            around.Log?.Warning(LogSource, $"which seeds there are is not remembered: {DataFolder.Unusable(file, "write", e).Message}");
+            environment.Log?.Warning(LogSource, $"which seeds there are is not remembered: {DataFolder.CreateIOError(file, "write", e).Message}");
         }
     }
 
-    // A seed that is started after its agent makes the certificates when it does; one that is pasted in later comes later.
-    private async Task<CertificateFiles> FindCertificate(CancellationToken stop)
+    // The certificate may not exist yet if the seed starts after its agent or if the file is copied in later.
+    private async Task<CertificateFiles> WaitForCertificateAsync(CancellationToken cancellationToken)
     {
-        for (var said = false; ;)
+        for (var hasLogged = false; ;)
         {
-            var files = options.Data.AgentCertificate(options.Name);
+            var files = options.Data.GetAgentCertificate(options.Name);
             try
             {
-                options.Data.CheckReadable(
+                options.Data.EnsureReadable(
                     files.Certificate,
                     "join with the line that Seed token create prints on the seed's machine, or, on that machine, start Seed with the same "
                         + "--data");
-                options.Data.CheckReadable(
-                    files.Authority, "it belongs beside the certificate: join again, or start Seed with the same --data");
+                options.Data.EnsureReadable(
+                    files.CaCertificate, "it belongs beside the certificate: join again, or start Seed with the same --data");
                 return files;
             }
             catch (UserError e) when (e.InnerException is FileNotFoundException or DirectoryNotFoundException)
             {
-                if (!said)
+                if (!hasLogged)
                 {
-                    said = true;
-                    around.Log?.Warning(LogSource, $"waits for its certificate: {e.Message}");
+                    hasLogged = true;
+                    environment.Log?.Warning(LogSource, $"waits for its certificate: {e.Message}");
                 }
             }
 
-            await state.SampleDuring(Task.Delay(TimeSpan.FromSeconds(1), around.Time, stop), around.Time).ConfigureAwait(false);
+            await state.SampleWhileWaitingAsync(Task.Delay(TimeSpan.FromSeconds(1), environment.Time, cancellationToken), environment.Time).ConfigureAwait(false);
         }
     }
 
-    private sealed record Part(SeedSession Life, Task Running, CancellationTokenSource Leave);
+    private sealed record ActiveSession(SeedSession Session, Task Completion, CancellationTokenSource LeaveSource);
 }
 
-/// <param name="Dice">For jitter; used by one thread.</param>
-/// <param name="Hear">Called with each change of a link, on an actor's thread; null = nobody.</param>
-/// <param name="Started">Called with each new actor system and its uplink; null = nobody.</param>
+/// <param name="Random">The source of jitter. Not thread-safe.</param>
+/// <param name="OnUplinkReport">An optional callback invoked on an actor thread when a link changes state.</param>
+/// <param name="OnSystemStarted">An optional callback invoked with each new actor system and its uplink actor.</param>
 internal sealed record AgentEnvironment(
     TimeProvider Time,
-    Random Dice,
+    Random Random,
     ProgramLog? Log,
-    Action<UplinkReport>? Hear = null,
-    Action<ActorSystem, IActorRef>? Started = null)
+    Action<UplinkReport>? OnUplinkReport = null,
+    Action<ActorSystem, IActorRef>? OnSystemStarted = null)
 {
-    /// <summary>File for the list of seeds; null: it is not stored.</summary>
+    /// <summary>The path of the file that stores the seed list, or null if the list is not persisted.</summary>
     public string? SeedsFile { get; init; }
 
-    /// <summary>Name of the seed in whose process the agent runs; it gets samples without a link. Null: none.</summary>
-    public string? Own { get; init; }
+    /// <summary>
+    /// The name of the seed that hosts this agent in-process and receives samples without a link, or null for a standalone agent.
+    /// </summary>
+    public string? LocalSeedName { get; init; }
 
-    public void Say(string text) => Log?.Info(AgentHost.LogSource, text);
+    public void LogInfo(string message) => Log?.Info(AgentHost.LogSource, message);
 }

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.NodeAgent;
 
-/// <param name="Settings">All of them; Akka's configuration is made from them.</param>
+/// <param name="Settings">The complete settings, from which the Akka configuration is built.</param>
 internal sealed record AgentOptions(
     IReadOnlyList<HostPort> Seeds,
     string Name,
@@ -10,41 +10,41 @@ internal sealed record AgentOptions(
 {
     public const int DefaultSeedPort = 4053;
 
-    /// <summary>Settings of older releases that are set but have no effect, a line each.</summary>
-    public static IEnumerable<string> WithoutMeaning(MonitorSettings settings)
+    /// <summary>Returns one warning for each obsolete setting that is configured but ignored.</summary>
+    public static IEnumerable<string> GetObsoleteSettingWarnings(MonitorSettings settings)
     {
-        string[] set =
+        string[] obsoleteKeys =
         [
-            .. settings.OptionalText("monitor.agent.host") is null ? [] : new[] { "monitor.agent.host (--host)" },
-            .. settings.Port("monitor.agent.port") == 0 ? [] : new[] { "monitor.agent.port (--port)" },
+            .. settings.GetOptionalString("monitor.agent.host") is null ? [] : new[] { "monitor.agent.host (--host)" },
+            .. settings.GetPort("monitor.agent.port") == 0 ? [] : new[] { "monitor.agent.port (--port)" },
         ];
-        return set.Select(
+        return obsoleteKeys.Select(
             key => $"{key} has no effect: an agent dials its seed and listens on no port. Take it out of the configuration");
     }
 
-    /// <summary>The labels of the settings, over those that a joined agent remembers.</summary>
-    public static ImmutableSortedDictionary<string, string> LabelsOf(
-        MonitorSettings settings, ImmutableSortedDictionary<string, string>? remembered = null)
+    /// <summary>Merges the configured labels with those saved at join time. Configured labels take precedence.</summary>
+    public static ImmutableSortedDictionary<string, string> GetLabels(
+        MonitorSettings settings, ImmutableSortedDictionary<string, string>? savedLabels = null)
     {
-        var set = settings.Map("monitor.agent.labels").ToImmutableSortedDictionary(StringComparer.Ordinal);
-        var labels = (remembered ?? set).SetItems(set);
-        return Hosting.Labels.Problem(labels) is { } problem
-            ? throw new UserError($"monitor.agent.labels (--label): {problem}") { ExitCode = ExitCodes.Usage }
+        var configuredLabels = settings.GetDictionary("monitor.agent.labels").ToImmutableSortedDictionary(StringComparer.Ordinal);
+        var labels = (savedLabels ?? configuredLabels).SetItems(configuredLabels);
+        return Hosting.Labels.Validate(labels) is { } error
+            ? throw new UserError($"monitor.agent.labels (--label): {error}") { ExitCode = ExitCodes.Usage }
             : labels;
     }
 
-    /// <summary>Reads them; what they leave open, a joined agent remembers.</summary>
-    public static AgentOptions From(MonitorSettings settings, string hostName)
+    /// <summary>Reads the options from the settings, falling back to the values saved at join time.</summary>
+    public static AgentOptions FromSettings(MonitorSettings settings, string hostName)
     {
-        var data = new DataFolder(settings.Text("monitor.data"));
-        var name = settings.Name("monitor.name", AgentIdentity.NameOfContainer(data, hostName));
-        if (settings.OptionalText("monitor.name") is null && JoinedAgent.Read(data, name) is null)
+        var data = new DataFolder(settings.GetString("monitor.data"));
+        var name = settings.GetNodeName("monitor.name", AgentIdentity.ResolveContainerName(data, hostName));
+        if (settings.GetOptionalString("monitor.name") is null && JoinedAgent.Read(data, name) is null)
         {
-            name = JoinedAgent.OnlyName(data) ?? name;
+            name = JoinedAgent.FindSingleAgentName(data) ?? name;
         }
 
         var joined = JoinedAgent.Read(data, name);
-        var seeds = settings.Addresses("monitor.agent.seeds", DefaultSeedPort);
+        var seeds = settings.GetEndpoints("monitor.agent.seeds", DefaultSeedPort);
         seeds = seeds.Count > 0 ? seeds : joined?.Seeds ?? [];
         if (seeds.Count == 0)
         {
@@ -53,13 +53,13 @@ internal sealed record AgentOptions(
                     + "prints there");
         }
 
-        return new AgentOptions(seeds, name, LabelsOf(settings, joined?.Labels), data, settings);
+        return new AgentOptions(seeds, name, GetLabels(settings, joined?.Labels), data, settings);
     }
 
-    public static AgentOptions ForJoining(MonitorSettings settings, string hostName, HostPort seed)
+    public static AgentOptions CreateForJoin(MonitorSettings settings, string hostName, HostPort seed)
     {
-        var data = new DataFolder(settings.Text("monitor.data"));
-        var name = settings.Name("monitor.name", AgentIdentity.NameOfContainer(data, hostName));
-        return new AgentOptions([seed], name, LabelsOf(settings), data, settings);
+        var data = new DataFolder(settings.GetString("monitor.data"));
+        var name = settings.GetNodeName("monitor.name", AgentIdentity.ResolveContainerName(data, hostName));
+        return new AgentOptions([seed], name, GetLabels(settings), data, settings);
     }
 }

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent;
 
 /// <summary>
-/// What an agent remembers of joining, in the file <c>joined</c> of its folder, so that plain <c>NodeAgent</c> is enough from then on.
+/// The settings saved in the agent's <c>joined</c> file at join time, so that <c>NodeAgent</c> can be restarted without arguments.
 /// </summary>
 internal sealed record JoinedAgent(IReadOnlyList<HostPort> Seeds, ImmutableSortedDictionary<string, string> Labels)
 {
@@ -20,13 +20,13 @@ internal sealed record JoinedAgent(IReadOnlyList<HostPort> Seeds, ImmutableSorte
             text.Append("label ").Append(key).Append('=').Append(value).Append('\n');
         }
 
-        FileModes.WriteAtomically(Path.Combine(data.Agent(name), FileName), Encoding.UTF8.GetBytes(text.ToString()), FileModes.OwnerFile);
+        FileModes.WriteAtomically(Path.Combine(data.GetAgentDirectory(name), FileName), Encoding.UTF8.GetBytes(text.ToString()), FileModes.OwnerFile);
     }
 
-    /// <summary>Reads it; null when the agent of this name has not joined.</summary>
+    /// <summary>Returns the saved settings, or null if the named agent has not joined.</summary>
     public static JoinedAgent? Read(DataFolder data, string name)
     {
-        var path = Path.Combine(data.Agent(name), FileName);
+        var path = Path.Combine(data.GetAgentDirectory(name), FileName);
         if (!File.Exists(path))
         {
             return null;
@@ -38,17 +38,17 @@ internal sealed record JoinedAgent(IReadOnlyList<HostPort> Seeds, ImmutableSorte
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw DataFolder.Unusable(path, "read", e);
+            throw DataFolder.CreateIOError(path, "read", e);
         }
     }
 
-    /// <summary>The one agent that joined with this data folder; null when there is none, or more than one.</summary>
-    public static string? OnlyName(DataFolder data)
+    /// <summary>Returns the name of the agent that joined with this data directory, or null unless there is exactly one.</summary>
+    public static string? FindSingleAgentName(DataFolder data)
     {
-        var joined = Directory.Exists(data.Agents)
-            ? Directory.GetDirectories(data.Agents).Where(d => File.Exists(Path.Combine(d, FileName))).Select(Path.GetFileName).ToList()
+        var joined = Directory.Exists(data.AgentsDirectory)
+            ? Directory.GetDirectories(data.AgentsDirectory).Where(d => File.Exists(Path.Combine(d, FileName))).Select(Path.GetFileName).ToList()
             : [];
-        return joined is [{ } only] && NodeName.IsValid(only) ? only : null;
+        return joined is [{ } singleName] && NodeName.IsValid(singleName) ? singleName : null;
     }
 
     private static JoinedAgent Parse(string path, string[] lines)
@@ -57,12 +57,12 @@ internal sealed record JoinedAgent(IReadOnlyList<HostPort> Seeds, ImmutableSorte
         var labels = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
         foreach (var line in lines.Where(l => l.Length > 0 && l[0] != '#'))
         {
-            var (word, rest) = line.IndexOf(' ', StringComparison.Ordinal) is var i and > 0 ? (line[..i], line[(i + 1)..]) : (line, "");
-            if (word == "seed" && HostPort.TryParse(rest, AgentOptions.DefaultSeedPort, out var seed, out _))
+            var (keyword, rest) = line.IndexOf(' ', StringComparison.Ordinal) is var i and > 0 ? (line[..i], line[(i + 1)..]) : (line, "");
+            if (keyword == "seed" && HostPort.TryParse(rest, AgentOptions.DefaultSeedPort, out var seed, out _))
             {
                 seeds.Add(seed);
             }
-            else if (word == "label" && Hosting.Labels.TryParse(rest, out var label, out _))
+            else if (keyword == "label" && Hosting.Labels.TryParse(rest, out var label, out _))
             {
                 labels[label.Key] = label.Value;
             }

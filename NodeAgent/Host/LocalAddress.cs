@@ -3,12 +3,12 @@ namespace ClusterMonitor.NodeAgent;
 internal static class LocalAddress
 {
     /// <summary>
-    /// Asks the routing table, by connecting a datagram socket, which sends nothing.
-    /// Null when none of the seeds has an address or a route; <paramref name="problem"/> has the reason.
+    /// Returns the local address that routes to a seed, or null with the reason in <paramref name="error"/> if no seed is resolvable and
+    /// routable. Connecting a UDP socket queries the routing table without sending packets.
     /// </summary>
-    public static string? Toward(IEnumerable<HostPort> seeds, out string problem)
+    public static string? Resolve(IEnumerable<HostPort> seeds, out string error)
     {
-        problem = "";
+        error = "";
         foreach (var seed in seeds)
         {
             try
@@ -25,7 +25,7 @@ internal static class LocalAddress
             }
             catch (SocketException e)
             {
-                problem = $"no way to seed {seed}: {e.Message}";
+                error = $"no way to seed {seed}: {e.Message}";
             }
         }
 

@@ -3,182 +3,184 @@ using ClusterMonitor.Hosting.Links;
 namespace ClusterMonitor.NodeAgent;
 
 /// <summary>
-/// An agent's part in the cluster of one seed: makes an actor system, joins the seed, and when that system has no future (downed,
-/// quarantined, cut off, or the seed was replaced) makes another one in the same process.
+/// Manages an agent's membership in one seed's cluster. Creates an actor system, joins the seed, and recreates the system in-process if it
+/// is downed, quarantined or disconnected, or if the seed is replaced.
 /// </summary>
 internal sealed class SeedSession
 {
     private readonly string _seed;
     private readonly AgentOptions _options;
     private readonly AgentState _state;
-    private readonly AgentEnvironment _around;
-    private readonly SeedSearch _search;
-    private volatile Action<string>? _end;
+    private readonly AgentEnvironment _environment;
+    private readonly SeedConnector _connector;
+    private volatile Action<string>? _requestRestart;
 
-    /// <param name="seed">Which: its key in the <see cref="SeedRoster"/>.</param>
-    /// <param name="state">Shared with the lives of other seeds.</param>
-    public SeedSession(string seed, AgentOptions options, AgentState state, AgentEnvironment around)
+    /// <param name="seed">The seed's key in the <see cref="SeedRoster"/>.</param>
+    /// <param name="state">The state shared with the sessions of other seeds.</param>
+    public SeedSession(string seed, AgentOptions options, AgentState state, AgentEnvironment environment)
     {
         _seed = seed;
         _options = options;
         _state = state;
-        _around = around;
-        _search = new SeedSearch(() => Addresses, state, around);
+        _environment = environment;
+        _connector = new SeedConnector(() => Addresses, state, environment);
     }
 
-    /// <summary>Called when there is a new certificate on disk.</summary>
-    public Action Renewed { get; init; } = () => { };
+    /// <summary>Invoked after a renewed certificate has been written to disk.</summary>
+    public Action OnCertificateRenewed { get; init; } = () => { };
 
-    /// <summary>The seed's current addresses: it may have moved.</summary>
-    private IReadOnlyList<HostPort> Addresses => _state.Seeds.Now.AddressesOf(_seed);
+    /// <summary>The seed's current addresses, which can change during the session.</summary>
+    private IReadOnlyList<HostPort> Addresses => _state.Seeds.Current.GetAddresses(_seed);
 
-    /// <summary>Runs until it is asked to leave, and then does so in good order.</summary>
-    /// <param name="leave">The agent leaves this seed, and goes on with others.</param>
-    /// <param name="stop">The process ends: what is in the outbox is sent first.</param>
-    public async Task RunAsync(CertificateFiles certificate, CancellationToken leave, CancellationToken stop)
+    /// <summary>Runs until cancellation is requested, then leaves the cluster gracefully.</summary>
+    /// <param name="leaveToken">Signals that the agent should leave this seed. Other sessions are unaffected.</param>
+    /// <param name="stoppingToken">Signals process shutdown. The outbox is flushed before leaving.</param>
+    public async Task RunAsync(CertificateFiles certificate, CancellationToken leaveToken, CancellationToken stoppingToken)
     {
-        var backoff = new Backoff(NewDice());
-        var first = true;
-        while (!leave.IsCancellationRequested)
+        var backoff = new Backoff(CreateRandom());
+        var isFirstAttempt = true;
+        while (!leaveToken.IsCancellationRequested)
         {
             try
             {
-                var host = await _search.FindWayAsync(leave).ConfigureAwait(false);
-                var (life, clusterIsGone) = await RunOnce(
-                    AkkaConfig.ForAgent(_options.Settings, certificate, host), certificate, leave, stop).ConfigureAwait(false);
-                first = false;
+                var host = await _connector.ResolveLocalAddressAsync(leaveToken).ConfigureAwait(false);
+                var (uptime, isClusterTerminated) = await RunActorSystemAsync(
+                    AkkaConfig.ForAgent(_options.Settings, certificate, host), certificate, leaveToken, stoppingToken).ConfigureAwait(false);
+                isFirstAttempt = false;
 
-                // A seed that ends is no failure of this one, however often it is: it may be joined at once.
-                if (clusterIsGone || life > TimeSpan.FromMinutes(1))
+                // A seed shutdown does not count as a connection failure, so the agent can rejoin without delay.
+                if (isClusterTerminated || uptime > TimeSpan.FromMinutes(1))
                 {
                     backoff.Reset();
                 }
             }
-            catch (OperationCanceledException) when (leave.IsCancellationRequested)
+            catch (OperationCanceledException) when (leaveToken.IsCancellationRequested)
             {
-                // Asked to stop before it had an address; there is nothing to leave.
+                // Canceled before connecting, so there is no cluster to leave.
                 return;
             }
-            catch (Exception e) when (!first && e is not OperationCanceledException)
+            catch (Exception e) when (!isFirstAttempt && e is not OperationCanceledException)
             {
-                // An address that worked will work again: it disappears while a cable is out.
-                _around.Say($"cannot restart yet: {e.Message}");
+                // After a successful start, errors are treated as transient: the local address can disappear while a cable is unplugged.
+                _environment.LogInfo($"cannot restart yet: {e.Message}");
             }
             catch (Exception e) when (e is RemoteTransportException or ConfigurationException)
             {
                 throw new UserError(e.Message, e);
             }
 
-            await _state.SampleDuring(backoff.Wait(_around.Time, leave), _around.Time).ConfigureAwait(false);
+            await _state.SampleWhileWaitingAsync(backoff.WaitAsync(_environment.Time, leaveToken), _environment.Time).ConfigureAwait(false);
         }
     }
 
-    public void BeginAnew(string why) => _end?.Invoke(why);
+    public void Restart(string reason) => _requestRestart?.Invoke(reason);
 
-    // One life of an actor system; gives how long it was, and whether its seed had ended.
-    private async Task<(TimeSpan Life, bool ClusterIsGone)> RunOnce(
-        Config config, CertificateFiles certificate, CancellationToken leave, CancellationToken stop)
+    // Runs one actor system to completion and returns its uptime and whether the seed terminated.
+    private async Task<(TimeSpan Life, bool ClusterIsGone)> RunActorSystemAsync(
+        Config config, CertificateFiles certificate, CancellationToken leaveToken, CancellationToken stoppingToken)
     {
-        var started = _around.Time.GetTimestamp();
-        var ended = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var startTimestamp = _environment.Time.GetTimestamp();
+        var restartRequested = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        // Akka waits for actors of its own while it starts: on a thread of the pool it would take from them what they need.
-        var starting = DedicatedThread.Run(() => MonitorSystem.Start(config, _around.Log));
-        await _state.SampleDuring(starting, _around.Time).ConfigureAwait(false);
-        var system = await starting.ConfigureAwait(false);
-        ReconnectPolicy? patience = null;
+        // Akka blocks on its system actors during startup, so starting on a thread pool thread could starve them.
+        var startTask = DedicatedThread.Run(() => MonitorSystem.Start(config, _environment.Log));
+        await _state.SampleWhileWaitingAsync(startTask, _environment.Time).ConfigureAwait(false);
+        var system = await startTask.ConfigureAwait(false);
+        ReconnectPolicy? reconnectPolicy = null;
         try
         {
             var cluster = Cluster.Get(system);
             var self = cluster.SelfAddress;
-            var seed = await _search.ConnectAsync(system, leave).ConfigureAwait(false);
-            cluster.RegisterOnMemberRemoved(() => ended.TrySetResult("it is no longer a member of the cluster"));
-            Action<string> end = why => ended.TrySetResult(why);
-            _end = end;
-            system.ActorOf(Props.Create(() => new SystemWatch(seed, end)), "system-watch");
-            var link = patience = new ReconnectPolicy(_around.Time, end) { Silent = _search.Avoid };
-            var uplink = new UplinkSettings([$"{seed}{AgentActors.LocalRegistry}"], self.ToString())
+            var seed = await _connector.ConnectAsync(system, leaveToken).ConfigureAwait(false);
+            cluster.RegisterOnMemberRemoved(() => restartRequested.TrySetResult("it is no longer a member of the cluster"));
+            Action<string> requestRestart = reason => restartRequested.TrySetResult(reason);
+            _requestRestart = requestRestart;
+            system.ActorOf(Props.Create(() => new QuarantineWatcher(seed, requestRestart)), "system-watch");
+            var policy = reconnectPolicy = new ReconnectPolicy(_environment.Time, requestRestart) { OnSeedUnresponsive = _connector.MarkUnresponsive };
+            var uplink = new UplinkSettings([$"{seed}{AgentActors.LocalRegistryPath}"], self.ToString())
             {
                 Seed = _seed,
-                HasOthers = _search.HasOthers,
-                AskSeed = () => PeerLinks.Of(system).Ask(seed),
-                Move = address => _ = _search.MoveAsync(address, () => link.Leave($"{address} keeps this node")),
+                HasPeerSeeds = _connector.HasPeerSeeds,
+                PingSeed = () => PeerLinks.Get(system).ProbeIfIdle(seed),
+                Redirect = address => _ = _connector.RedirectAsync(address, () => policy.Abort($"{address} keeps this node")),
                 Join = () => cluster.JoinSeedNodes([seed]),
-                RoundTripUs = () => PeerLinks.Of(system).RoundTrips.FirstOrDefault().Microseconds,
+                RoundTripUs = () => PeerLinks.Get(system).RoundTrips.FirstOrDefault().Microseconds,
             };
-            Action<UplinkReport> hear = report => _search.HasOthers |= report == UplinkReport.HasOthers;
-            var sender = AgentActors.Start(system, _state, uplink, _around.Time, NewDice(), hear + patience.Hear + _around.Hear);
-            _around.Started?.Invoke(system, sender);
+            Action<UplinkReport> onReport = report => _connector.HasPeerSeeds |= report == UplinkReport.HasPeerSeeds;
+            var sender = AgentActors.Start(system, _state, uplink, _environment.Time, CreateRandom(), onReport + reconnectPolicy.OnUplinkReport + _environment.OnUplinkReport);
+            _environment.OnSystemStarted?.Invoke(system, sender);
             if (certificate != _options.Data.LocalAgentCertificate)
             {
-                // The local one is renewed by the seed that made it.
-                var renewal = new RenewalOptions(certificate, FileModes.OwnerFile, Addresses, _around.Time);
-                var renewed = Renewed;
-                system.ActorOf(Props.Create(() => new CertificateRenewal(renewal, renewed)), "renewal");
+                // The local agent certificate is renewed by the seed that issued it.
+                var renewal = new RenewalOptions(certificate, FileModes.OwnerFile, Addresses, _environment.Time);
+                var onCertificateRenewed = OnCertificateRenewed;
+                system.ActorOf(Props.Create(() => new CertificateRenewal(renewal, onCertificateRenewed)), "renewal");
             }
 
-            using (ProgramShutdown.Get(system).Begun.Register(() => end("Akka has shut its actor system down")))
-            using (leave.Register(() => ended.TrySetResult("")))
+            using (ProgramShutdown.Get(system).ShutdownStarted.Register(() => requestRestart("Akka has shut its actor system down")))
+            using (leaveToken.Register(() => restartRequested.TrySetResult("")))
             {
-                var why = await ended.Task.ConfigureAwait(false);
-                if (why.Length > 0)
+                var reason = await restartRequested.Task.ConfigureAwait(false);
+                if (reason.Length > 0)
                 {
-                    _around.Say($"joins the cluster of {_seed} again: {why}");
+                    _environment.LogInfo($"joins the cluster of {_seed} again: {reason}");
                 }
             }
         }
         finally
         {
-            var goesOn = !stop.IsCancellationRequested;
+            var keepRunning = !stoppingToken.IsCancellationRequested;
 
-            // Otherwise the seed learns that this agent will be back in a moment.
-            PeerLinks.Of(system).Leaves = leave.IsCancellationRequested;
+            // Unless this flag is set, the seed expects the agent to reconnect shortly.
+            PeerLinks.Get(system).IsLeaving = leaveToken.IsCancellationRequested;
 
-            var shut = Shut(system, goesOn, patience?.ClusterIsGone == true);
-            await (goesOn ? _state.SampleDuring(shut, _around.Time) : shut).ConfigureAwait(false);
+            var shutdownTask = ShutdownAsync(system, keepRunning, reconnectPolicy?.IsClusterTerminated == true);
+            await (keepRunning ? _state.SampleWhileWaitingAsync(shutdownTask, _environment.Time) : shutdownTask).ConfigureAwait(false);
         }
 
-        return (_around.Time.GetElapsedTime(started), patience.ClusterIsGone);
+        return (_environment.Time.GetElapsedTime(startTimestamp), reconnectPolicy.IsClusterTerminated);
     }
 
-    // The lives of several seeds share them.
-    private Random NewDice()
+    // The random number generator is shared by all sessions and is not thread-safe.
+    private Random CreateRandom()
     {
-        lock (_around.Dice)
+        lock (_environment.Random)
         {
-            return new Random(_around.Dice.Next());
+            return new Random(_environment.Random.Next());
         }
     }
 
-    // In good order if that is quick, and by force if it is not. A cluster that has gone with its seed can't be left: nobody would answer.
-    private async Task Shut(ActorSystem system, bool goesOn, bool clusterIsGone)
+    // Attempts a graceful shutdown and forces termination on timeout. If the seed has terminated, the graceful phase is skipped because a
+    // leave request would never be answered.
+    private async Task ShutdownAsync(ActorSystem system, bool keepRunning, bool isClusterTerminated)
     {
-        CoordinatedShutdown.Reason reason = goesOn
+        CoordinatedShutdown.Reason reason = keepRunning
             ? CoordinatedShutdown.ClusterDowningReason.Instance
             : CoordinatedShutdown.ClrExitReason.Instance;
-        var ended = clusterIsGone ? system.Terminate() : ProgramShutdown.Get(system).RunAsync(reason);
+        var termination = isClusterTerminated ? system.Terminate() : ProgramShutdown.Get(system).RunAsync(reason);
         try
         {
-            await ended.WaitAsync(TimeSpan.FromSeconds(5), _around.Time).ConfigureAwait(false);
+            await termination.WaitAsync(TimeSpan.FromSeconds(5), _environment.Time).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
             await system
                 .Terminate()
-                .WaitAsync(TimeSpan.FromSeconds(2), _around.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                .WaitAsync(TimeSpan.FromSeconds(2), _environment.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }
 
 /// <summary>
-/// Watches for quarantine: the seed accepts only a new actor system after it. Quarantine of other agents is ignored.
+/// Requests a restart when the association with the seed is quarantined, because the seed then only accepts a new actor system. Quarantine
+/// events for other agents are ignored.
 /// </summary>
-internal sealed class SystemWatch : ReceiveActor
+internal sealed class QuarantineWatcher : ReceiveActor
 {
-    public SystemWatch(Address seed, Action<string> end)
+    public QuarantineWatcher(Address seed, Action<string> requestRestart)
     {
-        Receive<ThisActorSystemQuarantinedEvent>(e => end($"{e.RemoteAddress} has quarantined it"), e => e.RemoteAddress.Equals(seed));
-        Receive<QuarantinedEvent>(e => end($"it has quarantined {e.Address}"), e => e.Address.Equals(seed));
+        Receive<ThisActorSystemQuarantinedEvent>(e => requestRestart($"{e.RemoteAddress} has quarantined it"), e => e.RemoteAddress.Equals(seed));
+        Receive<QuarantinedEvent>(e => requestRestart($"it has quarantined {e.Address}"), e => e.Address.Equals(seed));
     }
 
     protected override void PreStart()
@@ -191,72 +193,72 @@ internal sealed class SystemWatch : ReceiveActor
 }
 
 /// <summary>
-/// Decides from the uplink's reports when an actor system has no future: its seed has ended (a member of Akka's cluster can't follow it
-/// into its next cluster), or it has not answered for a minute: then a fresh start, with a new address, is surer than any repair.
+/// Requests a new actor system when the seed terminates or has not responded for one minute. An Akka cluster member cannot join the cluster
+/// of a restarted seed, and after a long outage a new system with a new address is more reliable than recovery.
 /// </summary>
-internal sealed class ReconnectPolicy(TimeProvider time, Action<string> end)
+internal sealed class ReconnectPolicy(TimeProvider time, Action<string> requestRestart)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ReconnectTimeout = TimeSpan.FromMinutes(1);
 
-    private volatile bool _clusterIsGone;
-    private long? _lostAt = time.GetTimestamp();
+    private volatile bool _isClusterTerminated;
+    private long? _disconnectedAt = time.GetTimestamp();
 
-    /// <summary>Called when a seed does not answer, while others with the same data may.</summary>
-    public Action Silent { get; init; } = () => { };
+    /// <summary>Invoked when a seed is unresponsive and other seeds sharing its database may be available.</summary>
+    public Action OnSeedUnresponsive { get; init; } = () => { };
 
-    /// <summary>The seed's system ended: there is no cluster that could get a goodbye.</summary>
-    public bool ClusterIsGone => _clusterIsGone;
+    /// <summary>Whether the seed's actor system has terminated, leaving no cluster to notify on shutdown.</summary>
+    public bool IsClusterTerminated => _isClusterTerminated;
 
-    /// <summary>Ends the actor system without leaving its cluster.</summary>
-    public void Leave(string why)
+    /// <summary>Terminates the actor system without leaving the cluster gracefully.</summary>
+    public void Abort(string reason)
     {
-        _clusterIsGone = true;
-        end(why);
+        _isClusterTerminated = true;
+        requestRestart(reason);
     }
 
-    public void Hear(UplinkReport report)
+    public void OnUplinkReport(UplinkReport report)
     {
         switch (report)
         {
             case UplinkReport.Accepted:
-                _lostAt = null;
+                _disconnectedAt = null;
                 break;
             case UplinkReport.Refused:
-                _lostAt = time.GetTimestamp();
+                _disconnectedAt = time.GetTimestamp();
                 break;
             case UplinkReport.Lost:
-                _lostAt ??= time.GetTimestamp();
+                _disconnectedAt ??= time.GetTimestamp();
                 break;
             case UplinkReport.SeedReplaced:
-                Leave("the seed was restarted");
+                Abort("the seed was restarted");
                 break;
-            case UplinkReport.SeedEnded:
-                Leave("the seed has ended");
+            case UplinkReport.SeedTerminated:
+                Abort("the seed has ended");
                 break;
-            case UplinkReport.Silent:
-                Silent();
-                Leave("the seed is silent, others may answer");
+            case UplinkReport.SeedUnresponsive:
+                OnSeedUnresponsive();
+                Abort("the seed is silent, others may answer");
                 break;
-            case UplinkReport.Unanswered when _lostAt is { } lost && time.GetElapsedTime(lost) > Patience:
-                end("no seed has answered for a minute");
+            case UplinkReport.Unanswered when _disconnectedAt is { } disconnectedAt && time.GetElapsedTime(disconnectedAt) > ReconnectTimeout:
+                requestRestart("no seed has answered for a minute");
                 break;
         }
     }
 }
 
-/// <summary>Pauses between lives: none at first, then doubling from 0.5 s to 10 s, each with jitter.</summary>
-internal sealed class Backoff(Random dice)
+/// <summary>Exponential backoff with jitter. The first attempt is immediate, then the delay doubles from 0.5 s up to 10 s.</summary>
+internal sealed class Backoff(Random random)
 {
     public int Attempts { get; private set; }
 
     public void Reset() => Attempts = 0;
 
-    public TimeSpan Next()
+    public TimeSpan NextDelay()
     {
-        var pause = Attempts++ == 0 ? 0 : Math.Min(10_000, 250 * Math.Pow(2, Math.Min(Attempts, 10) - 1));
-        return TimeSpan.FromMilliseconds(pause * (0.8 + (0.4 * dice.NextDouble())));
+        var delayMs = Attempts++ == 0 ? 0 : Math.Min(10_000, 250 * Math.Pow(2, Math.Min(Attempts, 10) - 1));
+        return TimeSpan.FromMilliseconds(delayMs * (0.8 + (0.4 * random.NextDouble())));
     }
 
-    public async Task Wait(TimeProvider time, CancellationToken stop) =>
-        await Task.Delay(Next(), time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    public async Task WaitAsync(TimeProvider time, CancellationToken stoppingToken) =>
+        await Task.Delay(NextDelay(), time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

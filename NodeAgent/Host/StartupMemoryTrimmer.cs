@@ -2,10 +2,12 @@ using System.Runtime.InteropServices;
 
 namespace ClusterMonitor.NodeAgent;
 
-/// <summary>An agent runs for months on a machine that is there for something else: it keeps nothing that only its start needed.</summary>
+/// <summary>Releases memory that is only needed during startup, to minimize the footprint of the long-running agent.</summary>
 internal static partial class StartupMemoryTrimmer
 {
-    /// <summary>Gives back what is free. Takes some milliseconds: for once, not for ever again.</summary>
+    /// <summary>
+    /// Returns unused memory to the operating system. Blocks for several milliseconds, so this method should not be called periodically.
+    /// </summary>
     public static void Release()
     {
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
@@ -23,7 +25,7 @@ internal static partial class StartupMemoryTrimmer
         }
         catch (EntryPointNotFoundException)
         {
-            // Only glibc hoards what it was given back.
+            // malloc_trim is specific to glibc. Other C libraries do not need trimming.
         }
     }
 

@@ -1,15 +1,15 @@
 namespace ClusterMonitor.NodeAgent;
 
-/// <summary>Merges samples into fewer ones that cover more time, when there is no room for all.</summary>
+/// <summary>Reduces the resolution of samples when the outbox is full.</summary>
 internal static class Downsampler
 {
     /// <summary>
-    /// Each run of <paramref name="factor"/> samples becomes one, at the time of its last: gauges are the mean of those measured, counters
-    /// and processes those of the last, so that rates between the results are still right.
+    /// Merges each run of <paramref name="factor"/> samples into one sample with the last timestamp of the run. Gauges are averaged.
+    /// Counters and processes use the last value, so that rates remain correct.
     /// </summary>
-    public static List<Sample> Thin(MetricSchema schema, IReadOnlyList<Sample> samples, int factor)
+    public static List<Sample> Downsample(MetricSchema schema, IReadOnlyList<Sample> samples, int factor)
     {
-        var thinned = new List<Sample>((samples.Count / factor) + 1);
+        var result = new List<Sample>((samples.Count / factor) + 1);
         for (var start = 0; start < samples.Count; start += factor)
         {
             var count = Math.Min(factor, samples.Count - start);
@@ -20,86 +20,86 @@ internal static class Downsampler
                 values[c] = schema.Descriptors[c].Kind == MetricKind.Counter ? last.Values[c] : Mean(samples, start, count, c);
             }
 
-            thinned.Add(new Sample(last.TimeMs, values, last.Processes, last.Flags | SampleFlags.Thinned));
+            result.Add(new Sample(last.TimeMs, values, last.Processes, last.Flags | SampleFlags.Thinned));
         }
 
-        return thinned;
+        return result;
     }
 
-    /// <summary>Of this many means two are kept each time, so this many blocks become one.</summary>
-    public const int Again = 5;
+    /// <summary>The number of downsampled blocks that are merged into one by each further downsampling pass.</summary>
+    public const int AggregateMergeFactor = 5;
 
     /// <summary>
-    /// Of each ten means the last two stay, with the mean of all ten. Two, because a rate is only told between readings at most 10 s apart:
-    /// so traffic has a value for these 10 s.
+    /// Retains the last two of every ten aggregates and sets their gauges to the mean of all ten. Two are retained because rates are only
+    /// computed between samples at most 10 s apart.
     /// </summary>
-    public static List<Sample> ThinAgain(MetricSchema schema, IReadOnlyList<Sample> means)
+    public static List<Sample> DownsampleAggregates(MetricSchema schema, IReadOnlyList<Sample> aggregates)
     {
-        const int Group = 2 * Again;
-        var kept = new List<Sample>();
-        for (var start = 0; start < means.Count; start += Group)
+        const int GroupSize = 2 * AggregateMergeFactor;
+        var retained = new List<Sample>();
+        for (var start = 0; start < aggregates.Count; start += GroupSize)
         {
-            var count = Math.Min(Group, means.Count - start);
+            var count = Math.Min(GroupSize, aggregates.Count - start);
             for (var i = Math.Max(start, start + count - 2); i < start + count; i++)
             {
-                var values = means[i].Values.ToArray();
+                var values = aggregates[i].Values.ToArray();
                 for (var c = 0; c < values.Length; c++)
                 {
-                    values[c] = schema.Descriptors[c].Kind == MetricKind.Counter ? values[c] : Mean(means, start, count, c);
+                    values[c] = schema.Descriptors[c].Kind == MetricKind.Counter ? values[c] : Mean(aggregates, start, count, c);
                 }
 
-                kept.Add(means[i] with { Values = values });
+                retained.Add(aggregates[i] with { Values = values });
             }
         }
 
-        return kept;
+        return retained;
     }
 
     /// <summary>
-    /// The columns of all these schemas, so that samples are merged though devices came and went. If there are more than a schema may have,
-    /// those that went first are left out.
+    /// Returns the union of the schemas, so that samples can be merged after devices are added or removed. If the column limit is exceeded,
+    /// the least recently used columns are dropped.
     /// </summary>
-    public static MetricSchema Join(IReadOnlyList<MetricSchema> schemas)
+    public static MetricSchema MergeSchemas(IReadOnlyList<MetricSchema> schemas)
     {
-        var different = schemas.DistinctBy(s => s.Hash).Reverse().ToList();
-        return different is [var only]
-            ? only
-            : new MetricSchema(different.SelectMany(s => s.Descriptors).Distinct().Take(MetricSchema.MaxColumns));
+        var distinctSchemas = schemas.DistinctBy(s => s.Hash).Reverse().ToList();
+        return distinctSchemas is [var single]
+            ? single
+            : new MetricSchema(distinctSchemas.SelectMany(s => s.Descriptors).Distinct().Take(MetricSchema.MaxColumns));
     }
 
-    /// <summary>The same samples with the columns of another schema; what they lack is missing.</summary>
-    public static IEnumerable<Sample> As(MetricSchema schema, MetricSchema from, IReadOnlyList<Sample> samples)
+    /// <summary>Converts samples to another schema. Columns that are absent from the source schema are marked as missing.</summary>
+    public static IEnumerable<Sample> ConvertToSchema(MetricSchema schema, MetricSchema sourceSchema, IReadOnlyList<Sample> samples)
     {
-        if (schema.Hash == from.Hash)
+        if (schema.Hash == sourceSchema.Hash)
         {
             return samples;
         }
 
-        var columns = schema.Descriptors.Select(from.IndexOf).ToArray();
+        var columns = schema.Descriptors.Select(sourceSchema.IndexOf).ToArray();
         return samples.Select(s => s with { Values = [.. columns.Select(c => c < 0 ? MetricValue.Missing : s.Values[c])] });
     }
 
     private static long Mean(IReadOnlyList<Sample> samples, int start, int count, int column)
     {
         Int128 sum = 0;
-        var measured = 0;
+        var valueCount = 0;
         for (var i = start; i < start + count; i++)
         {
             var value = samples[i].Values[column];
             if (value != MetricValue.Missing)
             {
                 sum += value;
-                measured++;
+                valueCount++;
             }
         }
 
-        if (measured == 0)
+        if (valueCount == 0)
         {
             return MetricValue.Missing;
         }
 
-        // Rounded half away from zero.
-        var half = sum < 0 ? -measured : measured;
-        return (long)(((2 * sum) + half) / (2 * measured));
+        // Round half away from zero.
+        var half = sum < 0 ? -valueCount : valueCount;
+        return (long)(((2 * sum) + half) / (2 * valueCount));
     }
 }

@@ -1,34 +1,36 @@
 namespace ClusterMonitor.NodeAgent;
 
-/// <param name="SamplesPerBlock">A block is sealed when it has so many.</param>
-/// <param name="MaxBytes">Of sealed blocks; 16 MiB hold a day of seconds of 120 metrics.</param>
-/// <param name="ThinBlocks">So many blocks are thinned into one at a time.</param>
-/// <param name="ThinFactor">So many samples become one mean.</param>
-internal sealed record OutboxLimits(int SamplesPerBlock = 10, long MaxBytes = 16L * 1024 * 1024, int ThinBlocks = 36, int ThinFactor = 10)
+/// <param name="SamplesPerBlock">The number of samples at which a block is sealed.</param>
+/// <param name="MaxBytes">The maximum total size of sealed blocks. 16 MiB holds one day of 120 metrics at 1 s resolution.</param>
+/// <param name="DownsampleBlockCount">The number of blocks merged in one downsampling pass.</param>
+/// <param name="DownsampleFactor">The number of samples averaged into one.</param>
+internal sealed record OutboxLimits(int SamplesPerBlock = 10, long MaxBytes = 16L * 1024 * 1024, int DownsampleBlockCount = 36, int DownsampleFactor = 10)
 {
-    /// <summary>The agent's promise: nothing younger than a day is lost, however many metrics its machine has.</summary>
-    public static OutboxLimits ForADay { get; } = new() { Keep = TimeSpan.FromDays(1) };
+    /// <summary>The agent's default limits, which retain at least one day of history regardless of the number of metrics.</summary>
+    public static OutboxLimits OneDayRetention { get; } = new() { MinRetention = TimeSpan.FromDays(1) };
 
-    /// <summary>Means younger than this are thinned again before any is shed.</summary>
-    public TimeSpan Keep { get; init; }
+    /// <summary>Aggregates newer than this duration are downsampled further before any samples are dropped.</summary>
+    public TimeSpan MinRetention { get; init; }
 }
 
-/// <param name="ThinnedSamples">Samples that became means before any seed had them.</param>
-/// <param name="ShedSamples">Samples lost before any seed had them.</param>
-/// <param name="LastSequence">The newest sealed block; 0 = none yet.</param>
-/// <param name="OldestSequence">The oldest block in it; 0 = none.</param>
-/// <param name="AckedSequence">Every seed has all blocks up to this one.</param>
+/// <param name="DownsampledSamples">The number of samples removed by downsampling before any seed received them.</param>
+/// <param name="DroppedSamples">The number of samples dropped before any seed received them.</param>
+/// <param name="LastSequence">The sequence number of the newest sealed block, or 0 if there is none.</param>
+/// <param name="OldestSequence">The sequence number of the oldest retained block, or 0 if there is none.</param>
+/// <param name="AckedSequence">The highest sequence number acknowledged by all seeds.</param>
 internal readonly record struct OutboxCounters(
     int Blocks,
     long Bytes,
-    long ThinnedSamples,
-    long ShedSamples,
+    long DownsampledSamples,
+    long DroppedSamples,
     long LastSequence,
     long OldestSequence,
     long AckedSequence,
     long SealedBytes);
 
-/// <summary>A sealed block. <see cref="ShedBefore"/> counts the samples lost for good between the block before it and this one.</summary>
+/// <summary>
+/// A sealed block of samples. <see cref="PrecedingDroppedSamples"/> is the number of samples dropped between the previous block and this one.
+/// </summary>
 internal sealed record OutboxBlock(
     long Sequence,
     long FirstMs,
@@ -36,46 +38,45 @@ internal sealed record OutboxBlock(
     int Samples,
     MetricSchema Schema,
     byte[] Bytes,
-    bool Thinned,
-    long ShedBefore)
+    bool IsDownsampled,
+    long PrecedingDroppedSamples)
 {
-    // Memory of an entry besides its bytes: fields of the array and of this object, and the slot in the list.
-    private const int Overhead = 160;
+    // Approximate per-entry overhead of the array header, the record fields and the list slot.
+    private const int OverheadBytes = 160;
 
-    public long Cost => Bytes.Length + Overhead;
+    public long MemoryBytes => Bytes.Length + OverheadBytes;
 }
 
-/// <summary>All of an outbox that has sealed what was open: what another process of the same incarnation needs to go on with it.</summary>
-/// <param name="Lanes">How far each seed is.</param>
+/// <summary>A snapshot of a flushed outbox, from which another process can resume with the same incarnation.</summary>
+/// <param name="Cursors">The delivery position of each seed.</param>
 internal sealed record OutboxState(
     long LastSequence,
-    IReadOnlyList<OutboxCursorState> Lanes,
-    long ThinnedSamples,
-    long ShedSamples,
+    IReadOnlyList<OutboxCursorState> Cursors,
+    long DownsampledSamples,
+    long DroppedSamples,
     IReadOnlyList<OutboxBlock> Blocks);
 
 /// <summary>
-/// The durable lane's memory on the agent: samples are sealed into blocks, and blocks are kept until every seed has committed them.
-/// It outlives actor systems and links. Blocks are numbered from 1, without holes, per start of the process; each seed gets them by an
-/// <see cref="OutboxCursor"/> of its own.
-/// When it is full, the oldest blocks become means of 10 s; when none is left to thin, means are thinned again until a day fits, and
-/// older ones are shed. All of it is counted.
+/// Buffers samples in sealed blocks until every seed has committed them, across actor system restarts and reconnects. Blocks are numbered
+/// consecutively from 1 per incarnation, and each seed reads them through its own <see cref="OutboxCursor"/>. When the outbox is full, the
+/// oldest blocks are downsampled to 10 s averages, then downsampled further until one day fits, and older blocks are dropped. All losses
+/// are counted.
 /// </summary>
-/// <remarks>Safe for several threads: the sampler adds while the uplinks send.</remarks>
+/// <remarks>This type is thread-safe because the sampler adds samples while the uplinks send blocks.</remarks>
 internal sealed class Outbox(OutboxLimits limits)
 {
-    private readonly Dictionary<string, OutboxCursor> _lanes = new(StringComparer.Ordinal);
-    private readonly List<Sample> _open = [];
-    private MetricSchema _openSchema = MetricSchema.Empty;
+    private readonly Dictionary<string, OutboxCursor> _cursors = new(StringComparer.Ordinal);
+    private readonly List<Sample> _pendingSamples = [];
+    private MetricSchema _pendingSchema = MetricSchema.Empty;
     private long _bytes;
     private long _lastSequence;
-    private long _thinnedSamples;
-    private long _shedSamples;
+    private long _downsampledSamples;
+    private long _droppedSamples;
     private long _sealedBytes;
-    private Loss _told;
+    private LossLevel _loggedLossLevel;
 
-    /// <summary>The steps that make room, from little to much loss.</summary>
-    private enum Loss
+    /// <summary>The stages of reclaiming space, in order of increasing data loss.</summary>
+    private enum LossLevel
     {
         None,
         Seconds,
@@ -83,30 +84,30 @@ internal sealed class Outbox(OutboxLimits limits)
         Samples,
     }
 
-    /// <summary>Takes a line for the log when it starts to give up detail.</summary>
-    public Action<string> Note { get; init; } = _ => { };
+    /// <summary>Receives a log message each time the level of data loss increases.</summary>
+    public Action<string> Log { get; init; } = _ => { };
 
-    public Outbox(OutboxLimits limits, OutboxState from)
+    public Outbox(OutboxLimits limits, OutboxState state)
         : this(limits)
     {
-        _lastSequence = from.LastSequence;
-        _thinnedSamples = from.ThinnedSamples;
-        _shedSamples = from.ShedSamples;
-        foreach (var lane in from.Lanes)
+        _lastSequence = state.LastSequence;
+        _downsampledSamples = state.DownsampledSamples;
+        _droppedSamples = state.DroppedSamples;
+        foreach (var cursor in state.Cursors)
         {
-            _lanes.Add(lane.Seed, new OutboxCursor(this, lane));
+            _cursors.Add(cursor.Seed, new OutboxCursor(this, cursor));
         }
 
-        foreach (var block in from.Blocks)
+        foreach (var block in state.Blocks)
         {
             Blocks.Add(block);
-            _bytes += block.Cost;
+            _bytes += block.MemoryBytes;
             _sealedBytes += block.Bytes.Length;
         }
     }
 
-    /// <summary>Held while anything of it is read or changed, by its lanes as well.</summary>
-    internal Lock Gate { get; } = new();
+    /// <summary>Guards all state of the outbox and its cursors.</summary>
+    internal Lock SyncRoot { get; } = new();
 
     internal List<OutboxBlock> Blocks { get; } = [];
 
@@ -114,74 +115,74 @@ internal sealed class Outbox(OutboxLimits limits)
     {
         get
         {
-            lock (Gate)
+            lock (SyncRoot)
             {
                 var oldest = Blocks.Count == 0 ? 0 : Blocks[0].Sequence;
                 return new OutboxCounters(
-                    Blocks.Count, _bytes, _thinnedSamples, _shedSamples, _lastSequence, oldest, AckedByAll, _sealedBytes);
+                    Blocks.Count, _bytes, _downsampledSamples, _droppedSamples, _lastSequence, oldest, MinAckedSequence, _sealedBytes);
             }
         }
     }
 
-    private long AckedByAll => _lanes.Count == 0 ? 0 : _lanes.Values.Min(l => l.AckedSequence);
+    private long MinAckedSequence => _cursors.Count == 0 ? 0 : _cursors.Values.Min(l => l.AckedSequence);
 
-    /// <summary>The lane to a seed. From the first time on that it is asked for, blocks are kept for that seed too.</summary>
-    public OutboxCursor To(string seed)
+    /// <summary>Returns the cursor for a seed. Once a cursor exists, blocks are retained until that seed acknowledges them.</summary>
+    public OutboxCursor GetOrCreateCursor(string seed)
     {
-        lock (Gate)
+        lock (SyncRoot)
         {
-            return _lanes.TryGetValue(seed, out var lane) ? lane : _lanes[seed] = new OutboxCursor(this, new OutboxCursorState(seed, 0, 0));
+            return _cursors.TryGetValue(seed, out var cursor) ? cursor : _cursors[seed] = new OutboxCursor(this, new OutboxCursorState(seed, 0, 0));
         }
     }
 
-    /// <summary>Keeps blocks for these seeds and no others but the one in this process.</summary>
-    public void KeepFor(IReadOnlyCollection<string> seeds)
+    /// <summary>Removes the cursors of all seeds except the given seeds and the in-process seed.</summary>
+    public void RetainCursors(IReadOnlyCollection<string> seeds)
     {
-        lock (Gate)
+        lock (SyncRoot)
         {
-            foreach (var gone in _lanes.Keys.Where(k => k.Length > 0).Except(seeds, StringComparer.Ordinal).ToList())
+            foreach (var removedSeed in _cursors.Keys.Where(k => k.Length > 0).Except(seeds, StringComparer.Ordinal).ToList())
             {
-                _lanes.Remove(gone);
+                _cursors.Remove(removedSeed);
             }
 
-            DropAcked();
+            RemoveAckedBlocks();
         }
     }
 
-    /// <summary>Seals what is open, and gives all of it.</summary>
-    public OutboxState Save()
+    /// <summary>Seals any pending samples and returns the complete outbox state.</summary>
+    public OutboxState CreateSnapshot()
     {
         Flush();
-        lock (Gate)
+        lock (SyncRoot)
         {
-            return new OutboxState(_lastSequence, [.. _lanes.Values.Select(l => l.State)], _thinnedSamples, _shedSamples, [.. Blocks]);
+            return new OutboxState(_lastSequence, [.. _cursors.Values.Select(l => l.State)], _downsampledSamples, _droppedSamples, [.. Blocks]);
         }
     }
 
     /// <summary>
-    /// Takes a sample. A full block is sealed; so is one whose schema is another, whose times would not ascend (the clock was set back), or
-    /// would leap (set forth): a block's span must hold nothing that another block has.
-    /// True when a block was sealed.
+    /// Adds a sample. The pending block is sealed when it is full, the schema changes, or the clock jumps in either direction, so that a
+    /// block's time range does not cover samples of another block.
     /// </summary>
+    /// <returns>True if a block was sealed.</returns>
     public bool Add(MetricSchema schema, Sample sample)
     {
-        lock (Gate)
+        lock (SyncRoot)
         {
-            var sealedOne = false;
-            if (_open.Count > 0
-                && (schema.Hash != _openSchema.Hash || sample.TimeMs <= _open[^1].TimeMs
-                    || sample.TimeMs - _open[^1].TimeMs > limits.SamplesPerBlock * 1000L))
+            var hasSealed = false;
+            if (_pendingSamples.Count > 0
+                && (schema.Hash != _pendingSchema.Hash || sample.TimeMs <= _pendingSamples[^1].TimeMs
+                    || sample.TimeMs - _pendingSamples[^1].TimeMs > limits.SamplesPerBlock * 1000L))
             {
                 Seal();
-                sealedOne = true;
+                hasSealed = true;
             }
 
-            _openSchema = schema.Hash == _openSchema.Hash ? _openSchema : Known(schema);
-            _open.Add(sample);
-            var age = sample.TimeMs - _open[0].TimeMs;
-            if (_open.Count < limits.SamplesPerBlock && age < (limits.SamplesPerBlock - 1) * 1000L)
+            _pendingSchema = schema.Hash == _pendingSchema.Hash ? _pendingSchema : InternSchema(schema);
+            _pendingSamples.Add(sample);
+            var age = sample.TimeMs - _pendingSamples[0].TimeMs;
+            if (_pendingSamples.Count < limits.SamplesPerBlock && age < (limits.SamplesPerBlock - 1) * 1000L)
             {
-                return sealedOne;
+                return hasSealed;
             }
 
             Seal();
@@ -189,12 +190,13 @@ internal sealed class Outbox(OutboxLimits limits)
         }
     }
 
-    /// <summary>Seals what is open, however little; for the end of the process. True when there was something.</summary>
+    /// <summary>Seals the pending block even if it is not full. Called during shutdown.</summary>
+    /// <returns>True if there were pending samples.</returns>
     public bool Flush()
     {
-        lock (Gate)
+        lock (SyncRoot)
         {
-            if (_open.Count == 0)
+            if (_pendingSamples.Count == 0)
             {
                 return false;
             }
@@ -204,8 +206,8 @@ internal sealed class Outbox(OutboxLimits limits)
         }
     }
 
-    /// <summary>The place of the first block behind this sequence.</summary>
-    internal int After(long sequence)
+    /// <summary>Returns the index of the first block with a higher sequence number.</summary>
+    internal int IndexAfter(long sequence)
     {
         int low = 0, high = Blocks.Count;
         while (low < high)
@@ -217,69 +219,74 @@ internal sealed class Outbox(OutboxLimits limits)
         return low;
     }
 
-    internal void DropAcked()
+    internal void RemoveAckedBlocks()
     {
-        var acked = After(AckedByAll);
-        _bytes -= Blocks.Take(acked).Sum(b => b.Cost);
+        var acked = IndexAfter(MinAckedSequence);
+        _bytes -= Blocks.Take(acked).Sum(b => b.MemoryBytes);
         Blocks.RemoveRange(0, acked);
-        _told = Blocks.Count == 0 ? Loss.None : _told;
+        _loggedLossLevel = Blocks.Count == 0 ? LossLevel.None : _loggedLossLevel;
     }
 
-    /// <summary>One object for each schema, however often columns come and go: blocks hold on to theirs.</summary>
-    private MetricSchema Known(MetricSchema schema) => Blocks.FindLast(b => b.Schema.Hash == schema.Hash)?.Schema ?? schema;
+    /// <summary>
+    /// Reuses an existing schema instance, because each block holds a reference to its schema and columns can change repeatedly.
+    /// </summary>
+    private MetricSchema InternSchema(MetricSchema schema) => Blocks.FindLast(b => b.Schema.Hash == schema.Hash)?.Schema ?? schema;
 
     private void Seal()
     {
-        var bytes = SampleBlock.Encode(_openSchema, _open);
-        var thinned = _open.TrueForAll(s => (s.Flags & SampleFlags.Thinned) != 0);
-        var block = new OutboxBlock(++_lastSequence, _open[0].TimeMs, _open[^1].TimeMs, _open.Count, _openSchema, bytes, thinned, 0);
-        _open.Clear();
+        var bytes = SampleBlock.Encode(_pendingSchema, _pendingSamples);
+        var isDownsampled = _pendingSamples.TrueForAll(s => (s.Flags & SampleFlags.Thinned) != 0);
+        var block = new OutboxBlock(++_lastSequence, _pendingSamples[0].TimeMs, _pendingSamples[^1].TimeMs, _pendingSamples.Count, _pendingSchema, bytes, isDownsampled, 0);
+        _pendingSamples.Clear();
         Blocks.Add(block);
-        _bytes += block.Cost;
+        _bytes += block.MemoryBytes;
         _sealedBytes += bytes.Length;
-        while (_bytes > limits.MaxBytes && MakeRoom() is var loss and not Loss.None)
+        while (_bytes > limits.MaxBytes && ReclaimSpace() is var loss and not LossLevel.None)
         {
-            if (loss > _told)
+            if (loss > _loggedLossLevel)
             {
-                _told = loss;
-                Note($"{_bytes >> 20} MiB of samples wait for a seed; {Words(loss)}");
+                _loggedLossLevel = loss;
+                Log($"{_bytes >> 20} MiB of samples wait for a seed; {DescribeLoss(loss)}");
             }
         }
     }
 
-    private Loss MakeRoom()
+    private LossLevel ReclaimSpace()
     {
-        var isYoung = Blocks[^1].LastMs - Blocks[0].FirstMs < limits.Keep.TotalMilliseconds;
-        return ThinOldest(whole: isYoung) ? Loss.Seconds
-            : isYoung && ThinAgain() ? Loss.Means
-            : ThinOldest(whole: false) ? Loss.Seconds
-            : ShedOldest() ? Loss.Samples
-            : Loss.None;
+        var isWithinRetention = Blocks[^1].LastMs - Blocks[0].FirstMs < limits.MinRetention.TotalMilliseconds;
+        return TryDownsampleOldest(requireFullBatch: isWithinRetention) ? LossLevel.Seconds
+            : isWithinRetention && TryDownsampleAggregates() ? LossLevel.Means
+            : TryDownsampleOldest(requireFullBatch: false) ? LossLevel.Seconds
+            : TryDropOldest() ? LossLevel.Samples
+            : LossLevel.None;
     }
 
-    private static string Words(Loss loss) => loss switch
+    private static string DescribeLoss(LossLevel loss) => loss switch
     {
-        Loss.Seconds => "the oldest seconds become means of 10 s",
-        Loss.Means => "the oldest means are kept at longer intervals, so that a day fits",
+        LossLevel.Seconds => "the oldest seconds become means of 10 s",
+        LossLevel.Means => "the oldest means are kept at longer intervals, so that a day fits",
         _ => "the oldest are deleted",
     };
 
-    /// <summary>A seed that was sent it may have committed it, and would then hold both it and its means.</summary>
-    private bool IsInDoubt(OutboxBlock block) => _lanes.Values.Any(l => l.IsInDoubt(block.Sequence));
+    /// <summary>
+    /// A block that was sent but not acknowledged may already be committed. Downsampling such a block would store both the raw samples and
+    /// their averages.
+    /// </summary>
+    private bool IsInDoubt(OutboxBlock block) => _cursors.Values.Any(l => l.IsInDoubt(block.Sequence));
 
-    /// <summary>Whether some seed has it: then nothing is lost if another one never gets it as it was.</summary>
-    private bool IsSafe(OutboxBlock block) => _lanes.Values.Any(l => l.AckedSequence >= block.Sequence);
+    /// <summary>Samples that at least one seed has acknowledged are not counted as lost.</summary>
+    private bool IsAckedByAnySeed(OutboxBlock block) => _cursors.Values.Any(l => l.AckedSequence >= block.Sequence);
 
     /// <summary>
-    /// End of the blocks that may become one with the first. The newest block stays as it is; clocks that were set back end a run, as they
-    /// end a block, and so does what a seed has.
+    /// Returns the exclusive end index of the blocks that can be merged with the first. The range excludes the newest block and never
+    /// crosses a backward clock jump or a seed's acknowledged position.
     /// </summary>
-    private int EndOfRun(int first, int most, bool isThinned)
+    private int FindMergeRangeEnd(int first, int maxBlocks, bool isDownsampled)
     {
         var end = first;
-        while (end < Blocks.Count - 1 && end - first < most && Blocks[end].Thinned == isThinned && !IsInDoubt(Blocks[end])
+        while (end < Blocks.Count - 1 && end - first < maxBlocks && Blocks[end].IsDownsampled == isDownsampled && !IsInDoubt(Blocks[end])
             && (end == first || (Blocks[end].FirstMs > Blocks[end - 1].LastMs
-                && !_lanes.Values.Any(l => l.AckedSequence == Blocks[end - 1].Sequence))))
+                && !_cursors.Values.Any(l => l.AckedSequence == Blocks[end - 1].Sequence))))
         {
             end++;
         }
@@ -287,29 +294,31 @@ internal sealed class Outbox(OutboxLimits limits)
         return end;
     }
 
-    /// <param name="whole">Only as many blocks as make a full one: a block of few samples takes much room.</param>
-    private bool ThinOldest(bool whole)
+    /// <param name="requireFullBatch">
+    /// Whether to wait for enough blocks to produce a full block, because small blocks have a high per-sample overhead.
+    /// </param>
+    private bool TryDownsampleOldest(bool requireFullBatch)
     {
-        var first = Blocks.FindIndex(b => !b.Thinned && !IsInDoubt(b));
-        var end = first < 0 ? first : EndOfRun(first, limits.ThinBlocks, isThinned: false);
-        if (end == first || (whole && end == Blocks.Count - 1 && end - first < limits.ThinBlocks))
+        var first = Blocks.FindIndex(b => !b.IsDownsampled && !IsInDoubt(b));
+        var end = first < 0 ? first : FindMergeRangeEnd(first, limits.DownsampleBlockCount, isDownsampled: false);
+        if (end == first || (requireFullBatch && end == Blocks.Count - 1 && end - first < limits.DownsampleBlockCount))
         {
             return false;
         }
 
-        Merge(first, end, (schema, samples) => Downsampler.Thin(schema, samples, limits.ThinFactor));
+        Merge(first, end, (schema, samples) => Downsampler.Downsample(schema, samples, limits.DownsampleFactor));
         return true;
     }
 
-    /// <summary>Thins the means that are closest together, the oldest of them first.</summary>
-    private bool ThinAgain()
+    /// <summary>Further downsamples the aggregates with the highest resolution, oldest first.</summary>
+    private bool TryDownsampleAggregates()
     {
         var best = (First: -1, Step: double.MaxValue);
         for (var first = 0; first < Blocks.Count - 1; first++)
         {
-            var end = EndOfRun(first, Downsampler.Again, isThinned: true);
-            var step = Step(Blocks[first]);
-            if (end - first == Downsampler.Again && step < best.Step / 2 && step * 2 > Step(Blocks[end - 1]))
+            var end = FindMergeRangeEnd(first, Downsampler.AggregateMergeFactor, isDownsampled: true);
+            var step = GetStepMs(Blocks[first]);
+            if (end - first == Downsampler.AggregateMergeFactor && step < best.Step / 2 && step * 2 > GetStepMs(Blocks[end - 1]))
             {
                 best = (first, step);
             }
@@ -320,41 +329,41 @@ internal sealed class Outbox(OutboxLimits limits)
             return false;
         }
 
-        Merge(best.First, best.First + Downsampler.Again, Downsampler.ThinAgain);
+        Merge(best.First, best.First + Downsampler.AggregateMergeFactor, Downsampler.DownsampleAggregates);
         return true;
 
-        static double Step(OutboxBlock block) => (double)(block.LastMs - block.FirstMs + 1) / block.Samples;
+        static double GetStepMs(OutboxBlock block) => (double)(block.LastMs - block.FirstMs + 1) / block.Samples;
     }
 
-    private void Merge(int first, int end, Func<MetricSchema, IReadOnlyList<Sample>, List<Sample>> thin)
+    private void Merge(int first, int end, Func<MetricSchema, IReadOnlyList<Sample>, List<Sample>> downsample)
     {
         var run = Blocks[first..end];
-        var schema = Known(Downsampler.Join([.. run.Select(b => b.Schema)]));
+        var schema = InternSchema(Downsampler.MergeSchemas([.. run.Select(b => b.Schema)]));
         var last = run[^1];
-        var samples = run.SelectMany(b => Downsampler.As(schema, b.Schema, SampleBlock.Open(b.Bytes).ReadSamples())).ToList();
-        var kept = thin(schema, samples);
+        var samples = run.SelectMany(b => Downsampler.ConvertToSchema(schema, b.Schema, SampleBlock.Open(b.Bytes).ReadSamples())).ToList();
+        var retained = downsample(schema, samples);
         var merged = new OutboxBlock(
-            last.Sequence, kept[0].TimeMs, last.LastMs, kept.Count, schema, SampleBlock.Encode(schema, kept), true,
-            run.Sum(b => b.ShedBefore));
-        _thinnedSamples += IsSafe(last) ? 0 : samples.Count - kept.Count;
-        _bytes += merged.Cost - run.Sum(b => b.Cost);
+            last.Sequence, retained[0].TimeMs, last.LastMs, retained.Count, schema, SampleBlock.Encode(schema, retained), true,
+            run.Sum(b => b.PrecedingDroppedSamples));
+        _downsampledSamples += IsAckedByAnySeed(last) ? 0 : samples.Count - retained.Count;
+        _bytes += merged.MemoryBytes - run.Sum(b => b.MemoryBytes);
         Blocks.RemoveRange(first, run.Count);
         Blocks.Insert(first, merged);
     }
 
-    private bool ShedOldest()
+    private bool TryDropOldest()
     {
-        // The block just sealed is never shed: one that is larger than the limit still has its chance.
+        // Never drop the newest block, so that a block larger than the limit can still be sent.
         if (Blocks.Count <= 1)
         {
             return false;
         }
 
         var first = Blocks[0];
-        var heir = Blocks[1];
-        _shedSamples += IsSafe(first) ? 0 : first.Samples;
-        _bytes -= first.Cost;
-        Blocks[1] = heir with { ShedBefore = heir.ShedBefore + first.Samples + first.ShedBefore };
+        var nextBlock = Blocks[1];
+        _droppedSamples += IsAckedByAnySeed(first) ? 0 : first.Samples;
+        _bytes -= first.MemoryBytes;
+        Blocks[1] = nextBlock with { PrecedingDroppedSamples = nextBlock.PrecedingDroppedSamples + first.Samples + first.PrecedingDroppedSamples };
         Blocks.RemoveAt(0);
         return true;
     }

@@ -2,7 +2,7 @@ using Google.Protobuf;
 
 namespace ClusterMonitor.NodeAgent;
 
-/// <summary>One thing to send: a block, or word that all between two blocks is gone.</summary>
+/// <summary>An item to send: either a block or a notice that a range of blocks was abandoned.</summary>
 internal readonly record struct OutboxItem(OutboxBlock? Block, long AbandonedAfter, long AbandonedUpTo, long AbandonedSamples)
 {
     public IMessage ToMessage(AgentProfile agent) => Block is { } block
@@ -15,7 +15,7 @@ internal readonly record struct OutboxItem(OutboxBlock? Block, long AbandonedAft
             LastMs = block.LastMs,
             Samples = block.Samples,
             SchemaHash = block.Schema.Hash,
-            Block = UnsafeByteOperations.UnsafeWrap(block.Bytes), // nobody changes a sealed block
+            Block = UnsafeByteOperations.UnsafeWrap(block.Bytes), // Sealed blocks are immutable.
         }
         : new BlocksAbandoned
         {
@@ -27,101 +27,100 @@ internal readonly record struct OutboxItem(OutboxBlock? Block, long AbandonedAft
         };
 }
 
-/// <summary>How far a seed is with the blocks of an outbox.</summary>
-/// <param name="Acked">It has all up to this one.</param>
-/// <param name="EverSent">The highest that was ever sent to it.</param>
-internal readonly record struct OutboxCursorState(string Seed, long Acked, long EverSent);
+/// <summary>The delivery position of one seed in the outbox.</summary>
+/// <param name="AckedSequence">The highest sequence number acknowledged by the seed.</param>
+/// <param name="MaxSentSequence">The highest sequence number ever sent to the seed.</param>
+internal readonly record struct OutboxCursorState(string Seed, long AckedSequence, long MaxSentSequence);
 
 /// <summary>
-/// Sends the blocks of an <see cref="Outbox"/> to one seed: in order, at most a window ahead of the acks, and again from the first unacked
-/// one whenever a session starts.
+/// Delivers the blocks of an <see cref="Outbox"/> to one seed in order, using a sliding window. Each session resumes from the first
+/// unacknowledged block.
 /// </summary>
 internal sealed class OutboxCursor(Outbox outbox, OutboxCursorState state)
 {
-    private long _acked = state.Acked;
-    private long _everSent = state.EverSent;
-    private long _sent = state.Acked;
-    private int _window;
+    private long _ackedSequence = state.AckedSequence;
+    private long _maxSentSequence = state.MaxSentSequence;
+    private long _sentSequence = state.AckedSequence;
+    private int _windowSize;
 
-    public long AckedSequence => Volatile.Read(ref _acked);
+    public long AckedSequence => Volatile.Read(ref _ackedSequence);
 
-    public OutboxCursorState State => new(state.Seed, _acked, _everSent);
+    public OutboxCursorState State => new(state.Seed, _ackedSequence, _maxSentSequence);
 
     public bool HasInFlight
     {
         get
         {
-            lock (outbox.Gate)
+            lock (outbox.SyncRoot)
             {
-                return InFlight > 0;
+                return InFlightCount > 0;
             }
         }
     }
 
-    private int InFlight => outbox.After(_sent) - outbox.After(_acked);
+    private int InFlightCount => outbox.IndexAfter(_sentSequence) - outbox.IndexAfter(_ackedSequence);
 
-    /// <summary>The seed has accepted: sending starts after its last committed block.</summary>
-    /// <param name="acked">The last committed block of this incarnation; 0 when there is none.</param>
-    /// <param name="window">Number of blocks that may be ahead of the acks; 0: the seed can take none now, and will ask for a hello when it
-    /// can.</param>
-    public void BeginSession(long acked, int window)
+    /// <summary>Starts sending after the last block that the seed has committed.</summary>
+    /// <param name="acked">The last committed sequence number of this incarnation, or 0 if there is none.</param>
+    /// <param name="windowSize">The maximum number of unacknowledged blocks. 0 pauses sending until the seed requests a new handshake.</param>
+    public void BeginSession(long acked, int windowSize)
     {
-        lock (outbox.Gate)
+        lock (outbox.SyncRoot)
         {
-            _acked = _sent = Math.Clamp(acked, 0, _everSent);
-            _window = Math.Max(0, window);
-            outbox.DropAcked();
+            _ackedSequence = _sentSequence = Math.Clamp(acked, 0, _maxSentSequence);
+            _windowSize = Math.Max(0, windowSize);
+            outbox.RemoveAckedBlocks();
         }
     }
 
     public void EndSession()
     {
-        lock (outbox.Gate)
+        lock (outbox.SyncRoot)
         {
-            _window = 0;
+            _windowSize = 0;
         }
     }
 
-    /// <summary>The seed has committed everything up to and including this sequence.</summary>
-    public void Acked(long sequence)
+    /// <summary>Records that the seed has committed all blocks up to and including this sequence number.</summary>
+    public void Acknowledge(long sequence)
     {
-        lock (outbox.Gate)
+        lock (outbox.SyncRoot)
         {
-            // A block that was not sent can't have been committed, whatever the ack claims.
-            _acked = Math.Max(_acked, Math.Min(sequence, _sent));
-            outbox.DropAcked();
+            // Ignore acknowledgments for blocks that have not been sent.
+            _ackedSequence = Math.Max(_ackedSequence, Math.Min(sequence, _sentSequence));
+            outbox.RemoveAckedBlocks();
         }
     }
 
-    /// <summary>The next thing to send, in order; false when there is nothing, the window is full, or there is no session.</summary>
-    public bool TryNext(out OutboxItem item)
+    /// <summary>Gets the next item to send. Returns false if no item is pending, the window is full, or no session is active.</summary>
+    public bool TryGetNext(out OutboxItem item)
     {
-        lock (outbox.Gate)
+        lock (outbox.SyncRoot)
         {
             item = default;
-            var next = outbox.After(_sent);
-            if (next == outbox.Blocks.Count || next - outbox.After(_acked) >= _window)
+            var next = outbox.IndexAfter(_sentSequence);
+            if (next == outbox.Blocks.Count || next - outbox.IndexAfter(_ackedSequence) >= _windowSize)
             {
                 return false;
             }
 
             var block = outbox.Blocks[next];
-            if (block.Sequence > _sent + 1)
+            if (block.Sequence > _sentSequence + 1)
             {
-                item = new OutboxItem(null, _sent, block.Sequence - 1, block.ShedBefore);
-                _sent = block.Sequence - 1;
+                item = new OutboxItem(null, _sentSequence, block.Sequence - 1, block.PrecedingDroppedSamples);
+                _sentSequence = block.Sequence - 1;
             }
             else
             {
-                _sent = block.Sequence;
+                _sentSequence = block.Sequence;
                 item = new OutboxItem(block, 0, 0, 0);
             }
 
-            _everSent = Math.Max(_everSent, _sent);
+            _maxSentSequence = Math.Max(_maxSentSequence, _sentSequence);
             return true;
         }
     }
 
-    /// <summary>The seed may have it or not: it was sent and is not acked.</summary>
-    internal bool IsInDoubt(long sequence) => sequence > _acked && sequence <= _everSent;
+    /// <summary>Returns true if the block was sent but not acknowledged, so the seed may or may not have committed it.</summary>
+    internal bool IsInDoubt(long sequence) => sequence > _ackedSequence && sequence <= _maxSentSequence;
 }

@@ -2,34 +2,34 @@ using System.Security.Cryptography;
 
 namespace ClusterMonitor.NodeAgent;
 
-/// <summary>An outbox that a process left behind, and the incarnation that its blocks are numbered for.</summary>
+/// <summary>An outbox saved by a previous process, with the incarnation that its sequence numbers belong to.</summary>
 internal sealed record SavedOutbox(ulong Incarnation, OutboxState State);
 
 /// <summary>
-/// Stores the outbox of an agent that is stopped while it has no seed, in its own folder. The next process loads it and continues
-/// as the same incarnation, so that every block keeps its number and is committed once, whatever was under way when the first one ended.
+/// Persists the outbox when the agent stops while no seed is reachable. The next process resumes with the same incarnation, so each block
+/// keeps its sequence number and is committed exactly once.
 /// </summary>
 /// <remarks>
-/// The file: <c>CMOUTBOX</c>, a version, the content, and its SHA-256. It is loaded at most once: a second process that continued from it
-/// would give the same numbers to other samples. So it is invalidated on disk before it is used. A damaged file is renamed.
+/// The file contains the magic string <c>CMOUTBOX</c>, a version, the payload and a SHA-256 checksum. The file is invalidated on disk
+/// before use, because loading it twice would assign the same sequence numbers to different samples. A corrupt file is renamed.
 /// </remarks>
-internal sealed class OutboxFile(string folder, string nodeId, Action<string> warn)
+internal sealed class OutboxFile(string folder, string nodeId, Action<string> logWarning)
 {
-    public const string Name = "outbox";
-    public const string DamagedName = "outbox.damaged";
+    public const string FileName = "outbox";
+    public const string CorruptFileName = "outbox.damaged";
 
     private const byte Version = 2;
     private const int HashBytes = 32;
 
-    // Four times what an outbox holds by default.
-    private const long Largest = 64L << 20;
+    // Four times the default outbox capacity.
+    private const long MaxFileBytes = 64L << 20;
 
     private static readonly byte[] _magic = Encoding.ASCII.GetBytes("CMOUTBOX");
-    private static readonly byte[] _taken = Encoding.ASCII.GetBytes("--taken-");
+    private static readonly byte[] _consumedMarker = Encoding.ASCII.GetBytes("--taken-");
 
-    private string FilePath => Path.Combine(folder, Name);
+    private string FilePath => Path.Combine(folder, FileName);
 
-    public void Keep(ulong incarnation, OutboxState state)
+    public void Save(ulong incarnation, OutboxState state)
     {
         if (state.Blocks.Count == 0)
         {
@@ -42,14 +42,14 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> wa
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            warn(
+            logWarning(
                 $"{state.Blocks.Sum(b => b.Samples)} samples that no seed has are lost: "
-                    + $"{DataFolder.Unusable(FilePath, "write", e).Message}");
+                    + $"{DataFolder.CreateIOError(FilePath, "write", e).Message}");
         }
     }
 
-    /// <summary>Takes up what is there; null when there is nothing that can be used.</summary>
-    public SavedOutbox? TakeUp()
+    /// <summary>Loads and deletes the saved outbox. Returns null if the file is missing or unusable.</summary>
+    public SavedOutbox? Restore()
     {
         try
         {
@@ -58,25 +58,25 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> wa
                 return null;
             }
 
-            SavedOutbox kept;
+            SavedOutbox saved;
             using (var file = new FileStream(FilePath, FileMode.Open, FileAccess.ReadWrite, FileShare.None))
             {
-                kept = Decode(Read(file));
+                saved = Decode(Read(file));
                 file.Position = 0;
-                file.Write(_taken);
+                file.Write(_consumedMarker);
                 file.Flush(flushToDisk: true);
             }
 
             File.Delete(FilePath);
-            return kept;
+            return saved;
         }
         catch (Exception e) when (e is InvalidDataException or EndOfStreamException or Google.Protobuf.InvalidProtocolBufferException)
         {
-            SetAside(e.Message);
+            QuarantineFile(e.Message);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            warn($"what an earlier process left for the seed is not sent: {DataFolder.Unusable(FilePath, "use", e).Message}");
+            logWarning($"what an earlier process left for the seed is not sent: {DataFolder.CreateIOError(FilePath, "use", e).Message}");
         }
 
         return null;
@@ -84,7 +84,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> wa
 
     private static byte[] Read(FileStream file)
     {
-        if (file.Length is < HashBytes or > Largest)
+        if (file.Length is < HashBytes or > MaxFileBytes)
         {
             throw new InvalidDataException($"it has {file.Length} bytes");
         }
@@ -103,16 +103,16 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> wa
         writer.Write(nodeId);
         writer.Write(incarnation);
         writer.Write(state.LastSequence);
-        writer.Write(state.Lanes.Count);
-        foreach (var lane in state.Lanes)
+        writer.Write(state.Cursors.Count);
+        foreach (var cursor in state.Cursors)
         {
-            writer.Write(lane.Seed);
-            writer.Write(lane.Acked);
-            writer.Write(lane.EverSent);
+            writer.Write(cursor.Seed);
+            writer.Write(cursor.AckedSequence);
+            writer.Write(cursor.MaxSentSequence);
         }
 
-        writer.Write(state.ThinnedSamples);
-        writer.Write(state.ShedSamples);
+        writer.Write(state.DownsampledSamples);
+        writer.Write(state.DroppedSamples);
         var schemas = state.Blocks.Select(b => b.Schema).DistinctBy(s => s.Hash).ToList();
         writer.Write(schemas.Count);
         foreach (var schema in schemas)
@@ -128,8 +128,8 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> wa
             writer.Write(block.LastMs);
             writer.Write(block.Samples);
             writer.Write(schemas.FindIndex(s => s.Hash == block.Schema.Hash));
-            writer.Write(block.Thinned);
-            writer.Write(block.ShedBefore);
+            writer.Write(block.IsDownsampled);
+            writer.Write(block.PrecedingDroppedSamples);
             WriteBytes(writer, block.Bytes);
         }
 
@@ -141,7 +141,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> wa
     private SavedOutbox Decode(byte[] file)
     {
         var content = file.AsSpan(0, file.Length - HashBytes);
-        if (content.StartsWith(_taken))
+        if (content.StartsWith(_consumedMarker))
         {
             throw new InvalidDataException("it was taken up before");
         }
@@ -164,16 +164,16 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> wa
 
         var incarnation = reader.ReadUInt64();
         var last = reader.ReadInt64();
-        var lanes = Enumerable
+        var cursors = Enumerable
             .Range(0, reader.ReadInt32())
             .Select(_ => new OutboxCursorState(reader.ReadString(), reader.ReadInt64(), reader.ReadInt64()))
             .ToList();
-        var thinned = reader.ReadInt64();
-        var shed = reader.ReadInt64();
+        var downsampled = reader.ReadInt64();
+        var dropped = reader.ReadInt64();
         var schemas = Enumerable.Range(0, reader.ReadInt32())
             .Select(_ => MetricSchema.FromProto(SchemaAnnounced.Parser.ParseFrom(ReadBytes(reader)))).ToList();
         var blocks = Enumerable.Range(0, reader.ReadInt32()).Select(_ => ReadBlock(reader, schemas)).ToList();
-        return new SavedOutbox(incarnation, new OutboxState(last, lanes, thinned, shed, blocks));
+        return new SavedOutbox(incarnation, new OutboxState(last, cursors, downsampled, dropped, blocks));
     }
 
     private static OutboxBlock ReadBlock(BinaryReader reader, List<MetricSchema> schemas)
@@ -183,9 +183,9 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> wa
         var last = reader.ReadInt64();
         var samples = reader.ReadInt32();
         var schema = schemas[reader.ReadInt32()];
-        var thinned = reader.ReadBoolean();
-        var shedBefore = reader.ReadInt64();
-        return new OutboxBlock(sequence, first, last, samples, schema, ReadBytes(reader), thinned, shedBefore);
+        var downsampled = reader.ReadBoolean();
+        var precedingDroppedSamples = reader.ReadInt64();
+        return new OutboxBlock(sequence, first, last, samples, schema, ReadBytes(reader), downsampled, precedingDroppedSamples);
     }
 
     private static void WriteBytes(BinaryWriter writer, byte[] bytes)
@@ -196,17 +196,17 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> wa
 
     private static byte[] ReadBytes(BinaryReader reader) => reader.ReadBytes(reader.ReadInt32());
 
-    private void SetAside(string why)
+    private void QuarantineFile(string reason)
     {
-        var aside = Path.Combine(folder, DamagedName);
-        warn($"what an earlier process left for the seed can't be used, and is set aside as {aside}: {why}");
+        var corruptPath = Path.Combine(folder, CorruptFileName);
+        logWarning($"what an earlier process left for the seed can't be used, and is set aside as {corruptPath}: {reason}");
         try
         {
-            File.Move(FilePath, aside, overwrite: true);
+            File.Move(FilePath, corruptPath, overwrite: true);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            warn(DataFolder.Unusable(FilePath, "rename", e).Message);
+            logWarning(DataFolder.CreateIOError(FilePath, "rename", e).Message);
         }
     }
 }

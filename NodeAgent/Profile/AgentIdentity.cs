@@ -1,35 +1,35 @@
 namespace ClusterMonitor.NodeAgent;
 
 /// <summary>
-/// An agent's identity: the id in its folder never changes; the incarnation is new at every start of the process.
-/// While it lives, the folder is locked, so that no second process speaks for the same node.
+/// The identity of an agent: a persistent node ID and an incarnation that is generated at each process start. The agent directory is locked
+/// until disposal, so that two processes cannot report as the same node.
 /// </summary>
 internal sealed class AgentIdentity(string nodeId, string name, ulong incarnation, FileStream folderLock) : IDisposable
 {
-    public const string IdFile = "node-id";
+    public const string IdFileName = "node-id";
 
-    private const string LockFile = "lock";
-    private const int IdDigits = 32;
+    private const string LockFileName = "lock";
+    private const int IdLength = 32;
 
-    /// <summary>32 hexadecimal digits.</summary>
+    /// <summary>The node ID, as 32 hexadecimal digits.</summary>
     public string NodeId { get; } = nodeId;
 
     public string Name { get; } = name;
 
-    /// <summary>Number of this process; never 0.</summary>
+    /// <summary>A nonzero number that identifies this process instance.</summary>
     public ulong Incarnation { get; } = incarnation;
 
-    /// <summary>Locks the agent's folder and reads the node's id, or makes one.</summary>
-    /// <exception cref="UserError">The folder can't be used, another process uses it, or its file has no valid id.</exception>
-    public static AgentIdentity Open(DataFolder data, string name, Random dice)
+    /// <summary>Locks the agent directory and reads or creates the node ID.</summary>
+    /// <exception cref="UserError">The directory is inaccessible or locked by another process, or the ID file is invalid.</exception>
+    public static AgentIdentity Open(DataFolder data, string name, Random random)
     {
-        var folder = data.Agent(name);
-        data.Create(data.Agents);
+        var folder = data.GetAgentDirectory(name);
+        data.Create(data.AgentsDirectory);
         data.Create(folder);
-        var @lock = Lock(Path.Combine(folder, LockFile), name);
+        var @lock = AcquireLock(Path.Combine(folder, LockFileName), name);
         try
         {
-            return new AgentIdentity(ReadOrMake(Path.Combine(folder, IdFile), dice), name, NewIncarnation(dice), @lock);
+            return new AgentIdentity(ReadOrCreateNodeId(Path.Combine(folder, IdFileName), random), name, NewIncarnation(random), @lock);
         }
         catch
         {
@@ -39,46 +39,46 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
     }
 
     /// <summary>
-    /// A container that is replaced by a new one on the same data has another host name, the first 12 digits of its id, and is the same
-    /// machine: it keeps the name under which the folder knows it.
+    /// Returns the node name previously used with this data directory if the host is a recreated container. A container's host name is the
+    /// first 12 digits of its ID and changes on every recreation.
     /// </summary>
-    public static string NameOfContainer(DataFolder data, string hostName)
+    public static string ResolveContainerName(DataFolder data, string hostName)
     {
-        if (!IsContainer(hostName) || !Directory.Exists(data.Agents) || File.Exists(Path.Combine(data.Agent(hostName), IdFile)))
+        if (!IsContainerId(hostName) || !Directory.Exists(data.AgentsDirectory) || File.Exists(Path.Combine(data.GetAgentDirectory(hostName), IdFileName)))
         {
             return hostName;
         }
 
-        var before = Directory.GetDirectories(data.Agents)
-            .Where(folder => IsContainer(Path.GetFileName(folder)) && File.Exists(Path.Combine(folder, IdFile)))
+        var previousDirectories = Directory.GetDirectories(data.AgentsDirectory)
+            .Where(folder => IsContainerId(Path.GetFileName(folder)) && File.Exists(Path.Combine(folder, IdFileName)))
             .ToList();
-        return before is [var only] ? Path.GetFileName(only) : hostName;
+        return previousDirectories is [var single] ? Path.GetFileName(single) : hostName;
 
-        static bool IsContainer(string name) => name.Length == 12 && name.All(char.IsAsciiHexDigitLower);
+        static bool IsContainerId(string name) => name.Length == 12 && name.All(char.IsAsciiHexDigitLower);
     }
 
-    /// <summary>A 64-bit number that is not 0.</summary>
-    public static ulong NewIncarnation(Random dice)
+    /// <summary>Returns a random nonzero 64-bit number.</summary>
+    public static ulong NewIncarnation(Random random)
     {
         Span<byte> bytes = stackalloc byte[8];
-        dice.NextBytes(bytes);
+        random.NextBytes(bytes);
         return Math.Max(1, BitConverter.ToUInt64(bytes));
     }
 
-    public static string NewNodeId(Random dice)
+    public static string NewNodeId(Random random)
     {
-        Span<byte> bytes = stackalloc byte[IdDigits / 2];
-        dice.NextBytes(bytes);
+        Span<byte> bytes = stackalloc byte[IdLength / 2];
+        random.NextBytes(bytes);
         return Convert.ToHexStringLower(bytes);
     }
 
     public void Dispose() => folderLock.Dispose();
 
-    private static FileStream Lock(string path, string name)
+    private static FileStream AcquireLock(string path, string name)
     {
         try
         {
-            return FileModes.Lock(path);
+            return FileModes.AcquireLock(path);
         }
         catch (IOException e) when (File.Exists(path))
         {
@@ -87,34 +87,34 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw DataFolder.Unusable(path, "write to", e);
+            throw DataFolder.CreateIOError(path, "write to", e);
         }
     }
 
-    private static string ReadOrMake(string path, Random dice)
+    private static string ReadOrCreateNodeId(string path, Random random)
     {
         try
         {
             if (!File.Exists(path))
             {
-                var made = NewNodeId(dice);
-                FileModes.WriteAtomically(path, Encoding.ASCII.GetBytes(made + "\n"), FileModes.OwnerFile);
-                return made;
+                var newId = NewNodeId(random);
+                FileModes.WriteAtomically(path, Encoding.ASCII.GetBytes(newId + "\n"), FileModes.OwnerFile);
+                return newId;
             }
 
             using var file = File.OpenRead(path);
-            Span<byte> content = stackalloc byte[IdDigits + 2];
+            Span<byte> content = stackalloc byte[IdLength + 2];
             var id = Encoding.Latin1
                 .GetString(content[..file.ReadAtLeast(content, content.Length, throwOnEndOfStream: false)])
                 .TrimEnd('\n');
-            return id.Length == IdDigits && id.All(char.IsAsciiHexDigitLower)
+            return id.Length == IdLength && id.All(char.IsAsciiHexDigitLower)
                 ? id
                 : throw new UserError(
-                    $"{path} holds no node id ({IdDigits} digits 0-9, a-f); restore it, or remove it to make this a new node");
+                    $"{path} holds no node id ({IdLength} digits 0-9, a-f); restore it, or remove it to make this a new node");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw DataFolder.Unusable(path, "use", e);
+            throw DataFolder.CreateIOError(path, "use", e);
         }
     }
 }

@@ -5,122 +5,121 @@ using ClusterMonitor.NodeAgent.Collectors.Jobs;
 
 namespace ClusterMonitor.NodeAgent;
 
-internal sealed record TakenSample(MetricSchema Schema, Sample Sample);
+internal sealed record CollectedSample(MetricSchema Schema, Sample Sample);
 
 /// <summary>
-/// The parts of an agent that outlive an actor system: identity, collectors, outbox, and the sampler's position.
-/// Collectors and sampler fields are touched by the sampler that holds <see cref="Sampling"/>.
+/// The agent state that outlives an actor system: identity, collectors, outbox and sampler position. Collectors and sampler fields are
+/// guarded by <see cref="SamplingLock"/>.
 /// </summary>
 internal sealed class AgentState(AgentProfile profile, ISampleSource source, Outbox outbox) : IDisposable
 {
-    private TakenSample? _latest;
+    private CollectedSample? _latest;
     private AgentProfile _profile = profile;
     private ImmutableArray<IActorRef> _uplinks = [];
 
     public AgentProfile Profile => Volatile.Read(ref _profile);
 
-    /// <summary>Null: it stays as it was at the start, and lists nothing.</summary>
+    /// <summary>The source of host information. If null, the profile is never refreshed and workloads cannot be listed.</summary>
     public IMachine? Machine { get; init; }
 
     public ISampleSource Source { get; } = source;
 
     public Outbox Outbox { get; } = outbox;
 
-    /// <summary>Processes that the seed's rules count.</summary>
-    public WatchedCommands Watched { get; init; } = new();
+    /// <summary>The processes monitored by the seed's alert rules.</summary>
+    public WatchedCommands WatchedProcesses { get; init; } = new();
 
-    /// <summary>Null: it takes no reports of jobs.</summary>
+    /// <summary>The job registry, or null if the agent does not accept job reports.</summary>
     public JobRegistry? Jobs { get; init; }
 
-    /// <summary>Runs the actions of operators; null: this agent has none.</summary>
-    public ActionRuns? Actions { get; init; }
+    /// <summary>Runs operator actions, or null if the agent does not support actions.</summary>
+    public NodeActionRunner? Actions { get; init; }
 
-    /// <summary>Takes reports of jobs on this machine; null: only over a seed.</summary>
+    /// <summary>The listener for local job reports, or null if reports are only accepted through a seed.</summary>
     public IDisposable? JobReports { get; init; }
 
-    /// <summary>The services that it looks at; null: it can't.</summary>
-    public ServiceChecks? Checks { get; init; }
+    /// <summary>The checks assigned to this agent, or null if the agent cannot run checks.</summary>
+    public AgentCheckRunner? Checks { get; init; }
 
     public SeedList Seeds { get; init; } = new(SeedRoster.Empty);
 
-    /// <summary>The process is ending: no more samples are taken, so that the last block is the last.</summary>
-    public bool HasEnded { get; private set; }
+    /// <summary>Whether sampling has stopped for shutdown, which guarantees that no samples follow the final block.</summary>
+    public bool IsStopped { get; private set; }
 
     public RunningSystem Running { get; init; } = new();
 
-    /// <summary>Held while a sample is taken.</summary>
-    public Lock Sampling { get; } = new();
+    /// <summary>The lock held while a sample is collected.</summary>
+    public Lock SamplingLock { get; } = new();
 
     /// <summary>
-    /// The second sampled last, Unix milliseconds, by this process or by the one whose outbox it took up; 0 before the first.
+    /// The timestamp of the last sample in Unix milliseconds, or 0 if there is none. May be restored from a previous process.
     /// </summary>
     public long LastSecondMs { get; set; }
 
-    /// <summary>Monotonic time of the last sample of this process, or of its start.</summary>
+    /// <summary>The monotonic timestamp of the last sample, or of process start if there is none.</summary>
     public long LastTimestamp { get; set; }
 
-    /// <summary>The newest sample, for a seed that has just accepted.</summary>
-    public TakenSample? Latest
+    /// <summary>The most recent sample, which is sent immediately after a seed accepts the agent.</summary>
+    public CollectedSample? Latest
     {
         get => Volatile.Read(ref _latest);
         set => Volatile.Write(ref _latest, value);
     }
 
-    /// <summary>
-    /// This uplink gets each <see cref="TakenSample"/> from now on, and <see cref="BlockSealed"/> when there is a new block.
-    /// </summary>
-    public void Attach(IActorRef uplink) => ImmutableInterlocked.Update(ref _uplinks, (all, one) => all.Add(one), uplink);
+    /// <summary>Subscribes an uplink to <see cref="CollectedSample"/> and <see cref="BlockSealed"/> messages.</summary>
+    public void Attach(IActorRef uplink) => ImmutableInterlocked.Update(ref _uplinks, (uplinks, item) => uplinks.Add(item), uplink);
 
-    public void Detach(IActorRef uplink) => ImmutableInterlocked.Update(ref _uplinks, (all, one) => all.Remove(one), uplink);
+    public void Detach(IActorRef uplink) => ImmutableInterlocked.Update(ref _uplinks, (uplinks, item) => uplinks.Remove(item), uplink);
 
-    public void Tell(object news)
+    public void Publish(object message)
     {
         foreach (var uplink in _uplinks)
         {
-            uplink.Tell(news, ActorRefs.NoSender);
+            uplink.Tell(message, ActorRefs.NoSender);
         }
     }
 
     /// <summary>
-    /// Where nobody else has a timer, between two actor systems: a seed that is away for long must not cost a second of what it cannot see.
+    /// Collects samples until the task completes. Used while no actor system is running, so that a seed outage does not cause gaps in the
+    /// history.
     /// </summary>
-    public async Task SampleDuring(Task gap, TimeProvider time)
+    public async Task SampleWhileWaitingAsync(Task task, TimeProvider time)
     {
         var sampler = new Sampler(this, time);
-        while (await Task.WhenAny(gap, Task.Delay(sampler.UntilNext, time, CancellationToken.None)).ConfigureAwait(false) != gap)
+        while (await Task.WhenAny(task, Task.Delay(sampler.TimeUntilNextSample, time, CancellationToken.None)).ConfigureAwait(false) != task)
         {
-            sampler.Wake();
+            sampler.Tick();
         }
 
-        await gap.ConfigureAwait(false);
+        await task.ConfigureAwait(false);
     }
 
-    /// <summary>Makes another profile if the machine is not what it was.</summary>
-    public void LookAtMachine()
+    /// <summary>Replaces the profile if the host information has changed.</summary>
+    public void RefreshMachineInfo()
     {
-        if (Machine?.Look() is { } now && !Profile.Machine.IsStill(now))
+        if (Machine?.GetMachineInfo() is { } current && !Profile.Machine.IsEquivalentTo(current))
         {
-            Volatile.Write(ref _profile, Profile with { Machine = now });
+            Volatile.Write(ref _profile, Profile with { Machine = current });
         }
     }
 
-    public void End()
+    public void StopSampling()
     {
-        lock (Sampling)
+        lock (SamplingLock)
         {
-            HasEnded = true;
+            IsStopped = true;
         }
     }
 
-    /// <summary>Seconds without a sample since the process started.</summary>
+    /// <summary>The number of seconds without a sample since process start.</summary>
     public long MissedTicks { get; set; }
 
-    /// <summary>Samples since the process started that were taken late in their second.</summary>
+    /// <summary>The number of samples collected late since process start.</summary>
     public long LateTicks { get; set; }
 
-    public long Taken { get; set; }
+    public long SampleCount { get; set; }
 
-    public NodeHello Hello(string address, long nowMs)
+    public NodeHello CreateHello(string address, long nowMs)
     {
         var profile = Profile;
         var hello = new NodeHello
@@ -142,27 +141,29 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             TakesActions = Actions is not null,
         };
         hello.Labels.Add(profile.Labels);
-        hello.FailedCollectors.Add(Source.Failed);
+        hello.FailedCollectors.Add(Source.Failures);
         return hello;
     }
 
-    /// <summary>A sample as it is sent at once; blocks bring it once more, for good.</summary>
-    public LiveSample Live(TakenSample taken, long nowMs)
+    /// <summary>
+    /// Creates the message that streams a sample immediately. The sample is delivered again in a block for durable storage.
+    /// </summary>
+    public LiveSample CreateLiveSample(CollectedSample collected, long nowMs)
     {
         var live = new LiveSample
         {
             NodeId = Profile.NodeId,
             Incarnation = Profile.Incarnation,
-            SchemaHash = taken.Schema.Hash,
-            TimeMs = taken.Sample.TimeMs,
-            Flags = (uint)taken.Sample.Flags,
+            SchemaHash = collected.Schema.Hash,
+            TimeMs = collected.Sample.TimeMs,
+            Flags = (uint)collected.Sample.Flags,
             SentMs = nowMs,
-            Counters = Counters(),
+            Counters = GetCounters(),
         };
-        live.FailedCollectors.Add(Source.Failed);
-        live.Values.Capacity = taken.Sample.Values.Length;
-        live.Values.AddRange(taken.Sample.Values);
-        foreach (var p in taken.Sample.Processes)
+        live.FailedCollectors.Add(Source.Failures);
+        live.Values.Capacity = collected.Sample.Values.Length;
+        live.Values.AddRange(collected.Sample.Values);
+        foreach (var p in collected.Sample.Processes)
         {
             live.Processes.Add(new ProcessEntry
             {
@@ -177,7 +178,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
         return live;
     }
 
-    public AgentCounters Counters()
+    public AgentCounters GetCounters()
     {
         var outbox = Outbox.Counters;
         return new AgentCounters
@@ -186,8 +187,8 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             LateTicks = LateTicks,
             OutboxBlocks = outbox.Blocks,
             OutboxBytes = outbox.Bytes,
-            ThinnedSamples = outbox.ThinnedSamples,
-            ShedSamples = outbox.ShedSamples,
+            ThinnedSamples = outbox.DownsampledSamples,
+            ShedSamples = outbox.DroppedSamples,
         };
     }
 

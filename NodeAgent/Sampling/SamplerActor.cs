@@ -1,9 +1,9 @@
 namespace ClusterMonitor.NodeAgent;
 
-/// <summary>Takes a sample every second, on the second.</summary>
+/// <summary>Collects a sample at each wall-clock second boundary.</summary>
 internal sealed class SamplerActor : ReceiveActor, IWithTimers
 {
-    private static readonly Tick Due = new();
+    private static readonly Tick TickMessage = new();
 
     private readonly Sampler _sampler;
 
@@ -15,18 +15,18 @@ internal sealed class SamplerActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => WakeInTime();
+    protected override void PreStart() => ScheduleNextTick();
 
     private void OnTick()
     {
-        _sampler.Wake();
-        WakeInTime();
+        _sampler.Tick();
+        ScheduleNextTick();
     }
 
-    private void WakeInTime() => Timers.StartSingleTimer(Due, Due, _sampler.UntilNext);
+    private void ScheduleNextTick() => Timers.StartSingleTimer(TickMessage, TickMessage, _sampler.TimeUntilNextSample);
 
     private sealed record Tick;
 }
 
-/// <summary>Sampler -> uplinks: the outbox has something new to send.</summary>
+/// <summary>Notifies the uplinks that the outbox has a new block to send.</summary>
 internal sealed record BlockSealed;

@@ -2,34 +2,34 @@ namespace ClusterMonitor.NodeAgent;
 
 internal sealed class CheckResultSender(AgentState state, UplinkSettings settings)
 {
-    private long _told;
-    private long _roundTripToldUs;
+    private long _sentCursor;
+    private long _lastSentRoundTripUs;
 
-    /// <summary>The seed knows nothing: all results are sent again.</summary>
-    public void Anew()
+    /// <summary>Resets the send position so that all results are sent again in a new session.</summary>
+    public void Reset()
     {
-        _told = 0;
-        _roundTripToldUs = 0;
+        _sentCursor = 0;
+        _lastSentRoundTripUs = 0;
     }
 
-    /// <summary>Results since the last call; null: none.</summary>
-    public ChecksSeen? Next()
+    /// <summary>Returns the results since the previous call, or null if there is nothing new to send.</summary>
+    public ChecksSeen? GetNextBatch()
     {
-        var results = state.Checks?.Untold(settings.Seed, ref _told) ?? [];
+        var results = state.Checks?.GetUnsentResults(settings.Seed, ref _sentCursor) ?? [];
         var roundTripUs = settings.RoundTripUs();
-        if (results.Count == 0 && roundTripUs == _roundTripToldUs)
+        if (results.Count == 0 && roundTripUs == _lastSentRoundTripUs)
         {
             return null;
         }
 
-        var seen = new ChecksSeen
+        var batch = new ChecksSeen
         {
             NodeId = state.Profile.NodeId,
             Incarnation = state.Profile.Incarnation,
-            RoundTripUs = roundTripUs == _roundTripToldUs ? 0 : roundTripUs,
+            RoundTripUs = roundTripUs == _lastSentRoundTripUs ? 0 : roundTripUs,
         };
-        seen.Results.Add(results);
-        _roundTripToldUs = roundTripUs;
-        return seen;
+        batch.Results.Add(results);
+        _lastSentRoundTripUs = roundTripUs;
+        return batch;
     }
 }

@@ -3,9 +3,9 @@ using ClusterMonitor.NodeAgent.Collectors.Jobs;
 namespace ClusterMonitor.NodeAgent;
 
 /// <summary>
-/// The link to a seed: sends its hello until one accepts, then each sample at once, and sealed blocks after it, in order and at a limited
-/// rate. When the link breaks or acks stop, it sends the hello again; the outbox remembers which blocks the seed lacks.
-/// It reports to the host by <see cref="UplinkReport"/>s.
+/// Manages the connection to a seed. Retries the hello until it is accepted, then streams live samples and sends sealed blocks in order at
+/// a limited rate. The handshake is repeated if the link fails or acknowledgments stop. State changes are reported as
+/// <see cref="UplinkReport"/> values.
 /// </summary>
 internal sealed class UplinkActor : ReceiveActor, IWithTimers
 {
@@ -14,75 +14,75 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private readonly UplinkSettings _settings;
     private readonly CheckResultSender _checks;
     private readonly TimeProvider _time;
-    private readonly Random _dice;
+    private readonly Random _random;
     private readonly Action<UplinkReport> _report;
     private readonly UplinkLog _log = new(Context.GetLogger());
-    private readonly HashSet<ulong> _announced = [];
-    private readonly List<(IActorRef Asker, long Until)> _flushing = [];
-    private AgentProfile? _introduced;
+    private readonly HashSet<ulong> _announcedSchemas = [];
+    private readonly List<(IActorRef Asker, long Until)> _pendingFlushes = [];
+    private AgentProfile? _lastSentProfile;
     private IActorRef? _seed;
     private ulong _seedIncarnation;
-    private bool _joins;
-    private bool _hasOthers;
-    private int _candidate;
-    private int _unanswered;
-    private int _budget;
-    private long _ackedAt;
-    private long? _gaveUpAt;
+    private bool _isJoinScheduled;
+    private bool _hasPeerSeeds;
+    private int _registryIndex;
+    private int _helloAttempts;
+    private int _sendBudget;
+    private long _lastAckTimestamp;
+    private long? _lastAckTimeoutTimestamp;
 
-    /// <param name="dice">For the jitter of hellos: agents that lost a seed together must not all come back together.</param>
-    /// <param name="report">Called on this actor's thread.</param>
-    public UplinkActor(AgentState state, UplinkSettings settings, TimeProvider time, Random dice, Action<UplinkReport> report)
+    /// <param name="random">The source of jitter, which prevents agents from reconnecting simultaneously after a seed failure.</param>
+    /// <param name="report">A callback invoked on the actor's thread.</param>
+    public UplinkActor(AgentState state, UplinkSettings settings, TimeProvider time, Random random, Action<UplinkReport> report)
     {
         _state = state;
-        _outbox = state.Outbox.To(settings.Seed);
+        _outbox = state.Outbox.GetOrCreateCursor(settings.Seed);
         _settings = settings;
         _checks = new CheckResultSender(state, settings);
         _time = time;
-        _dice = dice;
+        _random = random;
         _report = report;
-        _budget = settings.BacklogPortion;
-        _hasOthers = settings.HasOthers;
-        Receive<TakenSample>(SendLive);
+        _sendBudget = settings.BacklogBatchSize;
+        _hasPeerSeeds = settings.HasPeerSeeds;
+        Receive<CollectedSample>(SendLiveSample);
         Receive<BlockSealed>(_ => SendBlocks());
-        Receive<HelloAccepted>(Accepted);
-        Receive<HelloRefused>(Refused);
-        Receive<HelloWanted>(_ => LoseSeed("the seed asks for a hello"), _ => _seed is null || Sender.Equals(_seed));
-        Receive<WatchProcesses>(watch => _state.Watched.Use(watch.Commands, watch.Units));
+        Receive<HelloAccepted>(HandleHelloAccepted);
+        Receive<HelloRefused>(HandleHelloRefused);
+        Receive<HelloWanted>(_ => Disconnect("the seed asks for a hello"), _ => _seed is null || Sender.Equals(_seed));
+        Receive<WatchProcesses>(watch => _state.WatchedProcesses.Update(watch.Commands, watch.Units));
         Receive<ChecksAssigned>(assigned => _state.Checks?.Assign(_settings.Seed, assigned.Tasks.Concat(assigned.Peers)));
         Receive<SeedsKnown>(known =>
         {
-            _state.Seeds.Learn(seeds => seeds.Apply(known));
-            _hasOthers = known.Together;
-            if (_hasOthers)
+            _state.Seeds.Update(seeds => seeds.Apply(known));
+            _hasPeerSeeds = known.Together;
+            if (_hasPeerSeeds)
             {
-                _report(UplinkReport.HasOthers);
+                _report(UplinkReport.HasPeerSeeds);
             }
 
             if (HostPort.TryParse(known.MoveTo, null, out var address, out _))
             {
-                _settings.Move(address);
+                _settings.Redirect(address);
             }
         });
-        Receive<ProcessesWanted>(wanted => Lister.OfProcesses(Context, _state, _time).Forward(new ListRequested(wanted.Ask)));
+        Receive<ProcessesWanted>(request => WorkloadLister.GetProcessLister(Context, _state, _time).Forward(new ListRequested(request.Ask)));
         Receive<WorkloadsWanted>(
-            wanted => Lister.OfWorkloads(Context, _state, _time, wanted.Kind).Forward(new ListRequested(wanted.Ask)),
+            request => WorkloadLister.GetWorkloadLister(Context, _state, _time, request.Kind).Forward(new ListRequested(request.Ask)),
             _ => _state.Machine is not null);
         Receive<JobReported>(
             reported =>
             {
                 var job = reported.Run;
-                var problem = _state.Jobs!.Report(job.Job, job.Started, job.ExitCode, job.DurationMs, job.Output, JobSource.Api);
-                Sender.Tell(new JobTaken { NodeId = _state.Profile.NodeId, Ask = reported.Ask, Problem = problem ?? "" }, Self);
+                var error = _state.Jobs!.Report(job.Job, job.Started, job.ExitCode, job.DurationMs, job.Output, JobSource.Api);
+                Sender.Tell(new JobTaken { NodeId = _state.Profile.NodeId, Ask = reported.Ask, Problem = error ?? "" }, Self);
             },
             reported => reported.Run is not null && _state.Jobs is not null);
-        Receive<ActionAsked>(Act, _ => _state.Actions is not null);
-        Receive<BlockAcked>(Acked);
-        Receive<Due>(OnDue);
+        Receive<ActionAsked>(HandleActionRequest, _ => _state.Actions is not null);
+        Receive<BlockAcked>(HandleBlockAcked);
+        Receive<TimerKind>(OnTimer);
         Receive<FlushOutbox>(_ => Flush());
-        Receive<Terminated>(t => LoseSeed("the seed's side of this node has ended"), t => t.ActorRef.Equals(_seed));
-        Receive<DisassociatedEvent>(e => LoseSeed("the link is broken"), e => IsSeeds(e.RemoteAddress));
-        Receive<AssociationErrorEvent>(e => LinkFailed(e), e => IsCandidates(e.RemoteAddress));
+        Receive<Terminated>(t => Disconnect("the seed's side of this node has ended"), t => t.ActorRef.Equals(_seed));
+        Receive<DisassociatedEvent>(e => Disconnect("the link is broken"), e => IsSeedAddress(e.RemoteAddress));
+        Receive<AssociationErrorEvent>(e => HandleAssociationError(e), e => IsRegistryAddress(e.RemoteAddress));
         ReceiveAny(_ => { });
     }
 
@@ -94,7 +94,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(AssociationErrorEvent));
         _outbox.EndSession();
         _state.Attach(Self);
-        SayHello();
+        AttemptHandshake();
     }
 
     protected override void PostStop()
@@ -104,50 +104,50 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         _outbox.EndSession();
     }
 
-    private string Registry => _settings.Registries[_candidate % _settings.Registries.Count];
+    private string CurrentRegistry => _settings.Registries[_registryIndex % _settings.Registries.Count];
 
-    private void SayHello()
+    private void AttemptHandshake()
     {
         if (_seed is not null)
         {
             return;
         }
 
-        LeaveIfSilent();
-        if (++_unanswered > _settings.HellosPerAddress)
+        CheckSeedLiveness();
+        if (++_helloAttempts > _settings.MaxHellosPerAddress)
         {
-            // A seed whose link lives is only busy, and the others wait for the same singleton: moving would add to the work.
-            _report(_hasOthers && _settings.AskSeed() is null ? UplinkReport.Silent : UplinkReport.Unanswered);
-            _log.Say($"no answer from {Registry}; still trying");
-            _candidate++;
-            _unanswered = 1;
+            // If the link is alive, the seed is only busy. Failing over would add load because all seeds depend on the same singleton.
+            _report(_hasPeerSeeds && _settings.PingSeed() is null ? UplinkReport.SeedUnresponsive : UplinkReport.Unanswered);
+            _log.LogOnce($"no answer from {CurrentRegistry}; still trying");
+            _registryIndex++;
+            _helloAttempts = 1;
         }
 
-        Introduce();
+        SendHello();
 
-        // 0.8 to 1.2 times the interval.
-        HelloIn(_settings.HelloEvery * (0.8 + (0.4 * _dice.NextDouble())));
+        // Apply ±20% jitter.
+        ScheduleHello(_settings.HelloInterval * (0.8 + (0.4 * _random.NextDouble())));
     }
 
-    private void Introduce()
+    private void SendHello()
     {
-        _introduced = _state.Profile;
-        Context.ActorSelection(Registry).Tell(_state.Hello(_settings.SelfAddress, NowMs()), Self);
+        _lastSentProfile = _state.Profile;
+        Context.ActorSelection(CurrentRegistry).Tell(_state.CreateHello(_settings.SelfAddress, NowMs()), Self);
     }
 
-    private void HelloIn(TimeSpan delay) => Timers.StartSingleTimer(Due.Hello, Due.Hello, delay);
+    private void ScheduleHello(TimeSpan delay) => Timers.StartSingleTimer(TimerKind.Hello, TimerKind.Hello, delay);
 
-    private void Accepted(HelloAccepted accepted)
+    private void HandleHelloAccepted(HelloAccepted accepted)
     {
         if (_seed is not null && !Sender.Equals(_seed))
         {
-            // A second answer, to hellos that crossed: the first one counts.
+            // Multiple hellos can be in flight, so ignore all but the first acceptance.
             return;
         }
 
         if (_seed is not null && accepted.SeedIncarnation == _seedIncarnation)
         {
-            // The seed can store blocks again, or has stopped.
+            // A repeated acceptance updates the window when the seed pauses or resumes storing blocks.
             BeginSession(accepted);
             return;
         }
@@ -160,26 +160,26 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
         _seedIncarnation = accepted.SeedIncarnation;
         _seed = Sender;
-        _unanswered = 0;
+        _helloAttempts = 0;
         Context.Watch(_seed);
-        Timers.Cancel(Due.Hello);
+        Timers.Cancel(TimerKind.Hello);
         _log.Reset();
-        _log.Say($"reporting to {accepted.SeedName} at {Registry}");
+        _log.LogOnce($"reporting to {accepted.SeedName} at {CurrentRegistry}");
         _report(UplinkReport.Accepted);
-        _state.Seeds.Learn(seeds => seeds.Met(_settings.Seed, accepted.SeedName));
+        _state.Seeds.Update(seeds => seeds.WithName(_settings.Seed, accepted.SeedName));
 
-        if (!_joins)
+        if (!_isJoinScheduled)
         {
-            _joins = true;
-            Timers.StartSingleTimer(Due.Join, Due.Join, TimeSpan.FromMilliseconds(Math.Max(0, accepted.JoinAfterMs)));
+            _isJoinScheduled = true;
+            Timers.StartSingleTimer(TimerKind.Join, TimerKind.Join, TimeSpan.FromMilliseconds(Math.Max(0, accepted.JoinAfterMs)));
         }
 
-        _announced.Clear();
-        _checks.Anew();
-        _ackedAt = _time.GetTimestamp(); // blocks in flight when the last session ended don't count
+        _announcedSchemas.Clear();
+        _checks.Reset();
+        _lastAckTimestamp = _time.GetTimestamp(); // Restart the ack timeout.
         if (_state.Latest is { } latest)
         {
-            SendLive(latest);
+            SendLiveSample(latest);
         }
 
         BeginSession(accepted);
@@ -189,106 +189,106 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     {
         var acked = accepted.Acked.FirstOrDefault(a => a.Incarnation == _state.Profile.Incarnation)?.Sequence ?? 0;
         _outbox.BeginSession(acked, accepted.Window);
-        _ackedAt = _time.GetTimestamp();
+        _lastAckTimestamp = _time.GetTimestamp();
         SendBlocks();
     }
 
-    private void Refused(HelloRefused refused)
+    private void HandleHelloRefused(HelloRefused refused)
     {
         if (_seed is not null && !Sender.Path.Address.Equals(_seed.Path.Address))
         {
             return;
         }
 
-        _log.Say($"refused by {Registry}: {refused.Text}", warn: true);
-        LoseSeed(null);
+        _log.LogOnce($"refused by {CurrentRegistry}: {refused.Text}", isWarning: true);
+        Disconnect(null);
         _report(UplinkReport.Refused);
-        _candidate++;
-        _unanswered = 0;
-        HelloIn(_settings.RefusedPause);
+        _registryIndex++;
+        _helloAttempts = 0;
+        ScheduleHello(_settings.RefusedRetryDelay);
     }
 
-    private void LoseSeed(string? why)
+    private void Disconnect(string? reason)
     {
         if (_seed is not null)
         {
             Context.Unwatch(_seed);
             _seed = null;
             _report(UplinkReport.Lost);
-            if (why is not null)
+            if (reason is not null)
             {
-                _log.Say($"lost {Registry}: {why}");
+                _log.LogOnce($"lost {CurrentRegistry}: {reason}");
             }
         }
-        else if (why is null || Timers.IsTimerActive(Due.Hello))
+        else if (reason is null || Timers.IsTimerActive(TimerKind.Hello))
         {
             return;
         }
 
         _outbox.EndSession();
-        Timers.Cancel(Due.Backlog);
-        _unanswered = 0;
-        HelloIn(_settings.HelloEvery * (0.1 + (0.3 * _dice.NextDouble())));
+        Timers.Cancel(TimerKind.Backlog);
+        _helloAttempts = 0;
+        ScheduleHello(_settings.HelloInterval * (0.1 + (0.3 * _random.NextDouble())));
     }
 
-    private void LinkFailed(AssociationErrorEvent e)
+    private void HandleAssociationError(AssociationErrorEvent e)
     {
         var cause = e.Cause.GetBaseException();
-        _log.Say($"{e.RemoteAddress} cannot be reached: {cause.Message}; still trying");
-        if (IsSeeds(e.RemoteAddress))
+        _log.LogOnce($"{e.RemoteAddress} cannot be reached: {cause.Message}; still trying");
+        if (IsSeedAddress(e.RemoteAddress))
         {
-            LoseSeed("the link failed");
+            Disconnect("the link failed");
         }
 
         if (_seedIncarnation != 0 && cause is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
         {
-            _report(UplinkReport.SeedEnded);
+            _report(UplinkReport.SeedTerminated);
         }
-        else if (_seedIncarnation == 0 && _hasOthers)
+        else if (_seedIncarnation == 0 && _hasPeerSeeds)
         {
-            _report(UplinkReport.Silent);
+            _report(UplinkReport.SeedUnresponsive);
         }
     }
 
-    private void LeaveIfSilent()
+    private void CheckSeedLiveness()
     {
-        if (_hasOthers && _settings.AskSeed() > _settings.MostSilent.TotalMilliseconds)
+        if (_hasPeerSeeds && _settings.PingSeed() > _settings.FailoverTimeout.TotalMilliseconds)
         {
-            _report(UplinkReport.Silent);
+            _report(UplinkReport.SeedUnresponsive);
         }
     }
 
-    private void SendLive(TakenSample taken)
+    private void SendLiveSample(CollectedSample sample)
     {
         if (_seed is null)
         {
             return;
         }
 
-        LeaveIfSilent();
-        if (!ReferenceEquals(_introduced, _state.Profile))
+        CheckSeedLiveness();
+        if (!ReferenceEquals(_lastSentProfile, _state.Profile))
         {
-            Introduce(); // the machine has other memory, cores or time; the seed accepts again, and nothing else changes
+            SendHello(); // Send the updated host info.
         }
 
-        Announce(taken.Schema);
-        _seed.Tell(_state.Live(taken, NowMs()), Self);
-        if (_checks.Next() is { } seen)
+        AnnounceSchema(sample.Schema);
+        _seed.Tell(_state.CreateLiveSample(sample, NowMs()), Self);
+        if (_checks.GetNextBatch() is { } checkResults)
         {
-            _seed.Tell(seen, Self);
+            _seed.Tell(checkResults, Self);
         }
 
-        if (_time.GetElapsedTime(_ackedAt) > _settings.AckPatienceAfter(_gaveUpAt is { } at ? _time.GetElapsedTime(at) : null)
+        if (_time.GetElapsedTime(_lastAckTimestamp) > _settings.GetAckTimeout(_lastAckTimeoutTimestamp is { } at ? _time.GetElapsedTime(at) : null)
             && _outbox.HasInFlight)
         {
-            _gaveUpAt = _time.GetTimestamp();
-            LoseSeed("it has acked nothing for a while");
+            _lastAckTimeoutTimestamp = _time.GetTimestamp();
+            Disconnect("it has acked nothing for a while");
         }
     }
 
-    private void Announce(Messages.Metrics.MetricSchema schema)
+    private void AnnounceSchema(Messages.Metrics.MetricSchema schema)
     {
-        if (_announced.Add(schema.Hash))
+        if (_announcedSchemas.Add(schema.Hash))
         {
             _seed!.Tell(schema.ToProto(), Self);
         }
@@ -303,105 +303,105 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
         if (!_outbox.HasInFlight)
         {
-            _ackedAt = _time.GetTimestamp();
+            _lastAckTimestamp = _time.GetTimestamp();
         }
 
-        while (_budget > 0 && _outbox.TryNext(out var item))
+        while (_sendBudget > 0 && _outbox.TryGetNext(out var item))
         {
             if (item.Block is { } block)
             {
-                Announce(block.Schema);
-                _budget--;
+                AnnounceSchema(block.Schema);
+                _sendBudget--;
             }
 
             _seed.Tell(item.ToMessage(_state.Profile), Self);
         }
 
-        // Refills the budget, and sends what is left.
-        if (_budget < _settings.BacklogPortion && !Timers.IsTimerActive(Due.Backlog))
+        // The timer replenishes the send budget and resumes the backlog.
+        if (_sendBudget < _settings.BacklogBatchSize && !Timers.IsTimerActive(TimerKind.Backlog))
         {
-            Timers.StartSingleTimer(Due.Backlog, Due.Backlog, _settings.BacklogEvery);
+            Timers.StartSingleTimer(TimerKind.Backlog, TimerKind.Backlog, _settings.BacklogInterval);
         }
     }
 
-    private void Act(ActionAsked asked)
+    private void HandleActionRequest(ActionAsked request)
     {
         var nodeId = _state.Profile.NodeId;
-        var ask = asked.Ask;
-        _state.Actions!.AnswerAsync(asked).PipeTo(Sender, Self, answer =>
+        var requestId = request.Ask;
+        _state.Actions!.HandleRequestAsync(request).PipeTo(Sender, Self, response =>
         {
-            answer.NodeId = nodeId;
-            answer.Ask = ask;
-            return answer;
+            response.NodeId = nodeId;
+            response.Ask = requestId;
+            return response;
         });
     }
 
-    private void OnDue(Due due)
+    private void OnTimer(TimerKind timer)
     {
-        switch (due)
+        switch (timer)
         {
-            case Due.Hello:
-                SayHello();
+            case TimerKind.Hello:
+                AttemptHandshake();
                 break;
-            case Due.Join:
+            case TimerKind.Join:
                 _settings.Join();
                 break;
-            case Due.Backlog:
-                _budget = _settings.BacklogPortion;
+            case TimerKind.Backlog:
+                _sendBudget = _settings.BacklogBatchSize;
                 SendBlocks();
                 break;
         }
     }
 
-    private void Acked(BlockAcked acked)
+    private void HandleBlockAcked(BlockAcked acked)
     {
         if (acked.Incarnation != _state.Profile.Incarnation || !Sender.Equals(_seed))
         {
             return;
         }
 
-        var before = _outbox.AckedSequence;
-        _outbox.Acked(acked.Sequence);
-        if (_outbox.AckedSequence > before)
+        var previousSequence = _outbox.AckedSequence;
+        _outbox.Acknowledge(acked.Sequence);
+        if (_outbox.AckedSequence > previousSequence)
         {
-            // The same word again is no progress: something was lost on the way.
-            _ackedAt = _time.GetTimestamp();
+            // Duplicate acknowledgments indicate message loss and must not reset the timeout.
+            _lastAckTimestamp = _time.GetTimestamp();
         }
 
         SendBlocks();
-        AnswerFlushes();
+        CompletePendingFlushes();
     }
 
     private void Flush()
     {
         _state.Outbox.Flush();
-        _flushing.Add((Sender, _state.Outbox.Counters.LastSequence));
-        _budget = Math.Max(_budget, 1);
+        _pendingFlushes.Add((Sender, _state.Outbox.Counters.LastSequence));
+        _sendBudget = Math.Max(_sendBudget, 1);
         SendBlocks();
-        AnswerFlushes();
+        CompletePendingFlushes();
     }
 
-    // Without a seed there is nobody to wait for.
-    private void AnswerFlushes()
+    // Flushes complete immediately when no seed is connected.
+    private void CompletePendingFlushes()
     {
-        foreach (var (asker, until) in _flushing.ToList())
+        foreach (var (requester, targetSequence) in _pendingFlushes.ToList())
         {
-            if (_seed is null || _outbox.AckedSequence >= until)
+            if (_seed is null || _outbox.AckedSequence >= targetSequence)
             {
-                asker.Tell(Done.Instance, Self);
-                _flushing.Remove((asker, until));
+                requester.Tell(Done.Instance, Self);
+                _pendingFlushes.Remove((requester, targetSequence));
             }
         }
     }
 
-    private bool IsSeeds(Address address) => _seed is not null && _seed.Path.Address.Equals(address);
+    private bool IsSeedAddress(Address address) => _seed is not null && _seed.Path.Address.Equals(address);
 
-    private bool IsCandidates(Address address) => ActorPath.TryParse(Registry, out var path) && path.Address.Equals(address);
+    private bool IsRegistryAddress(Address address) => ActorPath.TryParse(CurrentRegistry, out var path) && path.Address.Equals(address);
 
     private long NowMs() => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Timers, each with the message that it sends.</summary>
-    private enum Due
+    /// <summary>Each value is used as both the timer key and the timer message.</summary>
+    private enum TimerKind
     {
         Hello,
         Join,
@@ -409,5 +409,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     }
 }
 
-/// <summary>Host -> uplink: seal the open block and reply <see cref="Done"/> when the seed has it, or when there is no seed.</summary>
+/// <summary>
+/// Asks the uplink to seal the pending block and reply with <see cref="Done"/> once the seed acknowledges it, or immediately if no seed is
+/// connected.
+/// </summary>
 internal sealed record FlushOutbox;

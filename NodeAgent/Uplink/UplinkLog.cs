@@ -1,28 +1,28 @@
 namespace ClusterMonitor.NodeAgent;
 
-/// <summary>Logs each line once until a seed has accepted: one that is away for a day is logged once.</summary>
+/// <summary>Suppresses duplicate log messages until a seed accepts the agent, so that a long outage does not flood the log.</summary>
 internal sealed class UplinkLog(ILoggingAdapter log)
 {
-    private const int MostLines = 50;
+    private const int MaxMessages = 50;
 
-    private readonly HashSet<string> _said = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _loggedMessages = new(StringComparer.Ordinal);
 
-    public void Reset() => _said.Clear();
+    public void Reset() => _loggedMessages.Clear();
 
-    public void Say(string text, bool warn = false)
+    public void LogOnce(string message, bool isWarning = false)
     {
-        if (_said.Count >= MostLines || !_said.Add(text))
+        if (_loggedMessages.Count >= MaxMessages || !_loggedMessages.Add(message))
         {
             return;
         }
 
-        if (warn)
+        if (isWarning)
         {
-            log.Warning("{Text}", text);
+            log.Warning("{Text}", message);
         }
         else
         {
-            log.Info("{Text}", text);
+            log.Info("{Text}", message);
         }
     }
 }

@@ -4,21 +4,21 @@ internal enum UplinkReport
 {
     Accepted,
 
-    /// <summary>The seed is gone; another hello follows.</summary>
+    /// <summary>The connection to the seed was lost, and the handshake will be retried.</summary>
     Lost,
 
     Refused,
     Unanswered,
 
-    /// <summary>The seed that accepts is not the process that accepted before: the cluster it leads is a new one.</summary>
+    /// <summary>A different seed process accepted the agent, so the previous cluster does not exist anymore.</summary>
     SeedReplaced,
 
-    /// <summary>The seed's port is closed: its process has ended, and the next one will lead a new cluster.</summary>
-    SeedEnded,
+    /// <summary>The seed refused the connection, so its process has exited. A restarted seed forms a new cluster.</summary>
+    SeedTerminated,
 
-    /// <summary>The seed is one of several with the same data: another one will do.</summary>
-    HasOthers,
+    /// <summary>The seed shares its database with other seeds, so failover is possible.</summary>
+    HasPeerSeeds,
 
-    /// <summary>The seed is silent, and there are others.</summary>
-    Silent,
+    /// <summary>The seed is not responding, and other seeds are available for failover.</summary>
+    SeedUnresponsive,
 }

@@ -1,51 +1,52 @@
 namespace ClusterMonitor.NodeAgent;
 
-/// <param name="Registries">Paths of the seed's registry of nodes, by each of its addresses, in order of preference.</param>
+/// <param name="Registries">The actor path of the seed's node registry at each of its addresses, in order of preference.</param>
 internal sealed record UplinkSettings(IReadOnlyList<string> Registries, string SelfAddress)
 {
-    /// <summary>
-    /// Which seed: its key among <see cref="AgentState.Seeds"/>, and its lane of the outbox. Empty: the one in this process.
-    /// </summary>
+    /// <summary>The key of the seed in <see cref="AgentState.Seeds"/> and in the outbox. Empty for the in-process seed.</summary>
     public string Seed { get; init; } = "";
 
-    /// <summary>Microseconds to the seed and back, as they were measured last; 0: they were not.</summary>
+    /// <summary>Returns the last measured round-trip time to the seed in microseconds, or 0 if it has not been measured.</summary>
     public Func<long> RoundTripUs { get; init; } = () => 0;
 
-    /// <summary>Asks the seed for a sign of life: milliseconds since the last one; null: there is no link.</summary>
-    public Func<long?> AskSeed { get; init; } = () => null;
+    /// <summary>Requests a heartbeat from the seed and returns the milliseconds since the last one, or null if there is no link.</summary>
+    public Func<long?> PingSeed { get; init; } = () => null;
 
-    /// <summary>An earlier link has told of other seeds with the same data.</summary>
-    public bool HasOthers { get; init; }
+    /// <summary>Whether a previous connection reported other seeds that share the same database.</summary>
+    public bool HasPeerSeeds { get; init; }
 
-    /// <summary>A seed that is silent for longer is left, if there are others with the same data.</summary>
-    public TimeSpan MostSilent { get; init; } = TimeSpan.FromSeconds(5);
+    /// <summary>How long a seed may be unresponsive before the agent fails over to another seed with the same database.</summary>
+    public TimeSpan FailoverTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Joins the cluster: called once, when the seed has accepted and the time has come that it gives.</summary>
+    /// <summary>Joins the cluster. Invoked once, after the delay that the seed specifies on acceptance.</summary>
     public Action Join { get; init; } = () => { };
 
-    /// <summary>Called with another address of the seed, to which it asks the agent to move.</summary>
-    public Action<HostPort> Move { get; init; } = _ => { };
+    /// <summary>Invoked when the seed redirects the agent to another address.</summary>
+    public Action<HostPort> Redirect { get; init; } = _ => { };
 
-    /// <summary>Between hellos without an answer.</summary>
-    public TimeSpan HelloEvery { get; init; } = TimeSpan.FromSeconds(1);
+    /// <summary>The interval between retries of an unanswered hello.</summary>
+    public TimeSpan HelloInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>So many hellos without an answer, and the next address is tried.</summary>
-    public int HellosPerAddress { get; init; } = 3;
+    /// <summary>The number of unanswered hellos after which the next address is tried.</summary>
+    public int MaxHellosPerAddress { get; init; } = 3;
 
-    public TimeSpan RefusedPause { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan RefusedRetryDelay { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>After this long without an ack for blocks on their way, the seed counts as gone.</summary>
-    public TimeSpan AckPatience { get; init; } = TimeSpan.FromSeconds(10);
+    /// <summary>How long to wait for in-flight blocks to be acknowledged before the seed is considered lost.</summary>
+    public TimeSpan AckTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>A backlog is sent in portions of this many blocks…</summary>
-    public int BacklogPortion { get; init; } = 5;
-
-    /// <summary>…each so often: 50 blocks a second, 500 times as fast as they come into being.</summary>
-    public TimeSpan BacklogEvery { get; init; } = TimeSpan.FromMilliseconds(100);
+    /// <summary>The maximum number of backlog blocks sent per interval.</summary>
+    public int BacklogBatchSize { get; init; } = 5;
 
     /// <summary>
-    /// A seed that is only overloaded would never catch up with hellos and blocks that come again and again, so the next wait is longer.
+    /// The interval between backlog batches. The defaults allow 50 blocks per second, 500 times the rate at which blocks are produced.
     /// </summary>
-    /// <param name="sinceGivenUp">Since the last wait for an ack ended without one; null: none has.</param>
-    public TimeSpan AckPatienceAfter(TimeSpan? sinceGivenUp) => sinceGivenUp < 12 * AckPatience ? 4 * AckPatience : AckPatience;
+    public TimeSpan BacklogInterval { get; init; } = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// Returns the acknowledgment timeout, which is extended after a recent timeout so that retries do not prevent an overloaded seed from
+    /// catching up.
+    /// </summary>
+    /// <param name="sinceLastTimeout">The time since the last timeout, or null if none has occurred.</param>
+    public TimeSpan GetAckTimeout(TimeSpan? sinceLastTimeout) => sinceLastTimeout < 12 * AckTimeout ? 4 * AckTimeout : AckTimeout;
 }

@@ -2,29 +2,29 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Alerts;
 
-/// <param name="Membership">Publishes all standings again on request.</param>
-/// <param name="History">History of all nodes, for the past of trends; null: trends start with the next samples.</param>
-/// <param name="DiskUsed">Used share of the disk with the seed's data, 0 to 1; NaN = unknown.</param>
+/// <param name="Membership">Republishes all node statuses on request.</param>
+/// <param name="History">The history used to backfill trends, or null to disable backfilling.</param>
+/// <param name="GetDiskUsage">Returns the used fraction of the seed's data disk, from 0 to 1, or NaN if unknown.</param>
 internal sealed record AlertDependencies(
     ICanTell Membership,
     ICanTell Nodes,
     ICanTell Fleet,
-    ICanTell Pages,
+    ICanTell NotificationSender,
     INodeHistory? History,
-    Rules.IRulesFile File,
-    Func<double> DiskUsed,
+    Rules.IRulesFile RulesFile,
+    Func<double> GetDiskUsage,
     TimeProvider Clock)
 {
     public ICanTell Peers { get; init; } = ActorRefs.Nobody;
 
     public JournalHealth Journal { get; init; } = new();
 
-    /// <summary>Writes the reports that are due.</summary>
+    /// <summary>The actor that generates scheduled reports.</summary>
     public ICanTell Reports { get; init; } = ActorRefs.Nobody;
 
-    /// <summary>Acts on machines.</summary>
+    /// <summary>The actor that runs actions on nodes.</summary>
     public ICanTell Actions { get; init; } = ActorRefs.Nobody;
 
-    /// <summary>Publishes the state of all services on request.</summary>
+    /// <summary>Republishes the status of all checks on request.</summary>
     public ICanTell Checks { get; init; } = ActorRefs.Nobody;
 }

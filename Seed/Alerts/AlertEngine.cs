@@ -6,252 +6,252 @@ using ClusterMonitor.Seed.Alerts.Rules;
 namespace ClusterMonitor.Seed.Alerts;
 
 /// <summary>
-/// All of alerting except time, files and actors: turns news of nodes and receivers into events, which change the book at once and have to
-/// be journalled. Pages are among them. Pure: its parts are <see cref="Evaluation.Evaluator"/>, <see cref="AlertLifecycle"/> and
-/// <see cref="NotificationPlanner"/>.
+/// The alerting core, independent of clocks, files and actors. Converts node and receiver updates into events, including notifications,
+/// that are applied to the state immediately and must then be journaled. Composed of <see cref="Evaluation.Evaluator"/>,
+/// <see cref="AlertLifecycle"/> and <see cref="NotificationPlanner"/>.
 /// </summary>
 internal sealed class AlertEngine
 {
-    private const string NotCovered = "the rule no longer covers it";
+    private const string RuleChangedReason = "the rule no longer covers it";
 
-    private readonly SortedDictionary<string, ReceiverTrouble> _troubles = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, long> _unwatchedSince = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, ReceiverTrouble> _receiverErrors = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _unevaluatedSinceMs = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _bootTimes = new(StringComparer.Ordinal);
     private NotificationPlanner _planner = null!;
-    private bool _isChanged;
+    private bool _hasChanges;
     private long _lagMs;
 
-    public AlertEngine(AlertsState book, ClockReading now) => GoOn(book, now);
+    public AlertEngine(AlertsState state, ClockReading now) => Resume(state, now);
 
-    public AlertsState Book { get; private set; } = null!;
-    public AlertLifecycle Life { get; private set; } = null!;
+    public AlertsState State { get; private set; } = null!;
+    public AlertLifecycle Lifecycle { get; private set; } = null!;
     public Evaluator Evaluator { get; private set; } = null!;
-    public AlertSuppressions Situation { get; private set; } = null!;
+    public AlertSuppressions Suppressions { get; private set; } = null!;
 
-    public IReadOnlyCollection<ReceiverTrouble> Troubles => _troubles.Values;
+    public IReadOnlyCollection<ReceiverTrouble> ReceiverErrors => _receiverErrors.Values;
 
-    /// <summary>Null: an alert would reach somebody.</summary>
-    public string? WhyNobodyHears => Evaluator.Rules.Receivers.Count == 0 ? "there are no receivers of alerts"
-        : Evaluator.Rules.Receivers.Keys.All(_troubles.ContainsKey) ? "no receiver of alerts can be reached"
+    /// <summary>The reason why no notification can be delivered, or null if at least one receiver is healthy.</summary>
+    public string? NotificationBlockedReason => Evaluator.Rules.Receivers.Count == 0 ? "there are no receivers of alerts"
+        : Evaluator.Rules.Receivers.Keys.All(_receiverErrors.ContainsKey) ? "no receiver of alerts can be reached"
         : null;
 
-    private bool HasRepairs => Evaluator.Rules.Rules.Any(r => r.Repair is not null);
+    private bool HasRemediations => Evaluator.Rules.Rules.Any(r => r.Remediation is not null);
 
-    /// <summary>Continues from another book; rules and receivers' faults stay.</summary>
-    public void GoOn(AlertsState book, ClockReading now)
+    /// <summary>Resumes from the given state. The current rules and receiver errors are preserved.</summary>
+    public void Resume(AlertsState state, ClockReading now)
     {
         var rules = Evaluator?.Rules ?? RuleSet.Empty;
-        Book = book;
-        Life = new AlertLifecycle(book);
-        _planner = new NotificationPlanner(book, Life);
-        Evaluator = new Evaluator(key => book.Find(key) is { } open ? open.State != AlertState.Unknown : null);
-        Evaluator.Use(rules, now);
-        Look(now);
-        _isChanged = true;
+        State = state;
+        Lifecycle = new AlertLifecycle(state);
+        _planner = new NotificationPlanner(state, Lifecycle);
+        Evaluator = new Evaluator(key => state.Find(key) is { } open ? open.State != AlertState.Unknown : null);
+        Evaluator.SetRules(rules, now);
+        RefreshSuppressions(now);
+        _hasChanges = true;
     }
 
-    /// <summary>The seed was away: the next samples of their nodes will show whether alerts about metrics still fire.</summary>
-    public void Doubt(ClockReading now)
+    /// <summary>Marks firing metric alerts as unknown after a seed outage, until new samples confirm or resolve them.</summary>
+    public void MarkMetricAlertsUnknown(ClockReading now)
     {
-        foreach (var alert in Book.Open.Values
+        foreach (var alert in State.Open.Values
             .Where(a => a is { State: AlertState.Firing, Metric.Length: > 0 } && a.NodeId != AlertKey.SeedNode)
             .ToList())
         {
-            Life.Do(new AlertChanged { Id = alert.Id, TimeMs = now.WallMs, State = AlertState.Unknown, Flapping = alert.Flapping }, now);
+            Lifecycle.Emit(new AlertChanged { Id = alert.Id, TimeMs = now.WallMs, State = AlertState.Unknown, Flapping = alert.Flapping }, now);
         }
     }
 
-    /// <summary>The rules have changed: ends alerts whose rule, node or receiver no longer fits.</summary>
-    public void EndWhatNoRuleIsAbout(ClockReading now)
+    /// <summary>Resolves alerts whose rule or receiver was removed, or whose rule no longer applies to the node.</summary>
+    public void ResolveOrphanedAlerts(ClockReading now)
     {
         var rules = Evaluator.Rules;
-        End(a => a.Rule != Rule.ReceiverBroken && rules.Find(a.Rule) is null, "the rule was removed", now);
-        End(a => a.Rule != Rule.ReceiverBroken && !Evaluator.Covers(a), NotCovered, now);
-        End(
-            a => a.Rule == Rule.ReceiverBroken && !rules.Receivers.ContainsKey(a.Attributes.GetValueOrDefault(AlertLifecycle.Receiver, "")),
+        ResolveWhere(a => a.Rule != Rule.ReceiverFailureRuleName && rules.Find(a.Rule) is null, "the rule was removed", now);
+        ResolveWhere(a => a.Rule != Rule.ReceiverFailureRuleName && !Evaluator.RuleAppliesTo(a), RuleChangedReason, now);
+        ResolveWhere(
+            a => a.Rule == Rule.ReceiverFailureRuleName && !rules.Receivers.ContainsKey(a.Attributes.GetValueOrDefault(AlertLifecycle.ReceiverAttribute, "")),
             "the receiver was removed",
             now);
     }
 
-    public void Take(NodeSampled sampled, ClockReading now)
+    public void Apply(NodeSampled sampled, ClockReading now)
     {
-        _lagMs = Math.Max(_lagMs, now.WallMs - sampled.AtMs);
-        Evaluator.Sample(sampled, now);
+        _lagMs = Math.Max(_lagMs, now.WallMs - sampled.ReceivedAtMs);
+        Evaluator.EvaluateSample(sampled, now);
     }
 
-    public void Take(NodeStatusChanged changed, ClockReading now)
+    public void Apply(NodeStatusChanged changed, ClockReading now)
     {
         if (changed.Identity is { } identity)
         {
-            Evaluator.Identity(changed.NodeId, identity, now);
+            Evaluator.UpdateIdentity(changed.NodeId, identity, now);
             _bootTimes[changed.NodeId] = identity.BootedMs;
         }
 
-        if (changed.Standing is { } standing)
+        if (changed.Status is { } status)
         {
-            _isChanged |= Evaluator.Standing(changed.NodeId, standing, now, changed.LeftBeforeUpgrade);
+            _hasChanges |= Evaluator.UpdateStatus(changed.NodeId, status, now, changed.LeftBeforeUpgrade);
         }
     }
 
-    public void Take(ServiceStatusChanged service, ClockReading now) => _isChanged |= Evaluator.Service(service, now);
+    public void Apply(ServiceStatusChanged change, ClockReading now) => _hasChanges |= Evaluator.UpdateCheckStatus(change, now);
 
-    /// <summary>These services are checked, and no others.</summary>
-    public void Take(ServicesKnown known, ClockReading now)
+    /// <summary>Removes all checks that are not in the given list and resolves their alerts.</summary>
+    public void Apply(ServicesKnown known, ClockReading now)
     {
-        var ids = known.Names.Select(n => AlertSubject.ServicePrefix + n).ToHashSet(StringComparer.Ordinal);
-        foreach (var gone in Evaluator.Services.Where(id => !ids.Contains(id)).ToList())
+        var ids = known.Names.Select(n => AlertSubject.CheckPrefix + n).ToHashSet(StringComparer.Ordinal);
+        foreach (var removedId in Evaluator.CheckIds.Where(id => !ids.Contains(id)).ToList())
         {
-            Evaluator.Forget(gone);
+            Evaluator.RemoveNode(removedId);
         }
 
-        End(
-            a => a.NodeId.StartsWith(AlertSubject.ServicePrefix, StringComparison.Ordinal) && !ids.Contains(a.NodeId),
+        ResolveWhere(
+            a => a.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal) && !ids.Contains(a.NodeId),
             "its check was removed",
             now);
     }
 
-    public void Forget(string nodeId, ClockReading now)
+    public void RemoveNode(string nodeId, ClockReading now)
     {
-        Evaluator.Forget(nodeId);
+        Evaluator.RemoveNode(nodeId);
         _bootTimes.Remove(nodeId);
-        End(a => a.NodeId == nodeId, "the node was forgotten", now);
+        ResolveWhere(a => a.NodeId == nodeId, "the node was forgotten", now);
     }
 
-    /// <param name="diskUsed">How full its disk is, 0 to 1; NaN = not known.</param>
-    public void Measure(double diskUsed, ClockReading now, bool isDatabaseUp = true)
+    /// <param name="diskUsed">The used fraction of the seed's disk, from 0 to 1, or NaN if unknown.</param>
+    public void RecordSeedMetrics(double diskUsed, ClockReading now, bool isDatabaseUp = true)
     {
-        Evaluator.Seed(SeedMetrics.Seed(now.WallMs, diskUsed, _lagMs, isDatabaseUp), now);
+        Evaluator.EvaluateSeedSample(SeedMetrics.CreateSeedSample(now.WallMs, diskUsed, _lagMs, isDatabaseUp), now);
         _lagMs = 0;
-        _isChanged |= Evaluator.AnyHeld; // a maintenance may be over: alerts that outlast it are sent
+        _hasChanges |= Evaluator.HasActiveMaintenance; // Maintenance may have expired.
     }
 
-    public void PlanReports(ClockReading now) => ReportPlanner.Plan(Book, Life, Evaluator.Rules, now);
+    public void PlanReports(ClockReading now) => ReportPlanner.Plan(State, Lifecycle, Evaluator.Rules, now);
 
-    public IMessage Operate(IMessage request, ClockReading now)
+    public IMessage ExecuteCommand(IMessage request, ClockReading now)
     {
-        _isChanged = true;
+        _hasChanges = true;
         return request switch
         {
-            AckAlert ack => Life.Acknowledge(ack, now),
-            SetSilence set => Silence(set, now),
-            EndSilence end => Life.Unsilence(end, now),
+            AckAlert ack => Lifecycle.Acknowledge(ack, now),
+            SetSilence set => CreateSilence(set, now),
+            EndSilence end => Lifecycle.ExpireSilence(end, now),
             _ => throw new ArgumentException($"no command: {request.Descriptor.Name}", nameof(request)),
         };
     }
 
-    /// <summary>A receiver can't be reached: that is an alert to the others.</summary>
-    public void Break(string receiver, string error, long sinceMs, ClockReading now)
+    /// <summary>Records a receiver failure and raises an alert that is routed to the other receivers.</summary>
+    public void MarkReceiverFailed(string receiver, string error, long sinceMs, ClockReading now)
     {
-        _troubles[receiver] = new ReceiverTrouble { Receiver = receiver, Error = error, SinceMs = sinceMs };
-        Life.Break(receiver, error, sinceMs, now);
-        _isChanged = true;
+        _receiverErrors[receiver] = new ReceiverTrouble { Receiver = receiver, Error = error, SinceMs = sinceMs };
+        Lifecycle.FireReceiverFailure(receiver, error, sinceMs, now);
+        _hasChanges = true;
     }
 
-    public void Mend(string receiver, ClockReading now)
+    public void MarkReceiverRecovered(string receiver, ClockReading now)
     {
-        _isChanged |= _troubles.Remove(receiver);
-        if (Book.Find(AlertLifecycle.BrokenKey(receiver)) is { } broken)
+        _hasChanges |= _receiverErrors.Remove(receiver);
+        if (State.Find(AlertLifecycle.GetReceiverFailureKey(receiver)) is { } failureAlert)
         {
-            Life.End(broken, "it works again", now);
-            _isChanged = true;
+            Lifecycle.Resolve(failureAlert, "it works again", now);
+            _hasChanges = true;
         }
     }
 
-    /// <summary>Ends alerts whose subject disappeared while the seed was away, as no condition watches them.</summary>
+    /// <summary>Resolves alerts that have no evaluated condition, such as those whose series disappeared while the seed was down.</summary>
     public void Sweep(ClockReading now)
     {
-        _isChanged |= Evaluator.AnyHeld;
+        _hasChanges |= Evaluator.HasActiveMaintenance;
         Evaluator.Sweep(now);
-        foreach (var alert in Book.Open.Values.Where(a => a.Rule != Rule.ReceiverBroken).ToList())
+        foreach (var alert in State.Open.Values.Where(a => a.Rule != Rule.ReceiverFailureRuleName).ToList())
         {
-            var isEvaluated = Evaluator.IsEvaluated(AlertsState.KeyOf(alert));
-            if (isEvaluated is not true && !Evaluator.Covers(alert))
+            var isEvaluated = Evaluator.IsEvaluated(AlertsState.GetKey(alert));
+            if (isEvaluated is not true && !Evaluator.RuleAppliesTo(alert))
             {
-                // The node has another name or other labels now.
-                _unwatchedSince.Remove(alert.Id);
-                Life.End(alert, NotCovered, now);
-                _isChanged = true;
+                // The node's name or labels have changed.
+                _unevaluatedSinceMs.Remove(alert.Id);
+                Lifecycle.Resolve(alert, RuleChangedReason, now);
+                _hasChanges = true;
             }
             else if (isEvaluated is not false)
             {
-                _unwatchedSince.Remove(alert.Id);
+                _unevaluatedSinceMs.Remove(alert.Id);
             }
-            else if (!_unwatchedSince.TryAdd(alert.Id, now.MonoMs) && now.MonoMs - _unwatchedSince[alert.Id] >= Evaluator.GoneAfterMs)
+            else if (!_unevaluatedSinceMs.TryAdd(alert.Id, now.MonoMs) && now.MonoMs - _unevaluatedSinceMs[alert.Id] >= Evaluator.StaleTimeoutMs)
             {
-                _unwatchedSince.Remove(alert.Id);
-                Life.End(alert, $"{(alert.Instance.Length > 0 ? alert.Instance : alert.Metric)} is no longer there", now);
-                _isChanged = true;
+                _unevaluatedSinceMs.Remove(alert.Id);
+                Lifecycle.Resolve(alert, $"{(alert.Instance.Length > 0 ? alert.Instance : alert.Metric)} is no longer there", now);
+                _hasChanges = true;
             }
         }
     }
 
-    /// <summary>Something that is shown or sent may have changed: the next <see cref="Pass"/> returns true.</summary>
-    public void Touch() => _isChanged = true;
+    /// <summary>Forces the next <see cref="Tick"/> call to return true.</summary>
+    public void MarkChanged() => _hasChanges = true;
 
-    /// <summary>Time has passed. True when <see cref="Plan"/> has something to do.</summary>
-    public bool Pass(ClockReading now)
+    /// <summary>Advances time-based state. Returns true if <see cref="PlanNotifications"/> needs to be called.</summary>
+    public bool Tick(ClockReading now)
     {
         Evaluator.Tick(now);
-        foreach (var finding in Evaluator.Take())
+        foreach (var result in Evaluator.DrainResults())
         {
-            Life.Found(finding, Evaluator.Rules.Flapping, now);
-            _isChanged = true;
+            Lifecycle.ApplyResult(result, Evaluator.Rules.Flapping, now);
+            _hasChanges = true;
         }
 
-        _isChanged |= Life.Pass(now);
-        return _isChanged || now.MonoMs >= _planner.NextMs;
+        _hasChanges |= Lifecycle.Tick(now);
+        return _hasChanges || now.MonoMs >= _planner.NextRunMs;
     }
 
-    /// <summary>Starts the repairs of alerts that have just fired. The events come first, then the actions that they allow.</summary>
-    public IReadOnlyList<MachineAction> Repair(ClockReading now) => HasRepairs ? AutoRemediation.Begin(Look(now), Evaluator.NameOf, now) : [];
+    /// <summary>Returns the remediation actions for alerts that have just fired. Each action must be journaled before it runs.</summary>
+    public IReadOnlyList<MachineAction> PlanRemediations(ClockReading now) => HasRemediations ? AutoRemediation.CreateActions(RefreshSuppressions(now), Evaluator.GetNodeName, now) : [];
 
-    public void Plan(ClockReading now)
+    public void PlanNotifications(ClockReading now)
     {
-        if (HasRepairs)
+        if (HasRemediations)
         {
-            var situation = Look(now);
-            foreach (var alert in Book.Open.Values.ToList())
+            var suppressions = RefreshSuppressions(now);
+            foreach (var alert in State.Open.Values.ToList())
             {
-                if (AutoRemediation.Remark(alert, situation, now) is { } remark && !alert.Text.EndsWith(remark, StringComparison.Ordinal))
+                if (AutoRemediation.GetAnnotation(alert, suppressions, now) is { } annotation && !alert.Text.EndsWith(annotation, StringComparison.Ordinal))
                 {
-                    Life.Remark(alert, remark, now);
+                    Lifecycle.Annotate(alert, annotation, now);
                 }
             }
         }
 
-        _planner.Plan(Look(now), now);
-        _isChanged = false;
+        _planner.Plan(RefreshSuppressions(now), now);
+        _hasChanges = false;
     }
 
-    public AlertSuppressions Look(ClockReading now) => Situation = new AlertSuppressions(
-        Book,
+    public AlertSuppressions RefreshSuppressions(ClockReading now) => Suppressions = new AlertSuppressions(
+        State,
         Evaluator.Rules,
-        [.. Evaluator.Pending.Select(f => (f.ToAlert(AlertState.Pending, now.WallOf(f.SinceMonoMs)), f.Progress.DueMs))],
-        id => Evaluator.IsHeld(id, now),
+        [.. Evaluator.Pending.Select(f => (f.ToAlert(AlertState.Pending, now.ToWallMs(f.SinceMonoMs)), f.Condition.DueMs))],
+        id => Evaluator.IsInMaintenance(id, now),
         _bootTimes,
         now);
 
-    /// <summary>Events since this was last called, to be journalled in this order.</summary>
-    public IReadOnlyList<IMessage> TakeEvents() => Life.Take();
+    /// <summary>Returns the events produced since the previous call, in the order in which they must be journaled.</summary>
+    public IReadOnlyList<IMessage> DrainEvents() => Lifecycle.DrainEvents();
 
-    /// <summary>A silence that matches nothing is still set: it may be meant for a node that is about to join.</summary>
-    private IMessage Silence(SetSilence set, ClockReading now)
+    /// <summary>A silence that matches nothing is accepted with a warning, because it may target a node that has not joined yet.</summary>
+    private IMessage CreateSilence(SetSilence set, ClockReading now)
     {
-        var answer = Life.Silence(set, now);
-        if (answer is OperatorDone done)
+        var response = Lifecycle.CreateSilence(set, now);
+        if (response is OperatorDone success)
         {
-            done.Text += string.Concat(new UnmatchedNames(Evaluator.Rules, [.. Evaluator.Subjects]).In(set).Select(w => $". Warning: {w}"));
+            success.Text += string.Concat(new UnmatchedNames(Evaluator.Rules, [.. Evaluator.Subjects]).FindIn(set).Select(w => $". Warning: {w}"));
         }
 
-        return answer;
+        return response;
     }
 
-    private void End(Func<AlertInfo, bool> which, string why, ClockReading now)
+    private void ResolveWhere(Func<AlertInfo, bool> predicate, string reason, ClockReading now)
     {
-        foreach (var alert in Book.Open.Values.Where(which).ToList())
+        foreach (var alert in State.Open.Values.Where(predicate).ToList())
         {
-            Life.End(alert, why, now);
-            _isChanged = true;
+            Lifecycle.Resolve(alert, reason, now);
+            _hasChanges = true;
         }
     }
 }

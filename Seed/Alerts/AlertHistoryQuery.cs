@@ -6,31 +6,31 @@ internal static class AlertHistoryQuery
 {
     private const int DefaultLimit = 1_000;
 
-    public static IMessage Answer(AlertsQuery query, AlertSuppressions situation)
+    public static IMessage Execute(AlertsQuery query, AlertSuppressions suppressions)
     {
         if (query.ToMs < query.FromMs)
         {
             return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "the range ends before it starts" };
         }
 
-        var book = situation.Book;
+        var state = suppressions.State;
         var limit = query.Limit > 0 ? query.Limit : DefaultLimit;
-        var found = book.Over.Select(situation.ShowOver).Concat(book.Open.Values.Select(situation.Show))
+        var matches = state.Resolved.Select(suppressions.ToResolvedView).Concat(state.Open.Values.Select(suppressions.ToView))
             .Where(a => query.Id.Length > 0
                 ? a.Id == query.Id
                 : a.FiredMs < query.ToMs && (a.ResolvedMs == 0 || a.ResolvedMs >= query.FromMs))
-            .Where(a => query.Node.Length == 0 || IsOn(query.Node, a.Node, a.NodeId))
+            .Where(a => query.Node.Length == 0 || MatchesNode(query.Node, a.Node, a.NodeId))
             .OrderBy(a => a.FiredMs)
             .ToList();
-        var answer = new AlertsAnswer();
-        answer.Alerts.Add(found.Skip(found.Count - limit));
-        answer.Deeds.Add(
-            book.Deeds.Where(d => d.Word.TimeMs >= query.FromMs && d.Word.TimeMs < query.ToMs
+        var response = new AlertsAnswer();
+        response.Alerts.Add(matches.Skip(matches.Count - limit));
+        response.Deeds.Add(
+            state.AuditLog.Where(d => d.Word.TimeMs >= query.FromMs && d.Word.TimeMs < query.ToMs
                 && (query.Id.Length == 0 || d.AlertId == query.Id)
-                && (query.Node.Length == 0 || (d.Action is { } a && IsOn(query.Node, a.Node, a.NodeId)))));
-        return answer;
+                && (query.Node.Length == 0 || (d.Action is { } a && MatchesNode(query.Node, a.Node, a.NodeId)))));
+        return response;
     }
 
-    private static bool IsOn(string wanted, string name, string id) =>
-        name.Equals(wanted, StringComparison.OrdinalIgnoreCase) || id == wanted;
+    private static bool MatchesNode(string nodeFilter, string name, string id) =>
+        name.Equals(nodeFilter, StringComparison.OrdinalIgnoreCase) || id == nodeFilter;
 }

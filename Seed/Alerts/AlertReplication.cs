@@ -2,21 +2,21 @@ using Google.Protobuf.Reflection;
 
 namespace ClusterMonitor.Seed.Alerts;
 
-/// <summary>Converts events of the book of alerts for the other seeds, and back.</summary>
+/// <summary>Converts alert events to and from the messages that replicate them to other seeds.</summary>
 internal static class AlertReplication
 {
-    private static readonly OneofDescriptor Step = AlertStep.Descriptor.Oneofs[0];
+    private static readonly OneofDescriptor StepOneof = AlertStep.Descriptor.Oneofs[0];
 
-    public static AlertsSaid Of(IEnumerable<IMessage> events) => new() { Steps = { events.Select(StepOf) } };
+    public static AlertsSaid ToMessage(IEnumerable<IMessage> events) => new() { Steps = { events.Select(ToStep) } };
 
-    /// <summary>The events in another seed's message, without those of a newer version.</summary>
-    public static IReadOnlyList<IMessage> EventsOf(AlertsSaid said) =>
-        [.. said.Steps.Select(s => Step.Accessor.GetCaseFieldDescriptor(s)?.Accessor.GetValue(s)).OfType<IMessage>()];
+    /// <summary>Returns the events in a replication message, skipping unknown event types from newer versions.</summary>
+    public static IReadOnlyList<IMessage> GetEvents(AlertsSaid message) =>
+        [.. message.Steps.Select(s => StepOneof.Accessor.GetCaseFieldDescriptor(s)?.Accessor.GetValue(s)).OfType<IMessage>()];
 
-    private static AlertStep StepOf(IMessage e)
+    private static AlertStep ToStep(IMessage e)
     {
         var step = new AlertStep();
-        Step.Fields.Single(f => f.MessageType == e.Descriptor).Accessor.SetValue(step, e);
+        StepOneof.Fields.Single(f => f.MessageType == e.Descriptor).Accessor.SetValue(step, e);
         return step;
     }
 }

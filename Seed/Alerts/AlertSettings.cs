@@ -4,29 +4,29 @@ namespace ClusterMonitor.Seed.Alerts;
 
 internal sealed record AlertSettings(ulong SeedIncarnation)
 {
-    /// <summary>Other seeds are known: one of them may speak to people, and until that is decided this one does not.</summary>
-    public bool MayBeSecond { get; init; }
+    /// <summary>Whether other seeds are known, in which case this seed sends no notifications until a leader is elected.</summary>
+    public bool RequiresLeaderElection { get; init; }
 
-    /// <summary>How people reach the seed's web pages, for links in messages; it ends with a slash, or is empty: not known.</summary>
-    public string Pages { get; init; } = "";
+    /// <summary>The base URL of the web UI for links in notifications, with a trailing slash. Empty if not configured.</summary>
+    public string ExternalUrl { get; init; } = "";
 
-    /// <summary>How often to check whether a time is over, and so the longest delay of what is due.</summary>
-    public TimeSpan TickEvery { get; init; } = TimeSpan.FromMilliseconds(250);
+    /// <summary>The interval at which deadlines are checked, which bounds how late a timed transition can occur.</summary>
+    public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How often to check whether the rules' file has changed, and to measure the seed itself.</summary>
-    public TimeSpan ReadEvery { get; init; } = TimeSpan.FromSeconds(1);
+    /// <summary>The interval at which the rules file is checked for changes and the seed's own metrics are sampled.</summary>
+    public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a notification or command response waits for its events to be persisted before it is sent anyway.</summary>
+    public TimeSpan CommitTimeout { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>The persistence limits, sized for bursts of 10,000 alerts.</summary>
+    public PersistenceOptions Persistence { get; init; } = new() { EventsPerSnapshot = 2_000 };
 
     /// <summary>
-    /// How long a notification, or the answer to an operator, waits for being written down before people get it all the same.
+    /// Returns the value for <see cref="ExternalUrl"/>. There is no default because a localhost link would point to the recipient's own host.
     /// </summary>
-    public TimeSpan WritePatience { get; init; } = TimeSpan.FromSeconds(2);
-
-    /// <summary>Limits for writing alerts; ten thousand may start at once.</summary>
-    public PersistenceOptions Pace { get; init; } = new() { SnapshotEvery = 2_000 };
-
-    /// <summary>Reads <see cref="Pages"/>: without a configured address, a link would lead to the reader's own machine.</summary>
-    public static string PagesOf(MonitorSettings settings) =>
-        settings.Flag("monitor.seed.web.enabled") && settings.OptionalText("monitor.seed.web.address") is { } address
+    public static string GetExternalUrl(MonitorSettings settings) =>
+        settings.GetBoolean("monitor.seed.web.enabled") && settings.GetOptionalString("monitor.seed.web.address") is { } address
             ? address.TrimEnd('/') + "/"
             : "";
 }

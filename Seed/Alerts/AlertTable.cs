@@ -3,97 +3,97 @@ using ClusterMonitor.Seed.Alerts.Life;
 
 namespace ClusterMonitor.Seed.Alerts;
 
-/// <summary>Alerts as dashboards show them, each with the version at which it last changed. Pure.</summary>
+/// <summary>The dashboard view of alerts. Each row records the version of its last change, so that clients can fetch deltas.</summary>
 internal sealed class AlertTable(ulong seedIncarnation)
 {
-    private const int MostTombstones = 2_000;
-    private const int MostOpen = 2_000;
-    private const int MostPending = 1_000;
-    private const int MostOver = 500;
-    private const long OverShownMs = 3_600_000;
+    private const int MaxTombstones = 2_000;
+    private const int MaxOpenAlerts = 2_000;
+    private const int MaxPendingAlerts = 1_000;
+    private const int MaxResolvedAlerts = 500;
+    private const long ResolvedRetentionMs = 3_600_000;
 
-    private readonly List<(long Version, string Key)> _removed = [];
+    private readonly List<(long Version, string Key)> _tombstones = [];
     private Dictionary<string, (AlertInfo Alert, long Version)> _rows = new(StringComparer.Ordinal);
-    private AlertsFrame _rest = new() { Counts = new AlertCounts() };
-    private long _deltasFrom;
+    private AlertsFrame _summary = new() { Counts = new AlertCounts() };
+    private long _minDeltaVersion;
 
-    /// <summary>Version of the newest change; 0 means "no frame known".</summary>
+    /// <summary>The version of the most recent change. Starts at 1 because clients send 0 when they have no frame.</summary>
     public long Version { get; private set; } = 1;
 
-    /// <summary>How an alert is called among the rows: by its id, or while it is pending by what it is about.</summary>
-    public static string KeyOf(AlertInfo alert) => alert.Id.Length > 0 ? alert.Id : AlertsState.KeyOf(alert).ToString();
+    /// <summary>Returns the row key: the alert ID, or the rule, node and instance for a pending alert that has no ID yet.</summary>
+    public static string GetRowKey(AlertInfo alert) => alert.Id.Length > 0 ? alert.Id : AlertsState.GetKey(alert).ToString();
 
-    /// <param name="rulesProblem">The fault of the rules file; empty: none.</param>
-    public bool Show(AlertSuppressions situation, IEnumerable<ReceiverTrouble> troubles, string rulesProblem, long nowMs)
+    /// <param name="rulesError">The error in the rules file, or an empty string if the file is valid.</param>
+    public bool Update(AlertSuppressions suppressions, IEnumerable<ReceiverTrouble> receiverErrors, string rulesError, long nowMs)
     {
-        var book = situation.Book;
-        var open = book.Open.Values.Select(situation.Show).ToList();
-        var pending = situation.Pending.Take(MostPending).Select(p => p.Alert).ToList();
-        var over = book.Over.Reverse().TakeWhile(a => a.ResolvedMs >= nowMs - OverShownMs).Take(MostOver).Select(situation.ShowOver);
-        var rest = new AlertsFrame { RulesProblem = rulesProblem, Counts = Count(open.Concat(pending)) };
-        rest.Silences.Add(book.Silences.Values.Select(s => s.Info));
-        rest.Troubles.Add(troubles);
-        if (open.Count > MostOpen)
+        var state = suppressions.State;
+        var open = state.Open.Values.Select(suppressions.ToView).ToList();
+        var pending = suppressions.Pending.Take(MaxPendingAlerts).Select(p => p.Alert).ToList();
+        var resolved = state.Resolved.Reverse().TakeWhile(a => a.ResolvedMs >= nowMs - ResolvedRetentionMs).Take(MaxResolvedAlerts).Select(suppressions.ToResolvedView);
+        var summary = new AlertsFrame { RulesProblem = rulesError, Counts = CountAlerts(open.Concat(pending)) };
+        summary.Silences.Add(state.Silences.Values.Select(s => s.Info));
+        summary.Troubles.Add(receiverErrors);
+        if (open.Count > MaxOpenAlerts)
         {
-            // Nobody reads all of them; they are counted.
-            open = [.. open.OrderByDescending(a => a.Severity).ThenByDescending(a => a.FiredMs).Take(MostOpen)];
+            // Limit the frame size. The counts still include all open alerts.
+            open = [.. open.OrderByDescending(a => a.Severity).ThenByDescending(a => a.FiredMs).Take(MaxOpenAlerts)];
         }
 
-        return Show([.. open, .. pending, .. over], rest);
+        return Update([.. open, .. pending, .. resolved], summary);
     }
 
-    /// <summary>Shows these, and nothing else. True if anything changed.</summary>
-    private bool Show(IEnumerable<AlertInfo> alerts, AlertsFrame rest)
+    /// <summary>Replaces all rows. Returns true if anything changed.</summary>
+    private bool Update(IEnumerable<AlertInfo> alerts, AlertsFrame summary)
     {
-        var next = Version + 1;
-        var changed = !rest.Equals(_rest);
+        var nextVersion = Version + 1;
+        var changed = !summary.Equals(_summary);
         var rows = new Dictionary<string, (AlertInfo, long)>(StringComparer.Ordinal);
         foreach (var alert in alerts)
         {
-            var key = KeyOf(alert);
-            var same = _rows.TryGetValue(key, out var before) && before.Alert.Equals(alert);
-            changed |= !same;
-            rows[key] = same ? before : (alert, next);
+            var key = GetRowKey(alert);
+            var isUnchanged = _rows.TryGetValue(key, out var previous) && previous.Alert.Equals(alert);
+            changed |= !isUnchanged;
+            rows[key] = isUnchanged ? previous : (alert, nextVersion);
         }
 
         foreach (var key in _rows.Keys.Where(k => !rows.ContainsKey(k)))
         {
-            _removed.Add((next, key));
+            _tombstones.Add((nextVersion, key));
             changed = true;
         }
 
-        if (_removed.Count > MostTombstones)
+        if (_tombstones.Count > MaxTombstones)
         {
-            _deltasFrom = _removed[^MostTombstones].Version;
-            _removed.RemoveRange(0, _removed.Count - MostTombstones);
+            _minDeltaVersion = _tombstones[^MaxTombstones].Version;
+            _tombstones.RemoveRange(0, _tombstones.Count - MaxTombstones);
         }
 
         _rows = rows;
-        _rest = rest;
-        Version = changed ? next : Version;
+        _summary = summary;
+        Version = changed ? nextVersion : Version;
         return changed;
     }
 
-    /// <summary>The changes since a version; everything when that is 0 or too old.</summary>
-    public AlertsFrame FrameSince(long known, long nowMs)
+    /// <summary>Returns the changes since the given version, or a full frame if the version is 0 or too old.</summary>
+    public AlertsFrame GetFrameSince(long knownVersion, long nowMs)
     {
-        var full = known <= 0 || known < _deltasFrom || known > Version;
-        var since = full ? 0 : known;
-        var frame = _rest.Clone();
+        var isFullFrame = knownVersion <= 0 || knownVersion < _minDeltaVersion || knownVersion > Version;
+        var since = isFullFrame ? 0 : knownVersion;
+        var frame = _summary.Clone();
         frame.SeedIncarnation = seedIncarnation;
         frame.TimeMs = nowMs;
         frame.Version = Version;
-        frame.Full = full;
+        frame.Full = isFullFrame;
         frame.Alerts.Add(_rows.Values.Where(r => r.Version > since).Select(r => r.Alert));
-        if (!full)
+        if (!isFullFrame)
         {
-            frame.Removed.Add(_removed.Where(r => r.Version > since && !_rows.ContainsKey(r.Key)).Select(r => r.Key).Distinct());
+            frame.Removed.Add(_tombstones.Where(r => r.Version > since && !_rows.ContainsKey(r.Key)).Select(r => r.Key).Distinct());
         }
 
         return frame;
     }
 
-    private static AlertCounts Count(IEnumerable<AlertInfo> alerts)
+    private static AlertCounts CountAlerts(IEnumerable<AlertInfo> alerts)
     {
         var counts = new AlertCounts();
         foreach (var alert in alerts)

@@ -1,47 +1,47 @@
 namespace ClusterMonitor.Seed.Alerts;
 
-// Actions on machines, by operators and by rules.
+// Handles node actions started by operators and by remediation rules.
 internal sealed partial class AlertsActor
 {
-    /// <summary>Answers when it is written: before that, no action begins.</summary>
-    private void Note(MachineAction action)
+    /// <summary>Replies only after the action is persisted, because an action must not start without an audit entry.</summary>
+    private void HandleAction(MachineAction action)
     {
-        if (action.EndedMs == 0 && Trouble is not null)
+        if (action.EndedMs == 0 && JournalError is not null)
         {
             Sender.Tell(new QueryRefused { Text = "the journal can't be written now, and no action begins before it is written down" });
             return;
         }
 
-        var asker = Sender;
-        Write(action, () => asker.Tell(new OperatorDone()));
+        var requester = Sender;
+        PersistAction(action, () => requester.Tell(new OperatorDone()));
     }
 
-    /// <summary>Rules act before people are notified.</summary>
-    private void Repair(ClockReading now)
+    /// <summary>Runs before notifications are planned, so that a successful remediation can suppress them.</summary>
+    private void StartRemediations(ClockReading now)
     {
-        foreach (var action in Trouble is null ? _engine.Repair(now) : [])
+        foreach (var action in JournalError is null ? _engine.PlanRemediations(now) : [])
         {
-            Write(action, () => _needs.Actions.Tell(new RemediationStarted(action), Self));
+            PersistAction(action, () => _dependencies.Actions.Tell(new RemediationStarted(action), Self));
         }
     }
 
-    /// <summary>Some may have been begun by a seed that is gone: their outcome is asked for.</summary>
-    private void FollowActions()
+    /// <summary>Requests the outcome of unfinished actions, which may have been started by a previous leader.</summary>
+    private void PollRunningActions()
     {
-        foreach (var open in Book.Deeds.Select(d => d.Action).Where(a => a is { EndedMs: 0 }))
+        foreach (var running in State.AuditLog.Select(d => d.Action).Where(a => a is { EndedMs: 0 }))
         {
-            _needs.Actions.Tell(open, Self);
+            _dependencies.Actions.Tell(running, Self);
         }
     }
 
-    private void Write(MachineAction action, Action then)
+    private void PersistAction(MachineAction action, Action onCommitted)
     {
         _log.Info("{Who} {Action}", action.Word.Who, ActionWords.Say(action));
-        WriteEvents();
-        _engine.Life.Do(action, Now);
-        _engine.Touch();
-        var events = _engine.TakeEvents();
-        _needs.Peers.Tell(new ToPeers(AlertReplication.Of(events)), Self);
-        Commit(events, then);
+        PersistEvents();
+        _engine.Lifecycle.Emit(action, Now);
+        _engine.MarkChanged();
+        var events = _engine.DrainEvents();
+        _dependencies.Peers.Tell(new ToPeers(AlertReplication.ToMessage(events)), Self);
+        Commit(events, onCommitted);
     }
 }

@@ -3,42 +3,42 @@ using ClusterMonitor.Seed.Alerts.Notify.Sending;
 
 namespace ClusterMonitor.Seed.Alerts;
 
-// Tasks of the speaker that are due by the clock: maintenance that comes back, reports, the sign of life.
+// Scheduled tasks of the leader: recurring maintenance, reports and the heartbeat.
 internal sealed partial class AlertsActor
 {
-    private void FollowCalendar(ClockReading now)
+    private void RunScheduledTasks(ClockReading now)
     {
         _engine.PlanReports(now);
-        foreach (var due in _engine.Evaluator.Rules.DueMaintenance(now.WallMs))
+        foreach (var maintenance in _engine.Evaluator.Rules.GetDueMaintenance(now.WallMs))
         {
-            _needs.Membership.Tell(due, Self);
-            _needs.Checks.Tell(due, Self);
+            _dependencies.Membership.Tell(maintenance, Self);
+            _dependencies.Checks.Tell(maintenance, Self);
         }
     }
 
-    private IActorRef StartSignOfLife(AlertDependencies needs)
+    private IActorRef StartDeadMansSwitch(AlertDependencies dependencies)
     {
         var self = Self;
-        var membership = needs.Membership;
-        var fleet = needs.Fleet;
+        var membership = dependencies.Membership;
+        var fleet = dependencies.Fleet;
         return Context.ActorOf(Props.Create(() => new DeadMansSwitch(self, membership, fleet)), "sign-of-life");
     }
 
-    private void ShowLife() => _signOfLife.Tell(new ConfigureDeadMansSwitch(Follows ? null : _engine.Evaluator.Rules.SignOfLife));
+    private void UpdateDeadMansSwitch() => _deadMansSwitch.Tell(new ConfigureDeadMansSwitch(IsFollower ? null : _engine.Evaluator.Rules.Heartbeat));
 
-    /// <summary>A report is written first, which takes a while, and comes back as a notification.</summary>
-    private void Send(IEnumerable<PagePlanned> notifications)
+    /// <summary>Reports are generated asynchronously and sent back to this actor as notifications.</summary>
+    private void SendNotifications(IEnumerable<PagePlanned> notifications)
     {
         foreach (var notification in notifications)
         {
-            var written = NotificationBuilder.Write(notification, Book, _settings.Pages);
+            var rendered = NotificationBuilder.Build(notification, State, _settings.ExternalUrl);
             if (notification.Report is { } report)
             {
-                _needs.Reports.Tell(new GenerateReport(written, report), Self);
+                _dependencies.Reports.Tell(new GenerateReport(rendered, report), Self);
             }
             else
             {
-                _needs.Pages.Tell(new SendNotification(written), Self);
+                _dependencies.NotificationSender.Tell(new SendNotification(rendered), Self);
             }
         }
     }

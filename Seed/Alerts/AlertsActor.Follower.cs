@@ -3,82 +3,82 @@ using ClusterMonitor.Seed.Alerts.Notify.Sending;
 
 namespace ClusterMonitor.Seed.Alerts;
 
-// A seed that is not the speaker copies the speaker's events, and forwards operators' requests.
+// A follower replicates the leader's events and forwards operator requests to the leader.
 internal sealed partial class AlertsActor
 {
-    private void Follow()
+    private void FollowerBehavior()
     {
-        HearPeersAndViewers();
-        Receive<AckAlert>(Relay);
-        Receive<SetSilence>(Relay);
-        Receive<EndSilence>(Relay);
-        Receive<MachineAction>(Relay);
-        Receive<PeerMessage>(said =>
+        RegisterCommonHandlers();
+        Receive<AckAlert>(ForwardToLeader);
+        Receive<SetSilence>(ForwardToLeader);
+        Receive<EndSilence>(ForwardToLeader);
+        Receive<MachineAction>(ForwardToLeader);
+        Receive<PeerMessage>(message =>
         {
-            if (said.Message is AlertsSaid alerts && said.Name == _speaker?.Name)
+            if (message.Message is AlertsSaid alerts && message.Name == _leader?.Name)
             {
-                Copy(alerts);
+                Replicate(alerts);
             }
         });
-        Receive<Time>(_ => ReadRules(), time => time == Time.Read);
+        Receive<TimerKind>(_ => ReloadRules(), timer => timer == TimerKind.Refresh);
         ReceiveAny(_ => { });
     }
 
-    /// <summary>Pages that wait here are sent by the seed that speaks; until that is decided they wait.</summary>
-    private void LeaveToSpeaker()
+    /// <summary>Stops sending queued notifications once another seed is confirmed as the leader.</summary>
+    private void DeferToLeader()
     {
-        if (_speaker is { Address: not null })
+        if (_leader is { Address: not null })
         {
-            _needs.Pages.Tell(new StopSending(), Self);
+            _dependencies.NotificationSender.Tell(new StopSending(), Self);
         }
     }
 
-    private void Copy(AlertsSaid said)
+    private void Replicate(AlertsSaid message)
     {
-        if (said.All is { } all)
+        if (message.All is { } snapshot)
         {
-            var book = new AlertsState();
-            book.Load(all, Now);
-            Replace(book);
-            _engine.GoOn(book, Now);
+            var state = new AlertsState();
+            state.Load(snapshot, Now);
+            ReplaceState(state);
+            _engine.Resume(state, Now);
         }
 
-        Write(AlertReplication.EventsOf(said));
-        ShowBook();
+        ApplyEvents(AlertReplication.GetEvents(message));
+        RefreshView();
     }
 
-    private void ShowBook()
+    private void RefreshView()
     {
         var now = Now;
-        _engine.Look(now);
-        Show(now);
+        _engine.RefreshSuppressions(now);
+        UpdateView(now);
     }
 
-    /// <summary>Puts events into the book that were decided elsewhere.</summary>
-    private void Write(IReadOnlyList<IMessage> events, Action? then = null)
+    /// <summary>Applies and persists events that originated outside the local engine.</summary>
+    private void ApplyEvents(IReadOnlyList<IMessage> events, Action? onCommitted = null)
     {
         var now = Now;
         foreach (var e in events)
         {
-            Book.Apply(e, now);
+            State.Apply(e, now);
         }
 
-        Commit(events, then);
+        Commit(events, onCommitted);
     }
 
-    /// <summary>Forwards an operator's request to the speaker, whose answer goes to the operator.</summary>
-    private void Relay(object request)
+    /// <summary>Forwards an operator request to the leader and pipes the response back to the sender.</summary>
+    private void ForwardToLeader(object request)
     {
-        var none = new QueryRefused { Text = "the seed that keeps the alerts does not answer now: try again in a moment" };
-        if (_speaker?.Address is { } address)
+        var unavailable = new QueryRefused { Text = "the seed that keeps the alerts does not answer now: try again in a moment" };
+        if (_leader?.Address is { } address)
         {
             Context.ActorSelection($"{address}/user/{SeedPaths.Alerts}")
-                .Ask<object>(request, RelayPatience)
-                .PipeTo(Sender, failure: _ => none);
+                .Ask<object>(request, ForwardTimeout)
+                .PipeTo(Sender, failure: _ => unavailable);
         }
         else
         {
-            Sender.Tell(none);
+            Sender.Tell(unavailable);
         }
     }
 }

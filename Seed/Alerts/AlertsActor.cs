@@ -9,98 +9,98 @@ using ClusterMonitor.Seed.Upgrade;
 namespace ClusterMonitor.Seed.Alerts;
 
 /// <summary>
-/// Passes news of nodes, and time, to the <see cref="AlertEngine"/>, its events to the journal and to the other seeds, and its
-/// notifications to their sender. Of several seeds one does this, the speaker. The others journal the same events and show the same
-/// alerts; when the speaker is gone, the next one continues from its own copy, as a restarted seed does.
+/// Drives the <see cref="AlertEngine"/>, persists and replicates its events, and passes its notifications to the sender. With multiple
+/// seeds, only the leader evaluates alerts. Followers persist the same events, so a new leader can resume from its local copy.
 /// </summary>
 internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
 {
-    private const long MostRestMs = 3_000;
-    private static readonly TimeSpan RelayPatience = TimeSpan.FromSeconds(5);
+    private const long MaxThrottleMs = 3_000;
+    private static readonly TimeSpan ForwardTimeout = TimeSpan.FromSeconds(5);
 
     private readonly AlertSettings _settings;
-    private readonly AlertDependencies _needs;
+    private readonly AlertDependencies _dependencies;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly AlertEngine _engine;
     private readonly AlertTable _table;
-    private readonly LongPollSubscribers<AlertsFrame> _viewers;
+    private readonly LongPollSubscribers<AlertsFrame> _subscribers;
     private readonly RulesReloader _rules;
-    private readonly UnmatchedNameMonitor _names;
-    private readonly TrendBackfill _pasts;
-    private readonly PostCommitQueue _afterWriting;
-    private readonly IActorRef _signOfLife;
-    private LeaderElected? _speaker;
-    private bool _wasTroubled;
-    private long _restUntilMs;
+    private readonly UnmatchedNameMonitor _unmatchedNames;
+    private readonly TrendBackfill _backfill;
+    private readonly PostCommitQueue _postCommit;
+    private readonly IActorRef _deadMansSwitch;
+    private LeaderElected? _leader;
+    private bool _hadPersistenceError;
+    private long _throttledUntilMs;
 
-    /// <param name="unwritten">The events that are not written yet; the same object when this actor fails and restarts, so that nobody is
-    /// notified twice.</param>
-    public AlertsActor(AlertSettings settings, AlertDependencies needs, PendingEvents unwritten)
-        : base(SeedPaths.Alerts, settings.Pace, needs.Clock, unwritten)
+    /// <param name="pendingEvents">
+    /// The events that have not been persisted yet. The instance survives actor restarts to prevent duplicate notifications.
+    /// </param>
+    public AlertsActor(AlertSettings settings, AlertDependencies dependencies, PendingEvents pendingEvents)
+        : base(SeedPaths.Alerts, settings.Persistence, dependencies.Clock, pendingEvents)
     {
         _settings = settings;
-        _needs = needs;
-        _engine = new AlertEngine(Book, Now);
+        _dependencies = dependencies;
+        _engine = new AlertEngine(State, Now);
         _table = new AlertTable(settings.SeedIncarnation);
-        _viewers = new LongPollSubscribers<AlertsFrame>(settings.SeedIncarnation, known => _table.FrameSince(known, Now.WallMs), this);
-        _rules = new RulesReloader(needs.File, _log);
-        _names = new UnmatchedNameMonitor(_log, text => needs.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-names", text), Self));
-        _pasts = new TrendBackfill(needs.History);
-        _afterWriting = new PostCommitQueue((long)settings.WritePatience.TotalMilliseconds);
-        _signOfLife = StartSignOfLife(needs);
-        _speaker = settings.MayBeSecond ? new LeaderElected("", null) : null;
-        Await(Meanwhile);
+        _subscribers = new LongPollSubscribers<AlertsFrame>(settings.SeedIncarnation, known => _table.GetFrameSince(known, Now.WallMs), this);
+        _rules = new RulesReloader(dependencies.RulesFile, _log);
+        _unmatchedNames = new UnmatchedNameMonitor(_log, text => dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-names", text), Self));
+        _backfill = new TrendBackfill(dependencies.History);
+        _postCommit = new PostCommitQueue((long)settings.CommitTimeout.TotalMilliseconds);
+        _deadMansSwitch = StartDeadMansSwitch(dependencies);
+        _leader = settings.RequiresLeaderElection ? new LeaderElected("", null) : null;
+        AwaitRecovery(HandleWhileLoading);
     }
 
-    private enum Time
+    private enum TimerKind
     {
         Tick,
-        Read,
-        TakenOver,
+        Refresh,
+        MigrationTimeout,
     }
 
-    /// <summary>Another seed speaks, or it is not decided yet who does.</summary>
-    private bool Follows => _speaker is { Address: not null } or { Name.Length: 0 };
+    /// <summary>Whether another seed is the leader or the election is still undecided.</summary>
+    private bool IsFollower => _leader is { Address: not null } or { Name.Length: 0 };
 
     protected override void PreStart()
     {
-        _needs.File.Anew();
+        _dependencies.RulesFile.Reset();
         base.PreStart();
     }
 
-    /// <summary>The book is read. Next come the notifications that release 0.1.0 had not delivered.</summary>
-    protected override void Begin()
+    /// <summary>Called after recovery to load notifications left undelivered by release 0.1.0.</summary>
+    protected override void OnRecovered()
     {
-        var former = Context.ActorOf(Props.Create(() => new LegacyNotifications()), "former-outbox");
+        var legacyJournal = Context.ActorOf(Props.Create(() => new LegacyNotifications()), "former-outbox");
         Become(() =>
         {
-            Keeping();
-            Receive<LegacyNotificationsLoaded>(notifications => TakeOver(notifications, former));
-            Receive<LegacyNotificationsDeleted>(_ => BeginWork());
-            Receive<Time>(_ => BeginWork());
-            ReceiveAny(Meanwhile);
+            RegisterJournalHandlers();
+            Receive<LegacyNotificationsLoaded>(notifications => MigrateLegacyNotifications(notifications, legacyJournal));
+            Receive<LegacyNotificationsDeleted>(_ => CompleteStartup());
+            Receive<TimerKind>(_ => CompleteStartup());
+            ReceiveAny(HandleWhileLoading);
         });
     }
 
-    protected override void Told(string? trouble)
+    protected override void OnJournalStatusChanged(string? error)
     {
-        if (trouble is not null)
+        if (error is not null)
         {
-            _log.Error("Alerts are not written down: {Trouble}", trouble);
+            _log.Error("Alerts are not written down: {Trouble}", error);
         }
-        else if (_wasTroubled)
+        else if (_hadPersistenceError)
         {
             _log.Info("Alerts are written down again");
         }
 
-        _wasTroubled = trouble is not null;
-        _needs.Fleet.Tell(new WarningRaised(SeedPaths.Alerts, trouble is null ? "" : "alerts are not written down: " + trouble), Self);
+        _hadPersistenceError = error is not null;
+        _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts, error is null ? "" : "alerts are not written down: " + error), Self);
     }
 
-    /// <summary>Until it is known what was, nothing can be judged.</summary>
-    private void Meanwhile(object message)
+    /// <summary>Rejects or stashes messages until the alert state has been recovered.</summary>
+    private void HandleWhileLoading(object message)
     {
-        // Samples come again each second; these messages don't.
+        // Samples can be dropped because new ones arrive every second. Other messages are not repeated.
         if (message is AlertsPull or AlertsQuery or AckAlert or SetSilence or EndSilence or CanNotifyQuery or MaintenanceQuery
             or MachineAction)
         {
@@ -109,9 +109,9 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
                 Text = "alerts are not read from the journal yet; if that lasts, the reason is in the seed's log",
             });
         }
-        else if (message is LeaderElected chosen)
+        else if (message is LeaderElected elected)
         {
-            _speaker = chosen;
+            _leader = elected;
         }
         else if (message is not NodeSampled)
         {
@@ -120,225 +120,227 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     }
 
     /// <summary>
-    /// Adds the notifications that release 0.1.0 had not delivered to the book. They are sent when their old journal is deleted, so that a
-    /// seed that dies in between sends them once; but if neither can be done, people get them all the same.
+    /// Imports notifications left undelivered by release 0.1.0. They are sent after the legacy journal is deleted, so that a crash cannot
+    /// cause duplicates, or after a timeout if the migration cannot be persisted.
     /// </summary>
-    private void TakeOver(LegacyNotificationsLoaded former, IActorRef journal)
+    private void MigrateLegacyNotifications(LegacyNotificationsLoaded legacy, IActorRef journal)
     {
-        if (former.IsEmpty)
+        if (legacy.IsEmpty)
         {
-            BeginWork();
+            CompleteStartup();
             return;
         }
 
-        Write(former.EventsFor(Book.Pages), () => journal.Tell(new DeleteLegacyNotifications()));
-        Timers.StartSingleTimer(Time.TakenOver, Time.TakenOver, _settings.WritePatience);
+        ApplyEvents(legacy.GetMigrationEvents(State.PendingNotifications), () => journal.Tell(new DeleteLegacyNotifications()));
+        Timers.StartSingleTimer(TimerKind.MigrationTimeout, TimerKind.MigrationTimeout, _settings.CommitTimeout);
     }
 
-    private void BeginWork()
+    private void CompleteStartup()
     {
-        Timers.Cancel(Time.TakenOver);
-        BeginRole();
+        Timers.Cancel(TimerKind.MigrationTimeout);
+        EnterRole();
         Stash.UnstashAll();
     }
 
-    /// <summary>At the start, and when this seed becomes the speaker or another one does.</summary>
-    private void BeginRole()
+    /// <summary>Switches to leader or follower behavior. Called at startup and whenever the role changes.</summary>
+    private void EnterRole()
     {
-        _engine.GoOn(Book, Now);
-        _names.Reset(Now);
-        Become(Follows ? Follow : Speak);
-        ShowLife();
-        ReadRules();
-        Timers.StartPeriodicTimer(Time.Read, Time.Read, _settings.ReadEvery);
-        if (Follows)
+        _engine.Resume(State, Now);
+        _unmatchedNames.Reset(Now);
+        Become(IsFollower ? FollowerBehavior : LeaderBehavior);
+        UpdateDeadMansSwitch();
+        ReloadRules();
+        Timers.StartPeriodicTimer(TimerKind.Refresh, TimerKind.Refresh, _settings.RefreshInterval);
+        if (IsFollower)
         {
-            Timers.Cancel(Time.Tick);
-            ShowBook();
-            LeaveToSpeaker();
+            Timers.Cancel(TimerKind.Tick);
+            RefreshView();
+            DeferToLeader();
             return;
         }
 
-        _engine.Doubt(Now);
-        ShowBook(); // else viewers would see no alerts until the first tick
-        Timers.StartPeriodicTimer(Time.Tick, Time.Tick, _settings.TickEvery);
-        _needs.Membership.Tell(new RepublishState(), Self);
-        _needs.Checks.Tell(new RepublishState(), Self);
-        _needs.Pages.Tell(new UseReceivers(_engine.Evaluator.Rules.Channels), Self);
-        Send(Book.Pages.Values.OrderBy(p => p.TimeMs));
+        _engine.MarkMetricAlertsUnknown(Now);
+        RefreshView(); // Do not wait for the first tick.
+        Timers.StartPeriodicTimer(TimerKind.Tick, TimerKind.Tick, _settings.TickInterval);
+        _dependencies.Membership.Tell(new RepublishState(), Self);
+        _dependencies.Checks.Tell(new RepublishState(), Self);
+        _dependencies.NotificationSender.Tell(new UseReceivers(_engine.Evaluator.Rules.Channels), Self);
+        SendNotifications(State.PendingNotifications.Values.OrderBy(p => p.TimeMs));
     }
 
-    private void HearPeersAndViewers()
+    private void RegisterCommonHandlers()
     {
-        Keeping();
-        Receive<PeerAppeared>(peer => SendBook(peer.Name), _ => !Follows);
-        Receive<LeaderElected>(Hear);
-        Receive<AlertsPull>(pull => _viewers.Pull(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _table.Version));
-        Receive<LongPollExpired>(ended => _viewers.Answer(ended.Viewer));
+        RegisterJournalHandlers();
+        Receive<PeerAppeared>(peer => SendSnapshot(peer.Name), _ => !IsFollower);
+        Receive<LeaderElected>(HandleLeaderElected);
+        Receive<AlertsPull>(pull => _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _table.Version));
+        Receive<LongPollExpired>(ended => _subscribers.Respond(ended.Subscriber));
         Receive<MaintenanceQuery>(_ => Sender.Tell(_engine.Evaluator.Rules.ListMaintenance(Now.WallMs)));
-        Receive<AlertsQuery>(query => Sender.Tell(AlertHistoryQuery.Answer(query, _engine.Situation)));
+        Receive<AlertsQuery>(query => Sender.Tell(AlertHistoryQuery.Execute(query, _engine.Suppressions)));
     }
 
-    private void Hear(LeaderElected chosen)
+    private void HandleLeaderElected(LeaderElected elected)
     {
-        var followed = Follows;
-        _speaker = chosen;
-        if (followed == Follows)
+        var wasFollower = IsFollower;
+        _leader = elected;
+        if (wasFollower == IsFollower)
         {
-            LeaveToSpeaker();
+            DeferToLeader();
             return;
         }
 
-        _log.Info(Follows ? "Seed {Seed} speaks to people, this one does not" : "This seed, {Seed}, speaks to people now", chosen.Name);
-        BeginRole();
-        if (!Follows)
+        _log.Info(IsFollower ? "Seed {Seed} speaks to people, this one does not" : "This seed, {Seed}, speaks to people now", elected.Name);
+        EnterRole();
+        if (!IsFollower)
         {
-            SendBook(to: null);
+            SendSnapshot(seedName: null);
         }
     }
 
-    private void ReadRules()
+    private void ReloadRules()
     {
-        if (_rules.Read(Use))
+        if (_rules.TryReload(ApplyRules))
         {
-            _needs.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-rules", _rules.Warning), Self);
-            _engine.Touch();
+            _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-rules", _rules.Warning), Self);
+            _engine.MarkChanged();
         }
     }
 
-    private void Use(RuleSet rules)
+    private void ApplyRules(RuleSet rules)
     {
-        _engine.Evaluator.Use(rules, Now);
-        _needs.Reports.Tell(new QuotasKnown(rules.Quotas), Self);
-        ShowLife();
-        _needs.Nodes.Tell(new ProcessesWatched(hello => rules.WatchedOn(hello.Name, hello.Labels)), Self);
-        if (!Follows)
+        _engine.Evaluator.SetRules(rules, Now);
+        _dependencies.Reports.Tell(new QuotasUpdated(rules.Quotas), Self);
+        UpdateDeadMansSwitch();
+        _dependencies.Nodes.Tell(new ProcessesWatched(hello => rules.GetWatchList(hello.Name, hello.Labels)), Self);
+        if (!IsFollower)
         {
-            _needs.Pages.Tell(new UseReceivers(rules.Channels), Self);
-            _engine.EndWhatNoRuleIsAbout(Now);
+            _dependencies.NotificationSender.Tell(new UseReceivers(rules.Channels), Self);
+            _engine.ResolveOrphanedAlerts(Now);
         }
     }
 
-    private void Show(ClockReading now)
+    private void UpdateView(ClockReading now)
     {
-        if (_table.Show(_engine.Situation, _engine.Troubles, _rules.Problem, now.WallMs))
+        if (_table.Update(_engine.Suppressions, _engine.ReceiverErrors, _rules.Error, now.WallMs))
         {
-            _viewers.AnswerAll();
+            _subscribers.RespondToAll();
         }
     }
 
-    private void Speak()
+    private void LeaderBehavior()
     {
-        HearPeersAndViewers();
-        Receive<NodeSampled>(sampled => _engine.Take(sampled, Now));
-        Receive<NodeStatusChanged>(changed => _engine.Take(changed, Now));
-        Receive<ServiceStatusChanged>(service => _engine.Take(service, Now));
-        Receive<ServicesKnown>(known => _engine.Take(known, Now));
-        Receive<NodeRemoved>(removed => _engine.Forget(removed.NodeId, Now));
-        Receive<AckAlert>(ack => Answer(_engine.Operate(ack, Now)));
-        Receive<SetSilence>(set => Answer(_engine.Operate(set, Now)));
-        Receive<EndSilence>(end => Answer(_engine.Operate(end, Now)));
-        Receive<MachineAction>(Note);
-        Receive<CanNotifyQuery>(_ => Sender.Tell(new CanNotify(_engine.WhyNobodyHears)));
-        Receive<NotificationEnded>(Take);
-        Receive<SendNotification>(made => _needs.Pages.Tell(made, Self), made => Book.Pages.ContainsKey(made.Notification.Key));
-        Receive<ReceiverFailed>(broken => _engine.Break(broken.Receiver, broken.Error, broken.Since.ToUnixTimeMilliseconds(), Now));
-        Receive<ReceiverRecovered>(mended => _engine.Mend(mended.Receiver, Now));
-        Receive<TrendHistory>(past =>
+        RegisterCommonHandlers();
+        Receive<NodeSampled>(sampled => _engine.Apply(sampled, Now));
+        Receive<NodeStatusChanged>(changed => _engine.Apply(changed, Now));
+        Receive<ServiceStatusChanged>(service => _engine.Apply(service, Now));
+        Receive<ServicesKnown>(known => _engine.Apply(known, Now));
+        Receive<NodeRemoved>(removed => _engine.RemoveNode(removed.NodeId, Now));
+        Receive<AckAlert>(ack => ReplyAfterCommit(_engine.ExecuteCommand(ack, Now)));
+        Receive<SetSilence>(set => ReplyAfterCommit(_engine.ExecuteCommand(set, Now)));
+        Receive<EndSilence>(end => ReplyAfterCommit(_engine.ExecuteCommand(end, Now)));
+        Receive<MachineAction>(HandleAction);
+        Receive<CanNotifyQuery>(_ => Sender.Tell(new CanNotify(_engine.NotificationBlockedReason)));
+        Receive<NotificationEnded>(HandleNotificationEnded);
+        Receive<SendNotification>(generated => _dependencies.NotificationSender.Tell(generated, Self), generated => State.PendingNotifications.ContainsKey(generated.Notification.Key));
+        Receive<ReceiverFailed>(failure => _engine.MarkReceiverFailed(failure.Receiver, failure.Error, failure.Since.ToUnixTimeMilliseconds(), Now));
+        Receive<ReceiverRecovered>(recovery => _engine.MarkReceiverRecovered(recovery.Receiver, Now));
+        Receive<TrendHistory>(history =>
         {
-            _pasts.Take(past, _engine.Evaluator);
-            if (past.Problem is not null)
+            _backfill.Apply(history, _engine.Evaluator);
+            if (history.Error is not null)
             {
-                _log.Debug("Trends of {Node} start without a past: {Problem}", past.NodeId, past.Problem);
+                _log.Debug("Trends of {Node} start without a past: {Problem}", history.NodeId, history.Error);
             }
         });
-        Receive<Time>(_ => Tick(), time => time == Time.Tick);
-        Receive<Time>(
+        Receive<TimerKind>(_ => Tick(), timer => timer == TimerKind.Tick);
+        Receive<TimerKind>(
             _ =>
             {
-                ReadRules();
-                _engine.Measure(_needs.DiskUsed(), Now, isDatabaseUp: !_needs.Journal.IsFailing);
-                FollowCalendar(Now);
-                FollowActions();
+                ReloadRules();
+                _engine.RecordSeedMetrics(_dependencies.GetDiskUsage(), Now, isDatabaseUp: !_dependencies.Journal.IsFailing);
+                RunScheduledTasks(Now);
+                PollRunningActions();
                 _engine.Sweep(Now);
-                _names.Check(_engine.Evaluator, Now);
+                _unmatchedNames.Check(_engine.Evaluator, Now);
             },
-            time => time == Time.Read);
-        ReceiveAny(_ => { }); // membership sends the fleet and alerts the same
+            timer => timer == TimerKind.Refresh);
+        ReceiveAny(_ => { }); // Ignore fleet-only updates.
     }
 
-    /// <summary>Turns findings since the last tick into events and notifications, in one step.</summary>
+    /// <summary>Converts the evaluation results since the last tick into events and notifications in one batch.</summary>
     private void Tick()
     {
         var now = Now;
-        _pasts.Next(_engine.Evaluator, now)?.PipeTo(Self, Self);
-        if (_engine.Pass(now) && now.MonoMs >= _restUntilMs)
+        _backfill.TryStartNext(_engine.Evaluator, now)?.PipeTo(Self, Self);
+        if (_engine.Tick(now) && now.MonoMs >= _throttledUntilMs)
         {
-            Repair(now);
-            _engine.Plan(now);
-            Show(now);
+            StartRemediations(now);
+            _engine.PlanNotifications(now);
+            UpdateView(now);
 
-            // With ten thousand alerts a look takes a while: it may have a tenth of the time. A machine that stood still must not silence
-            // us for longer.
+            // Planning is expensive with 10,000 alerts, so limit it to about 10% of the time. The cap prevents a host pause from delaying
+            // notifications further.
             var end = Now.MonoMs;
-            _restUntilMs = end + Math.Min(8 * (end - now.MonoMs), MostRestMs);
+            _throttledUntilMs = end + Math.Min(8 * (end - now.MonoMs), MaxThrottleMs);
         }
 
-        WriteEvents();
-        _afterWriting.Look(now.MonoMs, canWrite: Trouble is null);
+        PersistEvents();
+        _postCommit.RunOverdue(now.MonoMs, canWrite: JournalError is null);
     }
 
-    /// <summary>Answers an operator when the command is written, or can't be.</summary>
-    private void Answer(object answer)
+    /// <summary>Replies to an operator once the command has been persisted or persistence has failed.</summary>
+    private void ReplyAfterCommit(object response)
     {
-        var asker = Sender;
-        WriteEvents(() => asker.Tell(answer));
+        var requester = Sender;
+        PersistEvents(() => requester.Tell(response));
     }
 
     /// <summary>
-    /// Writes events. A notification is sent when its event is written, so that a seed that dies sends no second one
-    /// under another key. Only while writing fails or takes long, people are notified first: <see cref="PostCommitQueue"/>.
+    /// Persists pending events. Notifications are sent after the commit, so that a crash cannot cause a duplicate with a different key. If
+    /// the write fails or times out, <see cref="PostCommitQueue"/> sends them anyway.
     /// </summary>
-    private void WriteEvents(Action? then = null)
+    private void PersistEvents(Action? onCommitted = null)
     {
-        var events = _engine.TakeEvents();
+        var events = _engine.DrainEvents();
         if (events.Count == 0)
         {
-            then?.Invoke();
+            onCommitted?.Invoke();
             return;
         }
 
-        _needs.Peers.Tell(new ToPeers(AlertReplication.Of(events)), Self);
-        var number = _afterWriting.Add(Leave, Now.MonoMs);
-        Commit(events, () => _afterWriting.Written(number));
+        _dependencies.Peers.Tell(new ToPeers(AlertReplication.ToMessage(events)), Self);
+        var sequence = _postCommit.Add(Dispatch, Now.MonoMs);
+        Commit(events, () => _postCommit.OnCommitted(sequence));
 
-        void Leave()
+        void Dispatch()
         {
-            Send(events.OfType<PagePlanned>());
-            then?.Invoke();
+            SendNotifications(events.OfType<PagePlanned>());
+            onCommitted?.Invoke();
         }
     }
 
-    /// <summary>Sends all that is known of alerts to one other seed or (null) to all.</summary>
-    private void SendBook(string? to) =>
-        _needs.Peers.Tell(new ToPeers(new AlertsSaid { All = (AlertsSnapshot)Book.ToSnapshot(Now) }, to), Self);
+    /// <summary>Sends a snapshot of the alert state to the given seed, or to all seeds if the name is null.</summary>
+    private void SendSnapshot(string? seedName) =>
+        _dependencies.Peers.Tell(new ToPeers(new AlertsSaid { All = (AlertsSnapshot)State.ToSnapshot(Now) }, seedName), Self);
 
-    /// <summary>A notification was delivered, or can't be: it leaves the book, here and on the other seeds.</summary>
-    private void Take(NotificationEnded ended)
+    /// <summary>
+    /// Removes a delivered or permanently failed notification from the replicated state and updates the receiver's health.
+    /// </summary>
+    private void HandleNotificationEnded(NotificationEnded ended)
     {
-        if (Book.Pages.ContainsKey(ended.Key))
+        if (State.PendingNotifications.ContainsKey(ended.Key))
         {
-            _engine.Life.Do(new PageTaken { Key = ended.Key, MessageId = ended.MessageId }, Now);
-            WriteEvents();
+            _engine.Lifecycle.Emit(new PageTaken { Key = ended.Key, MessageId = ended.MessageId }, Now);
+            PersistEvents();
         }
 
         if (ended.Delivered)
         {
-            _engine.Mend(ended.Receiver, Now);
+            _engine.MarkReceiverRecovered(ended.Receiver, Now);
         }
         else if (_engine.Evaluator.Rules.Receivers.ContainsKey(ended.Receiver))
         {
-            _engine.Break(ended.Receiver, ended.Remark, Now.WallMs, Now);
+            _engine.MarkReceiverFailed(ended.Receiver, ended.Detail, Now.WallMs, Now);
         }
     }
 }

@@ -2,126 +2,126 @@ using ClusterMonitor.Seed.Alerts.Notify;
 
 namespace ClusterMonitor.Seed.Alerts;
 
-/// <summary>alerts -> sign of life: send it by this plan from now on; null: send none.</summary>
-internal sealed record ConfigureDeadMansSwitch(DeadMansSwitchConfig? Plan);
+/// <summary>Sets the heartbeat configuration. A null configuration disables the heartbeat.</summary>
+internal sealed record ConfigureDeadMansSwitch(DeadMansSwitchConfig? Config);
 
-/// <summary>sign of life -> alerts: would people hear of an alert? Answered with <see cref="CanNotify"/>.</summary>
+/// <summary>Asks whether notifications can currently be delivered. The response is <see cref="CanNotify"/>.</summary>
 internal sealed record CanNotifyQuery;
 
-/// <param name="Problem">Why nobody would; null: somebody would.</param>
-internal sealed record CanNotify(string? Problem);
+/// <param name="Error">The reason why notifications cannot be delivered, or null if they can.</param>
+internal sealed record CanNotify(string? Error);
 
 /// <summary>
-/// Sends the sign of life, but only after alerts and membership have answered: a seed that hangs, or whose receivers are all broken, is as
-/// silent as a dead one. Its own faults are a warning on dashboards.
+/// Sends a periodic heartbeat to an external monitor. The heartbeat is withheld if the alerts or membership actor is unresponsive or all
+/// receivers are failing, so that these conditions look like a seed outage. Failures are shown as dashboard warnings.
 /// </summary>
 internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Again = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
     private readonly ICanTell _alerts;
     private readonly ICanTell _membership;
     private readonly ICanTell _fleet;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private DeadMansSwitchConfig? _plan;
-    private bool _isSaid;
-    private int _failures;
+    private DeadMansSwitchConfig? _config;
+    private bool _hasLoggedSuccess;
+    private int _consecutiveFailures;
 
-    /// <param name="fleet">Shows warnings.</param>
+    /// <param name="fleet">The actor that displays warnings.</param>
     public DeadMansSwitch(ICanTell alerts, ICanTell membership, ICanTell fleet)
     {
         _alerts = alerts;
         _membership = membership;
         _fleet = fleet;
-        Receive<ConfigureDeadMansSwitch>(use =>
+        Receive<ConfigureDeadMansSwitch>(message =>
         {
-            if (use.Plan?.Url != _plan?.Url)
+            if (message.Config?.Url != _config?.Url)
             {
-                Warn("");
-                _isSaid = false;
-                _failures = 0;
+                SetWarning("");
+                _hasLoggedSuccess = false;
+                _consecutiveFailures = 0;
             }
 
-            _plan = use.Plan;
-            Next(TimeSpan.Zero);
+            _config = message.Config;
+            ScheduleNext(TimeSpan.Zero);
         });
-        Receive<Due>(_ =>
+        Receive<HeartbeatTick>(_ =>
         {
-            if (_plan is { } plan)
+            if (_config is { } config)
             {
-                TryAsync(plan).PipeTo(Self, Self, problem => new Tried(plan, problem), e => new Tried(plan, e.Message));
+                TrySendHeartbeatAsync(config).PipeTo(Self, Self, error => new HeartbeatResult(config, error), e => new HeartbeatResult(config, e.Message));
             }
         });
-        Receive<Tried>(Take);
+        Receive<HeartbeatResult>(HandleResult);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private async Task<string?> TryAsync(DeadMansSwitchConfig plan)
+    private async Task<string?> TrySendHeartbeatAsync(DeadMansSwitchConfig config)
     {
         try
         {
-            if (await _alerts.Ask<object>(new CanNotifyQuery(), Patience).ConfigureAwait(false) is not CanNotify can)
+            if (await _alerts.Ask<object>(new CanNotifyQuery(), AskTimeout).ConfigureAwait(false) is not CanNotify response)
             {
                 return "it is withheld, as alerts are not read from the journal";
             }
 
-            if (can.Problem is not null)
+            if (response.Error is not null)
             {
-                return $"it is withheld, as {can.Problem}";
+                return $"it is withheld, as {response.Error}";
             }
 
-            await _membership.Ask<object>(new ReadyQuery(), Patience).ConfigureAwait(false);
+            await _membership.Ask<object>(new ReadyQuery(), AskTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {
             return "it is withheld, as the seed is too slow to judge";
         }
 
-        return await plan.SendAsync().ConfigureAwait(false);
+        return await config.SendAsync().ConfigureAwait(false);
     }
 
-    private void Take(Tried tried)
+    private void HandleResult(HeartbeatResult result)
     {
-        if (tried.Plan != _plan)
+        if (result.Config != _config)
         {
             return;
         }
 
-        if (tried.Problem is null)
+        if (result.Error is null)
         {
-            if (!_isSaid || _failures > 1)
+            if (!_hasLoggedSuccess || _consecutiveFailures > 1)
             {
-                _log.Info("A sign of life reaches {0} each {1}", _plan.Url.Shown, Durations.Say((long)_plan.Every.TotalMilliseconds));
-                Warn("");
+                _log.Info("A sign of life reaches {0} each {1}", _config.Url.DisplayText, Durations.Say((long)_config.Interval.TotalMilliseconds));
+                SetWarning("");
             }
 
-            _isSaid = true;
-            _failures = 0;
-            Next(_plan.Every);
+            _hasLoggedSuccess = true;
+            _consecutiveFailures = 0;
+            ScheduleNext(_config.Interval);
             return;
         }
 
-        // One that fails is made up for before anybody outside misses it.
-        if (++_failures == 2)
+        // A single failure is not reported, because the retry normally succeeds before the external monitor times out.
+        if (++_consecutiveFailures == 2)
         {
-            _log.Warning("No sign of life reaches {0}: {1}", _plan.Url.Shown, tried.Problem);
+            _log.Warning("No sign of life reaches {0}: {1}", _config.Url.DisplayText, result.Error);
         }
 
-        if (_failures > 1)
+        if (_consecutiveFailures > 1)
         {
-            Warn($"no sign of life reaches {_plan.Url.Shown}: {tried.Problem}");
+            SetWarning($"no sign of life reaches {_config.Url.DisplayText}: {result.Error}");
         }
 
-        Next(_plan.Every < Again ? _plan.Every : Again);
+        ScheduleNext(_config.Interval < RetryDelay ? _config.Interval : RetryDelay);
     }
 
-    private void Next(TimeSpan pause) => Timers.StartSingleTimer(nameof(Due), new Due(), pause);
+    private void ScheduleNext(TimeSpan delay) => Timers.StartSingleTimer(nameof(HeartbeatTick), new HeartbeatTick(), delay);
 
-    private void Warn(string text) => _fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-sign-of-life", text), Self);
+    private void SetWarning(string text) => _fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-sign-of-life", text), Self);
 
-    private sealed record Due;
+    private sealed record HeartbeatTick;
 
-    private sealed record Tried(DeadMansSwitchConfig Plan, string? Problem);
+    private sealed record HeartbeatResult(DeadMansSwitchConfig Config, string? Error);
 }

@@ -1,36 +1,36 @@
 namespace ClusterMonitor.Seed.Alerts;
 
 /// <summary>
-/// Notices when people have changed a file. An editor may empty it before it writes it, so a change counts when a second look finds the
-/// file as the first one did.
+/// Detects file changes by polling. Editors may truncate a file before writing it, so a change is only reported after two consecutive polls
+/// see the same state.
 /// </summary>
-/// <param name="path">It need not exist.</param>
+/// <param name="path">The file to poll, which does not have to exist.</param>
 internal sealed class FileChangeDetector(string path)
 {
-    private FileStamp? _taken;
-    private FileStamp _seen;
+    private FileStamp? _acceptedStamp;
+    private FileStamp _lastStamp;
 
-    /// <summary>There was one at the last look.</summary>
-    public bool Exists => _seen != default;
+    /// <summary>Whether the file existed at the last poll.</summary>
+    public bool Exists => _lastStamp != default;
 
-    /// <summary>It has another content than the one that counts, for now.</summary>
-    public bool IsBeingWritten => _taken != _seen;
+    /// <summary>Whether a change has been observed but not reported yet.</summary>
+    public bool IsBeingWritten => _acceptedStamp != _lastStamp;
 
-    /// <summary>Looks. True once for each change; the first look of all finds one.</summary>
+    /// <summary>Polls the file. Returns true on the first call and once for each subsequent change.</summary>
     public bool HasChanged()
     {
-        var now = FileStamp.Of(path);
-        var before = _seen;
-        _seen = now;
-        if (_taken == now || (_taken is not null && now != before))
+        var current = FileStamp.FromPath(path);
+        var previous = _lastStamp;
+        _lastStamp = current;
+        if (_acceptedStamp == current || (_acceptedStamp is not null && current != previous))
         {
             return false;
         }
 
-        _taken = now;
+        _acceptedStamp = current;
         return true;
     }
 
-    /// <summary>The reader starts over: the next check finds a change.</summary>
-    public void Anew() => _taken = null;
+    /// <summary>Causes the next poll to report a change.</summary>
+    public void Reset() => _acceptedStamp = null;
 }

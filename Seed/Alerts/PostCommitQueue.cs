@@ -1,32 +1,32 @@
 namespace ClusterMonitor.Seed.Alerts;
 
 /// <summary>
-/// Actions that wait for an event to be written: sending a notification, answering an operator. People wait for these, so they are
-/// done all the same when nothing can be written, or when writing takes too long. In their original order. Pure.
+/// Defers callbacks, such as notifications and command responses, until their events are persisted. Callbacks run in order, and run without
+/// a commit if the write fails or times out.
 /// </summary>
-internal sealed class PostCommitQueue(long patienceMs)
+internal sealed class PostCommitQueue(long timeoutMs)
 {
-    private readonly Queue<(Action Do, long DueMs)> _waiting = [];
-    private long _done;
+    private readonly Queue<(Action Do, long DueMs)> _pending = [];
+    private long _completedCount;
 
-    /// <returns>Its number, for <see cref="Written"/>.</returns>
+    /// <returns>The sequence number to pass to <see cref="OnCommitted"/>.</returns>
     public long Add(Action action, long nowMs)
     {
-        _waiting.Enqueue((action, nowMs + patienceMs));
-        return _done + _waiting.Count;
+        _pending.Enqueue((action, nowMs + timeoutMs));
+        return _completedCount + _pending.Count;
     }
 
-    public void Written(long number) => DoWhile(_ => _done < number);
+    public void OnCommitted(long sequence) => RunWhile(_ => _completedCount < sequence);
 
-    /// <summary>Looks at the time, and at whether anything can be written at all.</summary>
-    public void Look(long nowMs, bool canWrite) => DoWhile(dueMs => !canWrite || dueMs <= nowMs);
+    /// <summary>Runs the callbacks that have timed out, or all callbacks if the journal is not writable.</summary>
+    public void RunOverdue(long nowMs, bool canWrite) => RunWhile(dueMs => !canWrite || dueMs <= nowMs);
 
-    private void DoWhile(Func<long, bool> isDue)
+    private void RunWhile(Func<long, bool> isDue)
     {
-        while (_waiting.TryPeek(out var next) && isDue(next.DueMs))
+        while (_pending.TryPeek(out var next) && isDue(next.DueMs))
         {
-            _waiting.Dequeue();
-            _done++;
+            _pending.Dequeue();
+            _completedCount++;
             next.Do();
         }
     }

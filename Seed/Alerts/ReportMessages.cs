@@ -4,9 +4,9 @@ using ClusterMonitor.Seed.Alerts.Rules;
 namespace ClusterMonitor.Seed.Alerts;
 
 /// <summary>
-/// alerts -> reports: write this report into the notification. Answered with <see cref="Notify.Sending.SendNotification"/>.
+/// Requests that a report be rendered into a notification. The response is <see cref="Notify.Sending.SendNotification"/>.
 /// </summary>
 internal sealed record GenerateReport(Notification Notification, ReportQuery Report);
 
-/// <summary>alerts -> reports: the quotas of the rules' file.</summary>
-internal sealed record QuotasKnown(ImmutableArray<TrafficQuota> Quotas);
+/// <summary>Provides the report generator with the traffic quotas from the rules file.</summary>
+internal sealed record QuotasUpdated(ImmutableArray<TrafficQuota> Quotas);

@@ -3,45 +3,45 @@ using ClusterMonitor.Seed.Alerts.Rules;
 namespace ClusterMonitor.Seed.Alerts;
 
 /// <summary>
-/// Checks the rules file for changes and reports its mistakes, in the log and to dashboards. While the file is broken the last good rules
-/// stay in force.
+/// Reloads the rules file when it changes and reports errors to the log and to dashboards. The last valid rules remain active while the
+/// file is invalid.
 /// </summary>
 internal sealed class RulesReloader(IRulesFile file, ILoggingAdapter log)
 {
     private bool _hasRules;
 
-    /// <summary>Why the file can't be read: file, line, column, key and what is wrong; empty: it can.</summary>
-    public string Problem { get; private set; } = "";
+    /// <summary>The parse error, including the file, line, column and key, or an empty string if the file is valid.</summary>
+    public string Error { get; private set; } = "";
 
-    /// <summary>The warning for dashboards; empty: none.</summary>
+    /// <summary>The warning to show on dashboards, or an empty string if there is none.</summary>
     public string Warning { get; private set; } = "";
 
-    /// <returns>Whether anything has changed, if only what is wrong with the file.</returns>
-    public bool Read(Action<RuleSet> use)
+    /// <returns>True if the rules or the error state changed.</returns>
+    public bool TryReload(Action<RuleSet> apply)
     {
         try
         {
-            if (file.Changed() is not { } rules)
+            if (file.ReloadIfChanged() is not { } rules)
             {
                 return false;
             }
 
-            use(rules);
+            apply(rules);
             log.Info(
                 _hasRules ? "The rules' file was read again: {Rules} rules, {Receivers} receivers" : "{Rules} rules, {Receivers} receivers",
                 rules.Rules.Length,
                 rules.Receivers.Count);
-            Problem = "";
-            Warning = WarningOf(rules);
+            Error = "";
+            Warning = ReportWarnings(rules);
         }
         catch (HoconException e)
         {
-            Problem = e.Message;
+            Error = e.Message;
             Warning = "the rules' file is broken: " + e.Message;
             log.Error("The rules' file is broken, the rules before it go on: {Problem}", e.Message);
             if (!_hasRules)
             {
-                use(file.Default);
+                apply(file.Default);
             }
         }
 
@@ -49,15 +49,15 @@ internal sealed class RulesReloader(IRulesFile file, ILoggingAdapter log)
         return true;
     }
 
-    private string WarningOf(RuleSet rules)
+    private string ReportWarnings(RuleSet rules)
     {
-        foreach (var doubt in rules.Doubts)
+        foreach (var warning in rules.Warnings)
         {
-            log.Warning("The rules' file is used, but can't be meant so: {Doubt}", doubt);
+            log.Warning("The rules' file is used, but can't be meant so: {Doubt}", warning);
         }
 
-        return rules.Doubts is not [var first, ..] ? ""
+        return rules.Warnings is not [var first, ..] ? ""
             : $"a rule can't be meant so: {first}"
-                + (rules.Doubts.Length == 1 ? "" : $" (and {rules.Doubts.Length - 1} more, see Seed rules check)");
+                + (rules.Warnings.Length == 1 ? "" : $" (and {rules.Warnings.Length - 1} more, see Seed rules check)");
     }
 }

@@ -2,14 +2,14 @@ namespace ClusterMonitor.Seed.Alerts;
 
 internal static class SeedDisk
 {
-    /// <summary>Reads the use of the disk of a data folder: 0 to 1, NaN when it is unknown.</summary>
-    public static Func<double> Of(DataFolder folder) => () =>
+    /// <summary>Returns a function that reads the used fraction of the data directory's disk, from 0 to 1, or NaN if unknown.</summary>
+    public static Func<double> CreateUsageProvider(DataFolder folder) => () =>
     {
         try
         {
-            var disk = new DriveInfo(folder.Seed);
+            var disk = new DriveInfo(folder.SeedDirectory);
 
-            // The same as df: space that is reserved for the superuser is not free.
+            // Match df, which does not count space reserved for root as free.
             var used = disk.TotalSize - disk.TotalFreeSpace;
             return used + disk.AvailableFreeSpace > 0 ? used / (double)(used + disk.AvailableFreeSpace) : double.NaN;
         }

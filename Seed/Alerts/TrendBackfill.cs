@@ -3,65 +3,65 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Alerts;
 
-/// <summary>A node's history from before its trends started.</summary>
-/// <param name="Series">By column, in order of time; none when it could not be read.</param>
-/// <param name="Problem">Why it could not be read; null: it was read.</param>
+/// <summary>The historical values used to backfill a node's trends.</summary>
+/// <param name="Series">The points of each series in time order. Empty if the read failed.</param>
+/// <param name="Error">The read error, or null on success.</param>
 internal sealed record TrendHistory(
     string NodeId,
     IReadOnlyList<(MetricDescriptor Column, IReadOnlyList<(long TimeMs, double Value)> Past)> Series,
-    string? Problem);
+    string? Error);
 
 /// <summary>
-/// A trend over hours can't wait for hours after each restart, so its past is read from history: one node after the other, as there is no
-/// hurry, and just after a start others need the processor.
+/// Backfills trends from history, so that multi-hour trends are available soon after a restart. Nodes are read one at a time to limit CPU
+/// load during startup.
 /// </summary>
-/// <param name="history">History of all nodes; null: there is none, and trends start with the next samples.</param>
+/// <param name="history">The node history, or null to disable backfilling.</param>
 internal sealed class TrendBackfill(INodeHistory? history)
 {
     private const long StepMs = 60_000;
 
     /// <summary>
-    /// From one node to the next. Each takes 5 ms and leaves a MB of garbage: a thousand take seven minutes, and nobody who asks for
-    /// history notices.
+    /// The delay between nodes. Each read takes 5 ms and allocates 1 MB, so 1,000 nodes are backfilled in seven minutes without slowing
+    /// history queries.
     /// </summary>
-    private const long EveryMs = 400;
+    private const long ReadIntervalMs = 400;
 
     private bool _isReading;
-    private long _nextMs;
+    private long _nextReadMs;
 
-    /// <summary>Begins to read the next past that is wanted; null: it is not time, or none is wanted.</summary>
-    public Task<TrendHistory>? Next(Evaluator evaluator, ClockReading now)
+    /// <summary>Starts the next backfill read. Returns null if no read is due or requested.</summary>
+    public Task<TrendHistory>? TryStartNext(Evaluator evaluator, ClockReading now)
     {
-        if (history is null || _isReading || now.MonoMs < _nextMs || evaluator.NextPast() is not { } wanted)
+        if (history is null || _isReading || now.MonoMs < _nextReadMs || evaluator.DequeueBackfill() is not { } request)
         {
             return null;
         }
 
         _isReading = true;
-        _nextMs = now.MonoMs + EveryMs;
-        return ReadAsync(history, wanted, now.WallMs);
+        _nextReadMs = now.MonoMs + ReadIntervalMs;
+        return ReadAsync(history, request, now.WallMs);
     }
 
-    public void Take(TrendHistory read, Evaluator evaluator)
+    public void Apply(TrendHistory result, Evaluator evaluator)
     {
         _isReading = false;
-        foreach (var (column, past) in read.Series)
+        foreach (var (column, points) in result.Series)
         {
-            evaluator.Recall(read.NodeId, column, past);
+            evaluator.ApplyBackfill(result.NodeId, column, points);
         }
     }
 
-    private static async Task<TrendHistory> ReadAsync(INodeHistory history, BackfillRequest wanted, long nowMs)
+    private static async Task<TrendHistory> ReadAsync(INodeHistory history, BackfillRequest request, long nowMs)
     {
         var query = new HistoryQuery
         {
-            Node = wanted.NodeId,
-            FromMs = (nowMs - wanted.OverMs) / StepMs * StepMs,
+            Node = request.NodeId,
+            FromMs = (nowMs - request.WindowMs) / StepMs * StepMs,
             ToMs = nowMs,
             StepMs = StepMs,
         };
-        query.Selectors.Add(wanted.Columns.Select(Selector));
-        var series = wanted.Columns.Select(_ => new List<(long TimeMs, double Value)>()).ToList();
+        query.Selectors.Add(request.Series.Select(CreateSelector));
+        var series = request.Series.Select(_ => new List<(long TimeMs, double Value)>()).ToList();
         try
         {
             await foreach (var part in history.ReadAsync(query).ConfigureAwait(false))
@@ -74,15 +74,15 @@ internal sealed class TrendBackfill(INodeHistory? history)
         }
         catch (Exception e)
         {
-            // Any error: the trend starts with the next samples, and the reason is logged.
-            return new TrendHistory(wanted.NodeId, [], e.Message);
+            // Backfilling is best effort. The caller logs the error, and the trend is built from new samples.
+            return new TrendHistory(request.NodeId, [], e.Message);
         }
 
         return new TrendHistory(
-            wanted.NodeId, [.. wanted.Columns.Zip(series, (column, past) => (column, (IReadOnlyList<(long, double)>)past))], null);
+            request.NodeId, [.. request.Series.Zip(series, (column, points) => (column, (IReadOnlyList<(long, double)>)points))], null);
     }
 
-    private static MetricSelector Selector(MetricDescriptor metric)
+    private static MetricSelector CreateSelector(MetricDescriptor metric)
     {
         var selector = new MetricSelector { Metric = metric.Name };
         foreach (var (key, value) in metric.Attributes)

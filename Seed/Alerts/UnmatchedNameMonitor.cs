@@ -2,32 +2,36 @@ using ClusterMonitor.Seed.Alerts.Evaluation;
 
 namespace ClusterMonitor.Seed.Alerts;
 
-/// <summary>Reports <see cref="UnmatchedNames"/> of the rules file in the log and to dashboards, as rules and nodes change.</summary>
-/// <param name="show">Gets the warning for dashboards when it changes; empty: there is none.</param>
-internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> show)
+/// <summary>
+/// Reports the <see cref="UnmatchedNames"/> in the rules file to the log and to dashboards whenever rules or nodes change.
+/// </summary>
+/// <param name="publishWarning">Receives the dashboard warning when it changes. An empty string clears the warning.</param>
+internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> publishWarning)
 {
-    /// <summary>Limits the cost while many nodes join, and lets nodes and services be announced before the first check.</summary>
+    /// <summary>
+    /// Limits the cost while many nodes are joining, and gives nodes and checks time to register before the first validation.
+    /// </summary>
     private const long IntervalMs = 5_000;
 
     private List<string> _warnings = [];
     private long _revision;
-    private long _nextMs;
+    private long _nextCheckMs;
 
-    /// <summary>Starts over with a new evaluator.</summary>
+    /// <summary>Resets the monitor for use with a new evaluator.</summary>
     public void Reset(ClockReading now)
     {
         _revision = -1;
-        _nextMs = now.MonoMs + IntervalMs;
+        _nextCheckMs = now.MonoMs + IntervalMs;
         Report([]);
     }
 
     public void Check(Evaluator evaluator, ClockReading now)
     {
-        if (evaluator.Revision != _revision && now.MonoMs >= _nextMs)
+        if (evaluator.Revision != _revision && now.MonoMs >= _nextCheckMs)
         {
             _revision = evaluator.Revision;
-            _nextMs = now.MonoMs + IntervalMs;
-            Report([.. new UnmatchedNames(evaluator.Rules, [.. evaluator.Subjects]).InRules()]);
+            _nextCheckMs = now.MonoMs + IntervalMs;
+            Report([.. new UnmatchedNames(evaluator.Rules, [.. evaluator.Subjects]).FindInRules()]);
         }
     }
 
@@ -44,10 +48,10 @@ internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> s
         }
 
         _warnings = warnings;
-        show(warnings switch
+        publishWarning(warnings switch
         {
             [] => "",
-            [var only] => only,
+            [var single] => single,
             _ => $"{warnings[0]} (and {warnings.Count - 1} more, see Seed rules check)",
         });
     }

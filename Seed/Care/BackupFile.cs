@@ -5,22 +5,22 @@ using Microsoft.Data.Sqlite;
 namespace ClusterMonitor.Seed.Care;
 
 /// <summary>
-/// A backup is one SQLite file: the database at one moment, and the <see cref="FolderFiles"/> in table <c>backup_file</c>.
-/// The backup of a seed that uses PostgreSQL has only that table.
-/// It is written under a temporary name and renamed when it is complete.
+/// Reads and writes backups. A backup is a single SQLite file with a database snapshot and the <see cref="FolderFiles"/> in the
+/// <c>backup_file</c> table. For a seed that uses PostgreSQL, the backup contains only that table. The file is written under a temporary
+/// name and renamed when complete.
 /// </summary>
 internal static class BackupFile
 {
-    private const string Table = "backup_file";
+    private const string FilesTable = "backup_file";
     private const string IncrementalVacuum = "2";
 
-    /// <summary>Writes a backup; the seed may be running.</summary>
-    /// <param name="database">The SQLite file, or null if the history is on a server.</param>
-    /// <returns>The files that are in the backup, and those that were left out.</returns>
-    /// <exception cref="UserError">There is nothing to back up, or it can't be written.</exception>
+    /// <summary>Writes a backup. Can be called while the seed is running.</summary>
+    /// <param name="database">The SQLite file, or null if the history is stored in PostgreSQL.</param>
+    /// <returns>The included and skipped files.</returns>
+    /// <exception cref="UserError">There is nothing to back up, or the backup cannot be written.</exception>
     public static FolderFiles Write(DataFolder folder, string? database, string file, ProgramContext context)
     {
-        if (database is null && !File.Exists(folder.SeedCertificate.Authority))
+        if (database is null && !File.Exists(folder.SeedCertificate.CaCertificate))
         {
             throw new UserError($"no seed has run on {folder.Path}: give --data the folder of a seed");
         }
@@ -35,21 +35,22 @@ internal static class BackupFile
             throw new UserError($"{file} exists: name a file that does not");
         }
 
-        if (Path.GetDirectoryName(file) is { } folderOfFile && !Directory.Exists(folderOfFile))
+        if (Path.GetDirectoryName(file) is { } parentDirectory && !Directory.Exists(parentDirectory))
         {
-            throw new UserError($"there is no folder {folderOfFile}: make it, or name a file in another one");
+            throw new UserError($"there is no folder {parentDirectory}: make it, or name a file in another one");
         }
 
-        // Reading needs SQLite's shared-memory file next to the database. It does not exist while the seed is stopped.
-        var reserve = new DiskReserve(folder.Seed);
-        var usesReserve = database is not null && FileStamp.Of(database + "-shm").Length <= 0 && reserve.MakeRoom();
-        var part = PartOf(file);
+        // Reading requires SQLite's shared-memory file, which does not exist while the seed is stopped. Release the disk reserve so that
+        // the file can be created.
+        var reserve = new DiskReserve(folder.SeedDirectory);
+        var usesReserve = database is not null && FileStamp.FromPath(database + "-shm").Length <= 0 && reserve.ReleaseIfNeeded();
+        var tempPath = GetTempPath(file);
         try
         {
             using var progress = new ProgressLine(context, "Backup");
             using var connection = Open(database ?? ":memory:", SqliteOpenMode.ReadWrite);
-            progress.Watch(() => database is null ? 0 : Progress(part, database));
-            var files = FolderFiles.Read(folder, database ?? folder.SeedDatabase);
+            progress.Track(() => database is null ? 0 : GetCopyProgress(tempPath, database));
+            var files = FolderFiles.Read(folder, database ?? folder.SeedDatabaseFile);
             Write(connection, files.Files, file);
             return files;
         }
@@ -70,21 +71,22 @@ internal static class BackupFile
         }
     }
 
-    /// <summary>Writes a backup of what a connection sees, and of these files; it takes the place of one that is there.</summary>
-    /// <exception cref="SqliteException">It can't be written; as <see cref="IOException"/> and
-    /// <see cref="UnauthorizedAccessException"/>.</exception>
+    /// <summary>Writes a backup of the connection's database and the given files, replacing any existing backup.</summary>
+    /// <exception cref="SqliteException">
+    /// The backup cannot be written. <see cref="IOException"/> and <see cref="UnauthorizedAccessException"/> can also be thrown.
+    /// </exception>
     public static void Write(SqliteConnection connection, IEnumerable<BackupEntry> files, string file)
     {
-        var part = PartOf(file);
+        var tempPath = GetTempPath(file);
         try
         {
-            File.Delete(part);
+            File.Delete(tempPath);
 
-            // Made here, so that it never exists with wider rights than these: it holds keys.
-            FileModes.WriteAtomically(part, [], FileModes.OwnerFile);
+            // The backup contains private keys, so create the file with owner-only permissions before writing to it.
+            FileModes.WriteAtomically(tempPath, [], FileModes.OwnerFile);
 
-            // The copy inherits this mode. Setting it where it is already on writes to the source, which fails on a full disk.
-            if (Text(connection, "PRAGMA auto_vacuum") != IncrementalVacuum)
+            // The copy inherits this mode. Setting the mode when it is already enabled writes to the source, which fails on a full disk.
+            if (QueryScalar(connection, "PRAGMA auto_vacuum") != IncrementalVacuum)
             {
                 HistoryDatabase.Execute(connection, "PRAGMA auto_vacuum = INCREMENTAL");
             }
@@ -92,66 +94,72 @@ internal static class BackupFile
             using (var command = connection.CreateCommand())
             {
                 command.CommandText = "VACUUM INTO @file";
-                command.Parameters.AddWithValue("@file", part);
+                command.Parameters.AddWithValue("@file", tempPath);
                 command.CommandTimeout = 0;
                 command.ExecuteNonQuery();
             }
 
-            AddFiles(files, part);
-            using (var stream = new FileStream(part, FileMode.Open, FileAccess.ReadWrite))
+            AddFiles(files, tempPath);
+            using (var stream = new FileStream(tempPath, FileMode.Open, FileAccess.ReadWrite))
             {
                 stream.Flush(flushToDisk: true);
             }
 
-            File.Move(part, file, overwrite: true);
+            File.Move(tempPath, file, overwrite: true);
         }
         finally
         {
-            DeleteIfThere(part); // on a full disk most of all
+            DeleteIfExists(tempPath); // Frees space if the disk is full.
         }
     }
 
-    /// <summary>Restores files and database. What they replace is kept under another name. Returns a report in lines.</summary>
-    /// <param name="database">The SQLite file, or null if the history is on a server. Then only the files are restored.</param>
-    /// <exception cref="UserError">It is no backup, damaged, or of a newer version; nothing has changed.</exception>
+    /// <summary>
+    /// Restores the files and database, and returns the messages to display. Replaced files are kept under a different name.
+    /// </summary>
+    /// <param name="database">
+    /// The SQLite file, or null if the history is stored in PostgreSQL. If null, only the files are restored.
+    /// </param>
+    /// <exception cref="UserError">
+    /// The file is not a backup, is corrupt, or was created by a newer version. Nothing is modified in these cases.
+    /// </exception>
     public static IReadOnlyList<string> Restore(DataFolder folder, string? database, string file, ProgramContext context)
     {
         var hasHistory = Verify(file, context);
-        var target = database ?? folder.SeedDatabase;
-        var part = PartOf(target);
+        var target = database ?? folder.SeedDatabaseFile;
+        var tempPath = GetTempPath(target);
         var timestamp = context.Time.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
         try
         {
-            folder.Create(folder.Seed);
+            folder.Create(folder.SeedDirectory);
             var files = new FolderRestore(folder, ReadFiles(file), timestamp);
             var restoresHistory = hasHistory && database is not null;
             if (restoresHistory)
             {
-                CopyDatabase(file, part, context);
+                CopyDatabase(file, tempPath, context);
             }
 
-            var said = files.Run(target).ToList();
+            var messages = files.Run(target).ToList();
             if ((restoresHistory || files.IsOtherInstallation) && File.Exists(target))
             {
-                // The old database is never opened: it may be the damaged one. Its log belongs to it and moves with it.
-                var aside = $"{target}.{FolderFiles.AsidePrefix}{timestamp}";
-                foreach (var end in new[] { "-shm", "-wal", "" }.Where(end => File.Exists(target + end)))
+                // The old database may be corrupt, so move it without opening it. The write-ahead log must move with the database.
+                var preservedPath = $"{target}.{FolderFiles.PreRestorePrefix}{timestamp}";
+                foreach (var suffix in new[] { "-shm", "-wal", "" }.Where(suffix => File.Exists(target + suffix)))
                 {
-                    File.Move(target + end, aside + end);
+                    File.Move(target + suffix, preservedPath + suffix);
                 }
 
-                said.Add($"The database that was there is {aside}");
+                messages.Add($"The database that was there is {preservedPath}");
             }
 
             if (restoresHistory)
             {
-                File.Move(part, target);
-                return [.. said, $"Restored {target}; start the seed"];
+                File.Move(tempPath, target);
+                return [.. messages, $"Restored {target}; start the seed"];
             }
 
             return
             [
-                .. said,
+                .. messages,
                 $"Restored the keys and settings in {folder.Path}",
                 hasHistory
                     ? "The backup's history was not restored, because this seed uses PostgreSQL. Use pg_restore for that database"
@@ -164,7 +172,7 @@ internal static class BackupFile
         }
         finally
         {
-            DeleteIfThere(part);
+            DeleteIfExists(tempPath);
         }
     }
 
@@ -184,7 +192,7 @@ internal static class BackupFile
         }
     }
 
-    private static void DeleteIfThere(string path)
+    private static void DeleteIfExists(string path)
     {
         if (File.Exists(path))
         {
@@ -192,7 +200,7 @@ internal static class BackupFile
         }
     }
 
-    /// <returns>Whether the backup contains a database.</returns>
+    /// <returns>True if the backup contains a database.</returns>
     private static bool Verify(string file, ProgramContext context)
     {
         if (!File.Exists(file))
@@ -204,25 +212,25 @@ internal static class BackupFile
         {
             using var progress = new ProgressLine(context, "Verify");
             using var connection = Open(file, SqliteOpenMode.ReadOnly);
-            var hasHistory = Text(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name IN ('journal', 'snapshot')") == "2";
-            if (Text(connection, $"SELECT COUNT(*) FROM sqlite_master WHERE name = '{Table}'") != "1")
+            var hasHistory = QueryScalar(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name IN ('journal', 'snapshot')") == "2";
+            if (QueryScalar(connection, $"SELECT COUNT(*) FROM sqlite_master WHERE name = '{FilesTable}'") != "1")
             {
                 throw new UserError($"{file} is no backup of a seed: name one that Seed backup wrote");
             }
 
-            if (Text(connection, "PRAGMA quick_check(1)") is var problem and not "ok")
+            if (QueryScalar(connection, "PRAGMA quick_check(1)") is var checkResult and not "ok")
             {
-                throw new UserError($"{file} is damaged ({problem}): restore another backup");
+                throw new UserError($"{file} is damaged ({checkResult}): restore another backup");
             }
 
-            // SQLite reads the missing end of a page as zeros.
-            if (Text(connection, "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size") is { } size
-                && FileStamp.Of(file).Length < long.Parse(size, CultureInfo.InvariantCulture))
+            // SQLite reads the missing part of a truncated page as zeros, so compare the file size explicitly.
+            if (QueryScalar(connection, "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size") is { } size
+                && FileStamp.FromPath(file).Length < long.Parse(size, CultureInfo.InvariantCulture))
             {
                 throw new UserError($"{file} is damaged (it is truncated): copy it again, or restore another backup");
             }
 
-            HistoryDatabase.Sqlite(connection.ConnectionString).VersionOf(connection);
+            HistoryDatabase.CreateSqlite(connection.ConnectionString).GetSchemaVersion(connection);
             return hasHistory;
         }
         catch (Exception e) when (e is SqliteException or InvalidDataException)
@@ -231,19 +239,19 @@ internal static class BackupFile
         }
     }
 
-    private static string PartOf(string file) => file + ".part";
+    private static string GetTempPath(string file) => file + ".part";
 
-    private static void AddFiles(IEnumerable<BackupEntry> files, string part)
+    private static void AddFiles(IEnumerable<BackupEntry> files, string tempPath)
     {
-        using var connection = Open(part, SqliteOpenMode.ReadWrite);
+        using var connection = Open(tempPath, SqliteOpenMode.ReadWrite);
         HistoryDatabase.Execute(connection, "PRAGMA journal_mode = DELETE");
         using var transaction = connection.BeginTransaction();
         HistoryDatabase.Execute(
-            connection, $"CREATE TABLE {Table}(path TEXT NOT NULL PRIMARY KEY, mode INTEGER NOT NULL, data BLOB NOT NULL, sha256 BLOB)");
+            connection, $"CREATE TABLE {FilesTable}(path TEXT NOT NULL PRIMARY KEY, mode INTEGER NOT NULL, data BLOB NOT NULL, sha256 BLOB)");
         foreach (var file in files)
         {
             using var insert = connection.CreateCommand();
-            insert.CommandText = $"INSERT INTO {Table}(path, mode, data, sha256) VALUES (@path, @mode, @data, @sha256)";
+            insert.CommandText = $"INSERT INTO {FilesTable}(path, mode, data, sha256) VALUES (@path, @mode, @data, @sha256)";
             insert.Parameters.AddWithValue("@path", file.Path);
             insert.Parameters.AddWithValue("@mode", file.Mode);
             insert.Parameters.AddWithValue("@data", file.Data);
@@ -258,49 +266,49 @@ internal static class BackupFile
     {
         using var connection = Open(file, SqliteOpenMode.ReadOnly);
         using var command = connection.CreateCommand();
-        command.CommandText = $"SELECT * FROM {Table} ORDER BY path";
+        command.CommandText = $"SELECT * FROM {FilesTable} ORDER BY path";
         using var reader = command.ExecuteReader();
         var files = new List<BackupEntry>();
         while (reader.Read())
         {
-            var kept = new BackupEntry(reader.GetString(0), reader.GetInt32(1), (byte[])reader.GetValue(2));
+            var entry = new BackupEntry(reader.GetString(0), reader.GetInt32(1), (byte[])reader.GetValue(2));
 
-            // Older backups have no checksums. Without one, a damaged key would replace the intact key in the folder.
-            if (reader.FieldCount > 3 && reader.GetValue(3) is byte[] checksum && !checksum.SequenceEqual(SHA256.HashData(kept.Data)))
+            // Verify the checksum so that a corrupt key cannot replace a valid one. Backups from earlier versions have no checksums.
+            if (reader.FieldCount > 3 && reader.GetValue(3) is byte[] checksum && !checksum.SequenceEqual(SHA256.HashData(entry.Data)))
             {
-                throw new UserError($"{file} is damaged (wrong checksum of {kept.Path}): restore another backup");
+                throw new UserError($"{file} is damaged (wrong checksum of {entry.Path}): restore another backup");
             }
 
-            files.Add(kept);
+            files.Add(entry);
         }
 
         return files;
     }
 
-    private static void CopyDatabase(string file, string part, ProgramContext context)
+    private static void CopyDatabase(string file, string tempPath, ProgramContext context)
     {
-        File.Delete(part);
+        File.Delete(tempPath);
         using (var progress = new ProgressLine(context, "Restore"))
         {
-            progress.Watch(() => Progress(part, file));
+            progress.Track(() => GetCopyProgress(tempPath, file));
 
-            // File.Copy would keep the backup's mode, which may be read-only or readable by everyone.
-            FileModes.WriteAtomically(part, [], FileModes.OwnerFile);
+            // File.Copy would preserve the backup's permissions, which may be read-only or world-readable.
+            FileModes.WriteAtomically(tempPath, [], FileModes.OwnerFile);
             using var source = File.OpenRead(file);
-            using var copy = File.OpenWrite(part);
+            using var copy = File.OpenWrite(tempPath);
             source.CopyTo(copy);
             copy.Flush(flushToDisk: true);
         }
 
-        using var connection = Open(part, SqliteOpenMode.ReadWrite);
-        HistoryDatabase.Execute(connection, "PRAGMA secure_delete = ON"); // the keys must not stay in free pages
-        HistoryDatabase.Execute(connection, $"DROP TABLE {Table}");
+        using var connection = Open(tempPath, SqliteOpenMode.ReadWrite);
+        HistoryDatabase.Execute(connection, "PRAGMA secure_delete = ON"); // Erases keys from free pages.
+        HistoryDatabase.Execute(connection, $"DROP TABLE {FilesTable}");
     }
 
-    private static double Progress(string copy, string source) =>
-        FileStamp.Of(copy).Length / (double)Math.Max(1, FileStamp.Of(source).Length);
+    private static double GetCopyProgress(string copy, string source) =>
+        FileStamp.FromPath(copy).Length / (double)Math.Max(1, FileStamp.FromPath(source).Length);
 
-    public static string? Text(SqliteConnection connection, string sql)
+    public static string? QueryScalar(SqliteConnection connection, string sql)
     {
         using var command = connection.CreateCommand();
         command.CommandText = sql;

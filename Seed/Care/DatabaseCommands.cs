@@ -5,135 +5,139 @@ using Microsoft.Data.Sqlite;
 
 namespace ClusterMonitor.Seed.Care;
 
-/// <summary><c>Seed backup</c>, <c>restore</c>, <c>check</c> and <c>forget</c>: they look after the data folder of a seed.</summary>
+/// <summary>
+/// Implements the <c>backup</c>, <c>restore</c>, <c>check</c>, <c>move</c> and <c>forget</c> commands, which manage the data of a seed.
+/// </summary>
 internal static class DatabaseCommands
 {
-    /// <param name="withJoinSettings">Adds the settings that a joined seed has stored in its data folder, such as its database.</param>
+    /// <param name="withJoinSettings">
+    /// Adds the settings that a joined seed stores in its data directory, such as the database connection.
+    /// </param>
     public static void AddTo(ProgramCommand root, Func<DataFolder, MonitorSettings, MonitorSettings> withJoinSettings)
     {
-        ProgramRun Joined(ProgramRun run) => run with { Settings = withJoinSettings(run.Folder(), run.Settings) };
+        ProgramRun ApplyJoinSettings(ProgramRun run) => run with { Settings = withJoinSettings(run.GetDataFolder(), run.Settings) };
 
-        var backup = root.Verb(
+        var backup = root.AddCommand(
             "backup", "Writes history, keys and settings to one file, also while the seed runs. Keep the file as safe as the keys");
-        var to = new Argument<string>("FILE") { Description = "A file that does not exist yet" };
-        backup.Command.Add(to);
-        backup.OnRun(run => Backup(Joined(run), run.Arguments.GetValue(to)!));
+        var backupFile = new Argument<string>("FILE") { Description = "A file that does not exist yet" };
+        backup.Command.Add(backupFile);
+        backup.SetHandler(run => RunBackupAsync(ApplyJoinSettings(run), run.Arguments.GetValue(backupFile)!));
 
-        var restore = root.Verb("restore", "Restores the database, keys and settings from a backup; stop the seed first");
-        var from = new Argument<string>("FILE") { Description = "A file that Seed backup wrote" };
-        restore.Command.Add(from);
-        restore.OnRun(run => Restore(Joined(run), run.Arguments.GetValue(from)!));
+        var restore = root.AddCommand("restore", "Restores the database, keys and settings from a backup; stop the seed first");
+        var restoreFile = new Argument<string>("FILE") { Description = "A file that Seed backup wrote" };
+        restore.Command.Add(restoreFile);
+        restore.SetHandler(run => RunRestoreAsync(ApplyJoinSettings(run), run.Arguments.GetValue(restoreFile)!));
 
-        root.Verb("check", "Reads all of the database: checksums, gaps, ledger; the seed may be running")
-            .OnRun(run => Check(Joined(run)));
+        root.AddCommand("check", "Reads all of the database: checksums, gaps, ledger; the seed may be running")
+            .SetHandler(run => RunCheckAsync(ApplyJoinSettings(run)));
 
-        root.Verb(
+        root.AddCommand(
             "move", "Copies the history of this data folder into the PostgreSQL database of monitor.seed.store; stop the seed first")
-            .OnRun(run => Move(Joined(run)));
+            .SetHandler(run => RunMoveAsync(ApplyJoinSettings(run)));
 
-        var forget = root.Verb("forget", "Deletes a node that is gone for good, with its history");
+        var forget = root.AddCommand("forget", "Deletes a node that is gone for good, with its history");
         var node = new Argument<string>("NODE") { Description = "Name or id of the node" };
         forget.Command.Add(node);
-        forget.OnRun(run => run.CommandAsync(who => new ForgetNode { Node = run.Arguments.GetValue(node), Who = who }));
+        forget.SetHandler(run => run.SendCommandAsync(user => new ForgetNode { Node = run.Arguments.GetValue(node), Who = user }));
     }
 
-    private static Task<int> Backup(ProgramRun run, string file)
+    private static Task<int> RunBackupAsync(ProgramRun run, string file)
     {
-        // Without --config the store is unknown, but the marker shows that the history is there.
-        var database = File.Exists(run.Folder().StoreMarker) ? null : Database(run);
-        var files = BackupFile.Write(run.Folder(), database, Path.GetFullPath(file), run.Context);
-        var leftOut = files.LeftOut.ToList();
-        if (Path.GetFullPath(run.RulesFile()) is var rules && !FolderFiles.IsInside(run.Folder().Path, rules))
+        // Without --config the store setting is unavailable, so use the marker file to detect an external database.
+        var database = File.Exists(run.GetDataFolder().StoreMarkerFile) ? null : GetSqlitePath(run);
+        var files = BackupFile.Write(run.GetDataFolder(), database, Path.GetFullPath(file), run.Context);
+        var skipped = files.Skipped.ToList();
+        if (Path.GetFullPath(run.GetRulesFilePath()) is var rules && !FolderFiles.IsInside(run.GetDataFolder().Path, rules))
         {
-            leftOut.Add($"{rules}: it is outside the data folder");
+            skipped.Add($"{rules}: it is outside the data folder");
         }
 
         if (database is null)
         {
-            leftOut.Add("the history, which is in PostgreSQL: back it up with pg_dump");
+            skipped.Add("the history, which is in PostgreSQL: back it up with pg_dump");
         }
 
-        leftOut.ForEach(item => run.Context.Error.WriteLine($"Not in the backup: {item}"));
+        skipped.ForEach(item => run.Context.Error.WriteLine($"Not in the backup: {item}"));
         if (!files.IsComplete)
         {
             throw new UserError(
                 $"the backup {Path.GetFullPath(file)} is incomplete: make the files and folders above readable, or move them out of "
-                    + $"{run.Folder().Path}, then back up to a new file");
+                    + $"{run.GetDataFolder().Path}, then back up to a new file");
         }
 
         run.Context.Out.WriteLine($"Backed up to {Path.GetFullPath(file)}, {new FileInfo(file).Length / 1048576.0:0.0} MiB");
-        return Task.FromResult(ExitCodes.Done);
+        return Task.FromResult(ExitCodes.Success);
     }
 
-    private static Task<int> Restore(ProgramRun run, string file)
+    private static Task<int> RunRestoreAsync(ProgramRun run, string file)
     {
-        var folder = run.Folder();
-        folder.Create(folder.Seed);
-        using var alone = SeedLock.TryTake(folder, out _)
+        var folder = run.GetDataFolder();
+        folder.Create(folder.SeedDirectory);
+        using var seedLock = SeedLock.TryAcquire(folder, out _)
             ?? throw new UserError($"a seed runs on {folder.Path}: stop it first");
-        foreach (var line in BackupFile.Restore(folder, Database(run), Path.GetFullPath(file), run.Context))
+        foreach (var line in BackupFile.Restore(folder, GetSqlitePath(run), Path.GetFullPath(file), run.Context))
         {
             run.Context.Out.WriteLine(line);
         }
 
-        return Task.FromResult(ExitCodes.Done);
+        return Task.FromResult(ExitCodes.Success);
     }
 
-    private static async Task<int> Move(ProgramRun run)
+    private static async Task<int> RunMoveAsync(ProgramRun run)
     {
-        var folder = run.Folder();
-        if (!SeedStorage.Of(run.Settings).IsShared)
+        var folder = run.GetDataFolder();
+        if (!SeedStorage.FromSettings(run.Settings).IsShared)
         {
             throw new UserError("there is nowhere to move to: name the PostgreSQL database by monitor.seed.store (MONITOR_SEED_STORE)");
         }
 
-        if (!File.Exists(folder.SeedDatabase))
+        if (!File.Exists(folder.SeedDatabaseFile))
         {
-            throw new UserError(File.Exists(folder.JoinedSeed)
+            throw new UserError(File.Exists(folder.JoinedSeedFile)
                 ? "there is nothing to move: this seed already keeps its history in PostgreSQL"
-                : $"there is no database {folder.SeedDatabase}: give --data the folder of a seed");
+                : $"there is no database {folder.SeedDatabaseFile}: give --data the folder of a seed");
         }
 
-        using var alone = SeedLock.TryTake(folder, out _) ?? throw new UserError($"a seed runs on {folder.Path}: stop it first");
+        using var seedLock = SeedLock.TryAcquire(folder, out _) ?? throw new UserError($"a seed runs on {folder.Path}: stop it first");
         var config = AkkaConfig.ForSeed(run.Settings, folder);
-        var from = HistoryDatabase.Sqlite($"Data Source={folder.SeedDatabase}");
-        var to = HistoryDatabase.Of(config);
+        var source = HistoryDatabase.CreateSqlite($"Data Source={folder.SeedDatabaseFile}");
+        var target = HistoryDatabase.FromConfig(config);
         try
         {
-            from.Claim(run.Context.Complain);
-            to.Claim(run.Context.Complain);
+            source.ValidateAndInitialize(run.Context.WriteError);
+            target.ValidateAndInitialize(run.Context.WriteError);
             var system = ActorSystem.Create(
                 AkkaConfig.SystemName,
-                MonitorSystem.Setup(ConfigurationFactory
+                MonitorSystem.CreateSetup(ConfigurationFactory
                     .ParseString("akka.stdout-loglevel = OFF\nakka.loggers = []\nakka.log-serializer-override-on-start = off")
                     .WithFallback(ConfigurationFactory.ParseString($"akka.persistence {{ {config.GetConfig("akka.persistence")} }}"))));
-            await JournalTables.MakeAsync(system, to, run.Context.Time).ConfigureAwait(false);
+            await JournalTables.EnsureCreatedAsync(system, target, run.Context.Time).ConfigureAwait(false);
             await system.Terminate().ConfigureAwait(false);
             var guard = new StoreGuard(run.Settings, folder, run.Context.Time);
-            guard.Check(run.Settings.Name("monitor.name", Environment.MachineName));
+            guard.Validate(run.Settings.GetNodeName("monitor.name", Environment.MachineName));
             using var progress = new ProgressLine(run.Context, "Move");
-            var rows = new HistoryMove(from, to).Run(progress.At);
-            guard.Claim(to, run.Context.Complain);
+            var rows = new HistoryMove(source, target).Run(progress.Report);
+            guard.Register(target, run.Context.WriteError);
             SqliteConnection.ClearAllPools();
-            File.Move(folder.SeedDatabase, folder.SeedDatabase + ".moved");
+            File.Move(folder.SeedDatabaseFile, folder.SeedDatabaseFile + ".moved");
             run.Context.Out.WriteLine(
-                $"Moved {rows} rows; the next start of Seed uses them. {folder.SeedDatabase}.moved is no longer needed");
-            if (HistoryMove.StandbyAdvice(folder) is { } advice)
+                $"Moved {rows} rows; the next start of Seed uses them. {folder.SeedDatabaseFile}.moved is no longer needed");
+            if (HistoryMove.GetStandbyInstructions(folder) is { } advice)
             {
                 run.Context.Out.WriteLine(advice);
             }
 
-            return ExitCodes.Done;
+            return ExitCodes.Success;
         }
         catch (Exception e) when (e is DbException or InvalidDataException)
         {
-            throw new UserError($"the history can't be moved, it is as it was: {DatabaseErrors.Explain(e)}", e);
+            throw new UserError($"the history can't be moved, it is as it was: {DatabaseErrors.Describe(e)}", e);
         }
     }
 
-    private static Task<int> Check(ProgramRun run)
+    private static Task<int> RunCheckAsync(ProgramRun run)
     {
-        var database = Database(run) ?? throw new UserError(
+        var database = GetSqlitePath(run) ?? throw new UserError(
             "this seed keeps its history on a PostgreSQL server, and Seed check reads only SQLite: use pg_amcheck or pg_dump");
         if (!File.Exists(database))
         {
@@ -146,16 +150,16 @@ internal static class DatabaseCommands
             using var progress = new ProgressLine(run.Context, "Check");
             using var connection = BackupFile.Open(database, SqliteOpenMode.ReadWrite);
 
-            // One moment for all of it, also while a seed writes.
+            // Use a single transaction to get a consistent snapshot while the seed is writing.
             using var transaction = connection.BeginTransaction(deferred: true);
-            report = new HistoryCheck(connection).Run(progress.At);
+            report = new HistoryCheck(connection).Run(progress.Report);
         }
         catch (SqliteException e)
         {
-            throw new UserError($"{database} can't be read: {DatabaseErrors.Explain(e)}", e);
+            throw new UserError($"{database} can't be read: {DatabaseErrors.Describe(e)}", e);
         }
 
-        // In one piece: a reader who has seen enough must not keep the exit code from telling of problems.
+        // Write the report in one call so that a pipe closed early cannot mask a failure exit code.
         run.Context.Out.WriteLine(string.Join(
             '\n',
             [
@@ -164,20 +168,20 @@ internal static class DatabaseCommands
                 $"{report.Events} events, {report.Rows} archived rows, {report.Samples} samples read: "
                     + $"{(report.Problems.Count == 0 ? "all well" : report.Problems.Count + " problems")}",
             ]));
-        return Task.FromResult(report.Problems.Count == 0 ? ExitCodes.Done : ExitCodes.Failed);
+        return Task.FromResult(report.Problems.Count == 0 ? ExitCodes.Success : ExitCodes.Failure);
     }
 
-    /// <summary>The SQLite file, or null if the history is on a PostgreSQL server.</summary>
-    private static string? Database(ProgramRun run)
+    /// <summary>Returns the path of the SQLite file, or null if the history is stored in PostgreSQL.</summary>
+    private static string? GetSqlitePath(ProgramRun run)
     {
-        var storage = SeedStorage.Of(run.Settings);
-        if (storage.IsServer)
+        var storage = SeedStorage.FromSettings(run.Settings);
+        if (storage.IsPostgres)
         {
             return null;
         }
 
-        return storage.ConnectionString is { } text
-            ? Path.GetFullPath(new SqliteConnectionStringBuilder(text).DataSource)
-            : run.Folder().SeedDatabase;
+        return storage.ConnectionString is { } connectionString
+            ? Path.GetFullPath(new SqliteConnectionStringBuilder(connectionString).DataSource)
+            : run.GetDataFolder().SeedDatabaseFile;
     }
 }

@@ -1,84 +1,86 @@
 namespace ClusterMonitor.Seed.Care;
 
-/// <summary>Watches the seed's database. If it is deleted, saves it, and reports the remedy to the log and the dashboards.</summary>
+/// <summary>
+/// Detects deletion of the seed's database, saves an emergency backup, and reports recovery instructions to the log and dashboards.
+/// </summary>
 internal sealed class DatabaseWatch : ReceiveActor, IWithTimers
 {
-    public static readonly TimeSpan Every = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(20);
 
-    private const string Source = "database";
+    private const string WarningSource = "database";
 
-    private readonly DeletedDatabaseRecovery _database;
+    private readonly DeletedDatabaseRecovery _recovery;
     private readonly DataFolder _folder;
     private readonly ICanTell _fleet;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private bool _saidUnreadable;
+    private bool _hasLoggedUnreadableFiles;
 
-    public DatabaseWatch(DeletedDatabaseRecovery database, DataFolder folder, ICanTell fleet, TimeSpan every)
+    public DatabaseWatch(DeletedDatabaseRecovery recovery, DataFolder folder, ICanTell fleet, TimeSpan pollInterval)
     {
-        _database = database;
+        _recovery = recovery;
         _folder = folder;
         _fleet = fleet;
-        Receive<Look>(_ => OnLook(every));
-        Receive<Saved>(saved => Say($"what it held is saved in {saved.File}. Stop the seed, {Remedy(folder, saved.File)}"));
-        Receive<NotSaved>(failed =>
+        Receive<Poll>(_ => OnPoll(pollInterval));
+        Receive<BackupSucceeded>(saved => ReportDatabaseLoss($"what it held is saved in {saved.File}. Stop the seed, {FormatRestoreHint(folder, saved.File)}"));
+        Receive<BackupFailed>(failed =>
         {
-            Say($"{failed.Why}. Make room or give write permission there; until then all that the seed knows is lost when it stops");
-            LookIn(every);
+            ReportDatabaseLoss($"{failed.Error}. Make room or give write permission there; until then all that the seed knows is lost when it stops");
+            SchedulePoll(pollInterval);
         });
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static string Remedy(DataFolder folder, string file) =>
-        $"run `Seed restore {ShellQuoting.Of(file)} {folder.Option}`, and start the seed again";
+    public static string FormatRestoreHint(DataFolder folder, string file) =>
+        $"run `Seed restore {ShellQuoting.QuoteIfNeeded(file)} {folder.CommandLineOption}`, and start the seed again";
 
-    protected override void PreStart() => Self.Tell(default(Look));
+    protected override void PreStart() => Self.Tell(default(Poll));
 
-    private void OnLook(TimeSpan every)
+    private void OnPoll(TimeSpan pollInterval)
     {
-        if (!_database.IsLost)
+        if (!_recovery.IsDeletedOrMoved)
         {
-            Remember();
-            new DiskReserve(_folder.Seed).Refill();
-            LookIn(every);
+            CacheFiles();
+            new DiskReserve(_folder.SeedDirectory).Refill();
+            SchedulePoll(pollInterval);
             return;
         }
 
-        // A large one takes minutes.
-        Say("it is being saved");
-        var database = _database;
-        Task.Run(() => new Saved(database.Save())).PipeTo(Self, Self, failure: e => new NotSaved(e.Message));
+        // Run in the background because backing up a large database can take minutes.
+        ReportDatabaseLoss("it is being saved");
+        var recovery = _recovery;
+        Task.Run(() => new BackupSucceeded(recovery.SaveBackup())).PipeTo(Self, Self, failure: e => new BackupFailed(e.Message));
     }
 
-    private void Remember()
+    private void CacheFiles()
     {
         try
         {
-            _database.RememberFiles();
+            _recovery.CacheFiles();
         }
-        catch (UnauthorizedAccessException e) when (!_saidUnreadable)
+        catch (UnauthorizedAccessException e) when (!_hasLoggedUnreadableFiles)
         {
-            _saidUnreadable = true;
+            _hasLoggedUnreadableFiles = true;
             _log.Warning("If somebody deleted the folder {Folder}, its keys could not be saved: {Why}", _folder.Path, e.Message);
         }
         catch (UnauthorizedAccessException)
         {
-            // Already reported.
+            // The warning has already been logged.
         }
     }
 
-    private void LookIn(TimeSpan time) => Timers.StartSingleTimer(Source, default(Look), time);
+    private void SchedulePoll(TimeSpan delay) => Timers.StartSingleTimer(WarningSource, default(Poll), delay);
 
-    private void Say(string what)
+    private void ReportDatabaseLoss(string detail)
     {
-        _log.Error("The database {File} was deleted or moved while the seed runs: {Remedy}", _database.File, what);
+        _log.Error("The database {File} was deleted or moved while the seed runs: {Remedy}", _recovery.File, detail);
         _fleet.Tell(
-            new WarningRaised(Source, $"the database {_database.File} was deleted or moved while the seed runs: {what}"), Self);
+            new WarningRaised(WarningSource, $"the database {_recovery.File} was deleted or moved while the seed runs: {detail}"), Self);
     }
 
-    private readonly record struct Look;
+    private readonly record struct Poll;
 
-    private sealed record Saved(string File);
+    private sealed record BackupSucceeded(string File);
 
-    private sealed record NotSaved(string Why);
+    private sealed record BackupFailed(string Error);
 }

@@ -4,62 +4,61 @@ using Microsoft.Data.Sqlite;
 namespace ClusterMonitor.Seed.Care;
 
 /// <summary>
-/// Notices when somebody deletes or moves the seed's database or its folder while the seed runs. Programs that have the file open keep
-/// writing to it, and its content is gone when the last one closes it; so this holds a connection that can still read it, and writes a
-/// backup. Used by one thread at a time.
+/// Detects when the seed's database or its directory is deleted or moved at runtime. The contents of a deleted file remain available until
+/// the last handle is closed, so this class keeps a connection open and uses it to write a backup. This class is not thread-safe.
 /// </summary>
 internal sealed partial class DeletedDatabaseRecovery : IDisposable
 {
-    // https://www.sqlite.org/c3ref/c_fcntl_begin_atomic_write.html: whether the file is still the one behind its name.
+    // SQLITE_FCNTL_HAS_MOVED. See https://www.sqlite.org/c3ref/c_fcntl_begin_atomic_write.html.
     private const int FileHasMoved = 20;
 
     private readonly DataFolder _folder;
-    private readonly TimeProvider _time;
+    private readonly TimeProvider _timeProvider;
     private readonly SqliteConnection _connection;
-    private FolderFiles _files = FolderFiles.None;
+    private FolderFiles _cachedFiles = FolderFiles.Empty;
 
-    /// <exception cref="SqliteException">It can't be opened.</exception>
-    public DeletedDatabaseRecovery(DataFolder folder, string database, TimeProvider time)
+    /// <exception cref="SqliteException">The database cannot be opened.</exception>
+    public DeletedDatabaseRecovery(DataFolder folder, string database, TimeProvider timeProvider)
     {
         _folder = folder;
         File = database;
-        _time = time;
+        _timeProvider = timeProvider;
         _connection = BackupFile.Open(database, SqliteOpenMode.ReadWrite);
 
-        // Opens the write-ahead log too, while it has a name.
-        _ = BackupFile.Text(_connection, "SELECT COUNT(*) FROM sqlite_master");
+        // Run a query to open the write-ahead log before the file can be deleted.
+        _ = BackupFile.QueryScalar(_connection, "SELECT COUNT(*) FROM sqlite_master");
     }
 
     public string File { get; }
-    public string? SavedTo { get; private set; }
+    public string? BackupPath { get; private set; }
 
-    public bool IsLost => FileControl(_connection.Handle!.DangerousGetHandle(), "main", FileHasMoved, out var moved) == 0 && moved != 0;
+    public bool IsDeletedOrMoved => FileControl(_connection.Handle!.DangerousGetHandle(), "main", FileHasMoved, out var moved) == 0 && moved != 0;
 
-    /// <summary>Remembers the other files, such as keys and rules, which a backup needs and which may be deleted too.</summary>
-    /// <exception cref="UnauthorizedAccessException">One of them can't be read.</exception>
-    public void RememberFiles()
+    /// <summary>Caches the other files that a backup requires, such as keys and rules, in case they are also deleted.</summary>
+    /// <exception cref="UnauthorizedAccessException">A file cannot be read.</exception>
+    public void CacheFiles()
     {
         try
         {
-            _files = FolderFiles.Read(_folder, File);
+            _cachedFiles = FolderFiles.Read(_folder, File);
         }
         catch (IOException)
         {
-            // Somebody is deleting them just now: those remembered before are whole.
+            // The files are being deleted, so keep the last complete set.
         }
     }
 
-    /// <summary>Writes a backup of everything so far into the data folder; each call replaces the one before.</summary>
-    /// <exception cref="UserError">It can't be written.</exception>
-    public string Save()
+    /// <summary>Writes a backup to the data directory, replacing the backup from any previous call.</summary>
+    /// <exception cref="UserError">The backup cannot be written.</exception>
+    public string SaveBackup()
     {
-        var file = SavedTo
-            ?? Path.Combine(_folder.Path, $"saved-{_time.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}.backup");
+        var file = BackupPath
+            ?? Path.Combine(_folder.Path, $"saved-{_timeProvider.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}.backup");
         try
         {
-            _folder.Create(_folder.Seed);
-            BackupFile.Write(_connection, _files.Files, file);
-            return SavedTo = file;
+            _folder.Create(_folder.SeedDirectory);
+            BackupFile.Write(_connection, _cachedFiles.Files, file);
+            return BackupPath = file;
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
@@ -67,23 +66,24 @@ internal sealed partial class DeletedDatabaseRecovery : IDisposable
         }
     }
 
-    /// <summary>Final check after the last write: saves what came since the last backup.</summary>
-    /// <returns>The backup; null: the database is in its place.</returns>
-    public string? SaveIfLost() => IsLost ? Save() : null;
+    /// <summary>Writes a final backup if the database was deleted or moved. Call this method after the last write.</summary>
+    /// <returns>The backup path, or null if the database is still in place.</returns>
+    public string? SaveBackupIfDeleted() => IsDeletedOrMoved ? SaveBackup() : null;
 
-    /// <summary>Moves the write-ahead log into the database file, so that a copy of that file alone is complete.</summary>
-    /// <returns>Why that failed, or null.</returns>
+    /// <summary>Checkpoints the write-ahead log so that the database file can be copied on its own.</summary>
+    /// <returns>An error message, or null on success.</returns>
     public string? Checkpoint()
     {
         try
         {
-            // The first column is 1 if another connection blocked it. https://www.sqlite.org/pragma.html#pragma_wal_checkpoint
-            _ = BackupFile.Text(_connection, "PRAGMA busy_timeout = 5000");
-            return BackupFile.Text(_connection, "PRAGMA wal_checkpoint(TRUNCATE)") == "0" ? null : "another program is using the database";
+            // The first column is 1 if another connection blocked the checkpoint. See
+            // https://www.sqlite.org/pragma.html#pragma_wal_checkpoint.
+            _ = BackupFile.QueryScalar(_connection, "PRAGMA busy_timeout = 5000");
+            return BackupFile.QueryScalar(_connection, "PRAGMA wal_checkpoint(TRUNCATE)") == "0" ? null : "another program is using the database";
         }
         catch (SqliteException e)
         {
-            return DatabaseErrors.Explain(e);
+            return DatabaseErrors.Describe(e);
         }
     }
 

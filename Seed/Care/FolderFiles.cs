@@ -2,110 +2,114 @@ using System.IO.Enumeration;
 
 namespace ClusterMonitor.Seed.Care;
 
-/// <summary>A small file of the data folder in a backup: its path below that folder, its Unix mode, its bytes.</summary>
+/// <summary>Represents a file in a backup, with its path relative to the data directory, Unix file mode and contents.</summary>
 internal sealed record BackupEntry(string Path, int Mode, byte[] Data);
 
 /// <summary>
-/// Files of a data folder that a backup contains besides the database. Every file is included unless it is listed here as not needed, so
-/// everything that people put there, such as rules, checks and secrets, is back after a restore.
+/// Contains the data directory files that are backed up in addition to the database. All files are included unless explicitly excluded, so
+/// user files such as rules, checks and secrets are also restored.
 /// </summary>
-/// <param name="LeftOut">Files of people that are too large or can't be read, each with the reason.</param>
-/// <param name="IsComplete">False if anything is left out other than files above the size limit, which are excluded by design.</param>
-internal sealed record FolderFiles(IReadOnlyList<BackupEntry> Files, IReadOnlyList<string> LeftOut, bool IsComplete)
+/// <param name="Skipped">The user files that are too large or unreadable, each with the reason.</param>
+/// <param name="IsComplete">False if any file was skipped for a reason other than the per-file size limit.</param>
+internal sealed record FolderFiles(IReadOnlyList<BackupEntry> Files, IReadOnlyList<string> Skipped, bool IsComplete)
 {
-    /// <summary>Starts the name of a folder with files that a restore replaced. Such folders are not backed up.</summary>
-    public const string AsidePrefix = "before-restore-";
+    /// <summary>The name prefix of directories that hold files replaced by a restore. These directories are not backed up.</summary>
+    public const string PreRestorePrefix = "before-restore-";
 
-    public static readonly IReadOnlyList<string> NotNeeded =
+    public static readonly IReadOnlyList<string> ExcludedPatterns =
     [
-        "lock", "*.lock", // held by running programs
-        "address", // where the seed listened last
-        "journal.db*", // the backup's own tables, the disk reserve, and databases that a restore put aside
-        "outbox", "outbox.damaged", // samples that an agent still has to deliver
-        "outage", // a failure of the shared database that this seed has reported
+        "lock", "*.lock", // Held by running processes.
+        "address", // The seed's last listen address.
+        "journal.db*", // The database, disk reserve and replaced databases.
+        "outbox", "outbox.damaged", // Samples pending delivery.
+        "outage", // Marks a reported shared database outage.
         "seed.log*",
-        "saved-*.backup", // made when the database was deleted
-        "*.new", "*.part", ".probe-*", // half written
+        "saved-*.backup", // Emergency backups of a deleted database.
+        "*.new", "*.part", ".probe-*", // Partially written files.
     ];
 
-    /// <summary>Bytes of a file that people put there, and of all of them.</summary>
-    private const int LargestFile = 1 << 20;
-    private const int MostBytes = 16 << 20;
+    /// <summary>The maximum size of a single user file.</summary>
+    private const int MaxUserFileBytes = 1 << 20;
+    private const int MaxTotalUserBytes = 16 << 20;
 
-    /// <summary>Levels of subfolders. It also ends cycles of links.</summary>
+    /// <summary>The maximum directory depth. This limit also stops symbolic link cycles.</summary>
     private const int MaxDepth = 5;
 
-    public static FolderFiles None { get; } = new([], [], IsComplete: true);
+    public static FolderFiles Empty { get; } = new([], [], IsComplete: true);
 
-    /// <param name="database">The seed's database, which may be in the folder under any name.</param>
-    /// <exception cref="IOException">A file of the seed itself can't be read; as <see cref="UnauthorizedAccessException"/>.</exception>
+    /// <param name="database">The path of the seed's database, which can have any name in the directory.</param>
+    /// <exception cref="IOException">
+    /// A file managed by the seed cannot be read. <see cref="UnauthorizedAccessException"/> can also be thrown.
+    /// </exception>
     public static FolderFiles Read(DataFolder folder, string database)
     {
         var files = new List<BackupEntry>();
-        var leftOut = new List<string>();
-        var room = (long)MostBytes;
-        var oversized = 0;
-        foreach (var path in List(folder.Path, 0, leftOut).Where(p => IsNeeded(p) && !IsPartOf(database, p)))
+        var skipped = new List<string>();
+        var remainingBytes = (long)MaxTotalUserBytes;
+        var oversizedCount = 0;
+        foreach (var path in ListFiles(folder.Path, 0, skipped).Where(p => ShouldInclude(p) && !IsDatabaseFile(database, p)))
         {
-            if (IsOwn(folder, path))
+            if (IsManagedFile(folder, path))
             {
-                files.Add(Take(folder, path));
+                files.Add(ReadEntry(folder, path));
             }
-            else if (FileStamp.Of(path).Length is var length && length > Math.Min(LargestFile, room))
+            else if (FileStamp.FromPath(path).Length is var length && length > Math.Min(MaxUserFileBytes, remainingBytes))
             {
-                leftOut.Add($"{path}: {(length > LargestFile ? "larger than 1 MiB" : "the files there have more than 16 MiB")}");
-                oversized += length > LargestFile ? 1 : 0;
+                skipped.Add($"{path}: {(length > MaxUserFileBytes ? "larger than 1 MiB" : "the files there have more than 16 MiB")}");
+                oversizedCount += length > MaxUserFileBytes ? 1 : 0;
             }
             else
             {
                 try
                 {
-                    files.Add(Take(folder, path));
-                    room -= length;
+                    files.Add(ReadEntry(folder, path));
+                    remainingBytes -= length;
                 }
                 catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                 {
-                    leftOut.Add($"{path}: {e.Message}");
+                    skipped.Add($"{path}: {e.Message}");
                 }
             }
         }
 
-        return new FolderFiles(files, leftOut, IsComplete: leftOut.Count == oversized);
+        return new FolderFiles(files, skipped, IsComplete: skipped.Count == oversizedCount);
     }
 
-    public static bool IsNeeded(string path) =>
-        !NotNeeded.Any(n => FileSystemName.MatchesSimpleExpression(n, Path.GetFileName(path), ignoreCase: false));
+    public static bool ShouldInclude(string path) =>
+        !ExcludedPatterns.Any(n => FileSystemName.MatchesSimpleExpression(n, Path.GetFileName(path), ignoreCase: false));
 
     public static bool IsInside(string folder, string path) =>
         path.StartsWith(folder + Path.DirectorySeparatorChar, StringComparison.Ordinal);
 
-    /// <summary>Reads a file, following links. A pipe or device has no length and counts as empty: reading it might not end.</summary>
-    public static byte[] ReadBytes(string path) => FileStamp.Of(path) is { Ticks: not 0, Length: 0 } ? [] : File.ReadAllBytes(path);
+    /// <summary>
+    /// Reads a file, following symbolic links. Pipes and devices are treated as empty because reading them could block indefinitely.
+    /// </summary>
+    public static byte[] ReadBytes(string path) => FileStamp.FromPath(path) is { Ticks: not 0, Length: 0 } ? [] : File.ReadAllBytes(path);
 
-    private static List<string> List(string path, int depth, List<string> leftOut)
+    private static List<string> ListFiles(string path, int depth, List<string> skipped)
     {
         var files = Directory.GetFiles(path).ToList();
         foreach (var child in Directory.GetDirectories(path))
         {
             var name = Path.GetFileName(child);
-            if (name == "lost+found" || (depth == 0 && name.StartsWith(AsidePrefix, StringComparison.Ordinal)) || IsLinkToParent(child))
+            if (name == "lost+found" || (depth == 0 && name.StartsWith(PreRestorePrefix, StringComparison.Ordinal)) || IsLinkToParent(child))
             {
                 continue;
             }
 
             if (depth == MaxDepth)
             {
-                leftOut.Add($"{child}: more than {MaxDepth} folders deep");
+                skipped.Add($"{child}: more than {MaxDepth} folders deep");
                 continue;
             }
 
             try
             {
-                files.AddRange(List(child, depth + 1, leftOut));
+                files.AddRange(ListFiles(child, depth + 1, skipped));
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                leftOut.Add($"{child}: {e.Message}");
+                skipped.Add($"{child}: {e.Message}");
             }
         }
 
@@ -115,14 +119,14 @@ internal sealed record FolderFiles(IReadOnlyList<BackupEntry> Files, IReadOnlyLi
     private static bool IsLinkToParent(string path) => Directory.ResolveLinkTarget(path, returnFinalTarget: false) is { } target
         && IsInside(target.FullName.TrimEnd(Path.DirectorySeparatorChar), path);
 
-    /// <summary>Whether the monitor itself writes there, which is kept whatever its size.</summary>
-    private static bool IsOwn(DataFolder folder, string path) => path == folder.Rules || path == folder.Checks
-        || new[] { folder.Ca, folder.Seed, folder.Agents, folder.Dashboard }.Any(f => IsInside(f, path));
+    /// <summary>Returns true for files managed by the application, which are exempt from the size limits.</summary>
+    private static bool IsManagedFile(DataFolder folder, string path) => path == folder.RulesFile || path == folder.ChecksFile
+        || new[] { folder.CaDirectory, folder.SeedDirectory, folder.AgentsDirectory, folder.DashboardDirectory }.Any(f => IsInside(f, path));
 
-    private static bool IsPartOf(string database, string path) =>
+    private static bool IsDatabaseFile(string database, string path) =>
         path == database || path.StartsWith(database + "-", StringComparison.Ordinal);
 
-    private static BackupEntry Take(DataFolder folder, string path) => new(
+    private static BackupEntry ReadEntry(DataFolder folder, string path) => new(
         Path.GetRelativePath(folder.Path, path),
         OperatingSystem.IsWindows() ? 0 : (int)File.GetUnixFileMode(path),
         ReadBytes(path));

@@ -4,51 +4,52 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Seed.Care;
 
-/// <summary>
-/// Restores the files of a backup into a data folder without mixing two installations.
-/// </summary>
+/// <summary>Restores the files of a backup to a data directory without mixing two installations.</summary>
 /// <remarks>
-/// If the folder has the backup's CA, or none, its files are kept: they are newer, and a restore must not undo a revocation. If it has
-/// another CA, as after a fresh installation, everything that the seed created there is moved aside and the backup's files are used.
+/// If the directory has the same CA as the backup, or no CA, existing files are kept because they are newer and a restore must not undo a
+/// revocation. If the directory has a different CA, for example after a fresh installation, all files created by the seed are moved aside
+/// and replaced with those from the backup.
 /// </remarks>
 internal sealed partial class FolderRestore
 {
     private readonly DataFolder _folder;
-    private readonly string _asideFolder;
+    private readonly string _preRestoreDirectory;
     private readonly Dictionary<string, BackupEntry> _files;
     private readonly string[] _identityFiles;
     private readonly List<string> _messages = [];
 
-    /// <param name="timestamp">Names the folder that replaced files are moved to.</param>
-    /// <exception cref="IOException">A path in the backup leads out of the data folder.</exception>
+    /// <param name="timestamp">The name suffix of the directory that receives replaced files.</param>
+    /// <exception cref="IOException">A path in the backup is outside the data directory.</exception>
     public FolderRestore(DataFolder folder, IEnumerable<BackupEntry> files, string timestamp)
     {
         _folder = folder;
-        _asideFolder = Path.Combine(folder.Path, FolderFiles.AsidePrefix + timestamp);
+        _preRestoreDirectory = Path.Combine(folder.Path, FolderFiles.PreRestorePrefix + timestamp);
 
-        // Older backups contain lock files.
-        _files = files.Where(f => FolderFiles.IsNeeded(FullPath(f))).ToDictionary(FullPath, StringComparer.Ordinal);
-        _identityFiles = [Path.Combine(folder.Ca, "ca.key"), Path.Combine(folder.Ca, "ca.crt"), folder.SeedCertificate.Authority];
+        // Backups from earlier versions contain lock files.
+        _files = files.Where(f => FolderFiles.ShouldInclude(GetFullPath(f))).ToDictionary(GetFullPath, StringComparer.Ordinal);
+        _identityFiles = [Path.Combine(folder.CaDirectory, "ca.key"), Path.Combine(folder.CaDirectory, "ca.crt"), folder.SeedCertificate.CaCertificate];
         var comparable = _identityFiles.Where(path => _files.ContainsKey(path) && File.Exists(path)).ToList();
-        IsOtherInstallation = comparable.Count > 0 && comparable.TrueForAll(Differs);
+        IsOtherInstallation = comparable.Count > 0 && comparable.TrueForAll(DiffersFromBackup);
     }
 
-    /// <summary>Whether the folder has a different CA than the backup.</summary>
+    /// <summary>Gets a value indicating whether the directory has a different CA than the backup.</summary>
     public bool IsOtherInstallation { get; }
 
-    /// <summary>Restores the files and returns a report in lines. If it is interrupted, running it again completes it.</summary>
-    /// <param name="database">Left alone, with its log and earlier copies.</param>
+    /// <summary>
+    /// Restores the files and returns the messages to display. An interrupted restore can be completed by running it again.
+    /// </summary>
+    /// <param name="database">The database path. The database, its log and earlier copies are not modified.</param>
     public IReadOnlyList<string> Run(string database)
     {
-        MoveAside(IsOtherInstallation ? FilesOfOtherInstallation(database) : DamagedCaFiles());
+        MoveAside(IsOtherInstallation ? GetOtherInstallationFiles(database) : GetCorruptCaFiles());
         foreach (var (path, file) in _files)
         {
             if (!File.Exists(path))
             {
                 _folder.Create(Path.GetDirectoryName(path)!);
-                FileModes.WriteAtomically(path, IsConfig(path) ? Relocate(path, file.Data) : file.Data, (UnixFileMode)file.Mode);
+                FileModes.WriteAtomically(path, IsConfigFile(path) ? RelocateSecretPaths(path, file.Data) : file.Data, (UnixFileMode)file.Mode);
             }
-            else if (Differs(path))
+            else if (DiffersFromBackup(path))
             {
                 _messages.Add($"Kept {path}, which differs from the backup's");
             }
@@ -57,15 +58,15 @@ internal sealed partial class FolderRestore
         return _messages;
     }
 
-    private static bool IsConfig(string path) => path.EndsWith(".conf", StringComparison.Ordinal);
+    private static bool IsConfigFile(string path) => path.EndsWith(".conf", StringComparison.Ordinal);
 
-    // A quoted HOCON string. Only the escapes of quotes and backslashes occur in paths.
+    // Matches a file reference in a quoted HOCON string. Paths contain only quote and backslash escapes.
     [GeneratedRegex("""
         "file:(?<path>(?:[^"\\\n]|\\["\\])+)"
         """)]
-    private static partial Regex SecretReference();
+    private static partial Regex SecretReferenceRegex();
 
-    private string FullPath(BackupEntry file)
+    private string GetFullPath(BackupEntry file)
     {
         var path = Path.GetFullPath(Path.Combine(_folder.Path, file.Path));
         return FolderFiles.IsInside(_folder.Path, path)
@@ -73,31 +74,31 @@ internal sealed partial class FolderRestore
             : throw new IOException($"the backup has a file that is not the data folder's: {file.Path}");
     }
 
-    private bool Differs(string path) => !FolderFiles.ReadBytes(path).AsSpan().SequenceEqual(_files[path].Data);
+    private bool DiffersFromBackup(string path) => !FolderFiles.ReadBytes(path).AsSpan().SequenceEqual(_files[path].Data);
 
-    // The CA's files never change, so a difference within one installation means damage.
-    private List<string> DamagedCaFiles() =>
-        [.. _identityFiles.Where(path => _files.ContainsKey(path) && File.Exists(path) && Differs(path))];
+    // CA files are immutable, so a difference within the same installation indicates corruption.
+    private List<string> GetCorruptCaFiles() =>
+        [.. _identityFiles.Where(path => _files.ContainsKey(path) && File.Exists(path) && DiffersFromBackup(path))];
 
-    private List<string> FilesOfOtherInstallation(string database)
+    private List<string> GetOtherInstallationFiles(string database)
     {
-        var created = new[] { _folder.Ca, _folder.Seed, _folder.Agents, _folder.Dashboard }
+        var created = new[] { _folder.CaDirectory, _folder.SeedDirectory, _folder.AgentsDirectory, _folder.DashboardDirectory }
             .Where(Directory.Exists)
             .SelectMany(folder => Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories))
             .Where(path => !path.StartsWith(database, StringComparison.Ordinal))
             .Where(path => Path.GetFileName(path) is not ("lock" or DiskReserve.FileName));
-        var replaced = _files.Keys.Where(path => File.Exists(path) && Differs(path));
+        var replaced = _files.Keys.Where(path => File.Exists(path) && DiffersFromBackup(path));
 
-        // The identity files go last, so that an interrupted restore still recognizes the other installation.
-        return [.. created.Union(replaced).Where(path => !IsOfJoinedAgent(path)).OrderBy(_identityFiles.Contains)];
+        // Move the identity files last so that the other installation is still detected after an interrupted restore.
+        return [.. created.Union(replaced).Where(path => !BelongsToJoinedAgent(path)).OrderBy(_identityFiles.Contains)];
     }
 
-    // The machine may already be monitored by an agent that joined with a token. It doesn't trust this folder's CA, and keeps its files.
-    private bool IsOfJoinedAgent(string path) =>
-        FolderFiles.IsInside(_folder.Agents, path)
-        && Path.Combine(Path.GetDirectoryName(path)!, "ca.crt") is var trusted && File.Exists(trusted)
-        && File.Exists(_folder.SeedCertificate.Authority)
-        && !File.ReadAllBytes(trusted).AsSpan().SequenceEqual(File.ReadAllBytes(_folder.SeedCertificate.Authority));
+    // The host may run an agent that joined another seed with a token. That agent trusts a different CA, so its files must be kept.
+    private bool BelongsToJoinedAgent(string path) =>
+        FolderFiles.IsInside(_folder.AgentsDirectory, path)
+        && Path.Combine(Path.GetDirectoryName(path)!, "ca.crt") is var agentCaPath && File.Exists(agentCaPath)
+        && File.Exists(_folder.SeedCertificate.CaCertificate)
+        && !File.ReadAllBytes(agentCaPath).AsSpan().SequenceEqual(File.ReadAllBytes(_folder.SeedCertificate.CaCertificate));
 
     private void MoveAside(List<string> paths)
     {
@@ -106,64 +107,64 @@ internal sealed partial class FolderRestore
             return;
         }
 
-        _folder.Create(_asideFolder);
+        _folder.Create(_preRestoreDirectory);
         foreach (var path in paths)
         {
-            var target = Path.Combine(_asideFolder, Path.GetRelativePath(_folder.Path, path));
+            var target = Path.Combine(_preRestoreDirectory, Path.GetRelativePath(_folder.Path, path));
             _folder.Create(Path.GetDirectoryName(target)!);
             File.Move(path, target);
         }
 
-        // A joined seed must not have this folder.
-        if (Directory.Exists(_folder.Ca) && !Directory.EnumerateFileSystemEntries(_folder.Ca).Any())
+        // A joined seed must not have a CA directory.
+        if (Directory.Exists(_folder.CaDirectory) && !Directory.EnumerateFileSystemEntries(_folder.CaDirectory).Any())
         {
-            Directory.Delete(_folder.Ca);
+            Directory.Delete(_folder.CaDirectory);
         }
 
         _messages.Add(IsOtherInstallation
-            ? $"{_folder.Path} had a different CA than the backup. Moved its keys and settings to {_asideFolder}"
-            : $"Moved CA files that differ from the backup's to {_asideFolder}");
+            ? $"{_folder.Path} had a different CA than the backup. Moved its keys and settings to {_preRestoreDirectory}"
+            : $"Moved CA files that differ from the backup's to {_preRestoreDirectory}");
     }
 
-    /// <summary>Points references to secrets that were in the original data folder at their restored copies.</summary>
-    private byte[] Relocate(string config, byte[] data)
+    /// <summary>Rewrites secret references that point into the original data directory to use the restored files.</summary>
+    private byte[] RelocateSecretPaths(string configPath, byte[] data)
     {
         var text = Encoding.UTF8.GetString(data);
-        var relocated = SecretReference().Replace(text, match =>
+        var relocated = SecretReferenceRegex().Replace(text, match =>
         {
             var original = Regex.Unescape(match.Groups["path"].Value);
             var restored = _files
                 .Where(f => original.EndsWith(Path.DirectorySeparatorChar + f.Value.Path, StringComparison.Ordinal))
                 .OrderByDescending(f => f.Key.Length)
                 .FirstOrDefault();
-            if (restored.Key is null || restored.Key == original || IsStillValid(original, restored.Key, config))
+            if (restored.Key is null || restored.Key == original || IsStillValid(original, restored.Key, configPath))
             {
                 return match.Value;
             }
 
-            _messages.Add($"Changed file:{original} to file:{restored.Key} in {config}");
+            _messages.Add($"Changed file:{original} to file:{restored.Key} in {configPath}");
 
-            // HOCON strings are escaped as in JSON.
+            // HOCON strings use JSON escaping.
             return $"\"file:{JsonEncodedText.Encode(restored.Key, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
         });
 
-        // Unchanged files keep their bytes, whatever their encoding.
+        // Return the original bytes for unchanged files to preserve their encoding.
         return relocated == text ? data : Encoding.UTF8.GetBytes(relocated);
     }
 
-    // A path that still exists is left as the user wrote it. Only the secrets that `Seed notify add` stores next to the rules always move
-    // with them. A backup doesn't record its folder, so those are recognized by their content.
-    private bool IsStillValid(string original, string restored, string config)
+    // Paths that still exist are kept, except for secrets that `Seed notify add` stored next to the rules file. The backup does not record
+    // its source directory, so those secrets are identified by content.
+    private bool IsStillValid(string original, string restored, string configPath)
     {
         try
         {
             return File.Exists(original)
-                && (Path.GetDirectoryName(restored) != Path.GetDirectoryName(config)
+                && (Path.GetDirectoryName(restored) != Path.GetDirectoryName(configPath)
                     || !FolderFiles.ReadBytes(original).AsSpan().SequenceEqual(_files[restored].Data));
         }
         catch (UnauthorizedAccessException)
         {
-            // The seed couldn't read it either.
+            // The seed would not be able to read the file either.
             return false;
         }
     }

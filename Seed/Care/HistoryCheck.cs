@@ -7,90 +7,90 @@ namespace ClusterMonitor.Seed.Care;
 internal sealed record CheckReport(IReadOnlyList<string> Problems, IReadOnlyList<string> Notes, long Events, long Samples, long Rows);
 
 /// <summary>
-/// Reads all of a seed's database: the pages, every event, every block's checksum and columns, the numbers' gaps, the ledger's chain.
+/// Verifies a seed's database, including its pages, events, block checksums and columns, sequence numbers and availability history.
 /// </summary>
 internal sealed class HistoryCheck(SqliteConnection connection)
 {
-    private const int MostTold = 200;
+    private const int MaxReportedMessages = 200;
 
-    // Rows that are read ahead of what is decoded: enough for every core, little enough for the memory.
-    private static readonly int MostAhead = 4 * Environment.ProcessorCount;
+    // Limits read-ahead so that all cores are used while memory usage stays bounded.
+    private static readonly int MaxPendingDecodes = 4 * Environment.ProcessorCount;
 
-    private readonly Queue<Task<Action>> _decoding = new();
+    private readonly Queue<Task<Action>> _pendingDecodes = new();
 
     private readonly List<string> _problems = [];
     private readonly List<string> _notes = [];
-    private readonly Dictionary<(string Id, ulong Incarnation), long> _blocks = [];
-    private readonly Dictionary<string, StateChanged> _ledger = [];
+    private readonly Dictionary<(string Id, ulong Incarnation), long> _lastBlockSequences = [];
+    private readonly Dictionary<string, StateChanged> _lastStateChanges = [];
     private readonly Dictionary<ulong, MetricSchema> _schemas = [];
-    private string _lastId = "";
-    private long _lastNr;
-    private long _events;
-    private long _samples;
-    private long _rows;
+    private string _lastPersistenceId = "";
+    private long _lastSequenceNr;
+    private long _eventCount;
+    private long _sampleCount;
+    private long _rowCount;
 
-    /// <param name="progress">Told how far it is, 0 to 1.</param>
+    /// <param name="progress">Receives the progress as a value from 0 to 1.</param>
     public CheckReport Run(Action<double> progress)
     {
-        foreach (var problem in Strings("PRAGMA quick_check(20)").Where(p => p != "ok"))
+        foreach (var problem in QueryStrings("PRAGMA quick_check(20)").Where(p => p != "ok"))
         {
-            Tell(_problems, $"database: {problem}");
+            AddMessage(_problems, $"database: {problem}");
         }
 
         progress(0.2);
-        var total = Math.Max(1, Number("SELECT COUNT(*) FROM journal"));
-        Each(
+        var total = Math.Max(1, QueryInt64("SELECT COUNT(*) FROM journal"));
+        ForEachRow(
             "SELECT persistence_id, sequence_number, deleted, identifier, manifest, message FROM journal ORDER BY persistence_id, "
                 + "sequence_number",
             row =>
             {
-                Event(row);
-                progress(0.2 + (0.4 * _events / total));
+                CheckEvent(row);
+                progress(0.2 + (0.4 * _eventCount / total));
             });
-        Finish(leave: 0);
-        if (Number("SELECT COUNT(*) FROM sqlite_master WHERE name = 'history_row'") > 0)
+        DrainDecodes(maxRemaining: 0);
+        if (QueryInt64("SELECT COUNT(*) FROM sqlite_master WHERE name = 'history_row'") > 0)
         {
-            var rows = Math.Max(1, Number("SELECT COUNT(*) FROM history_row"));
-            Each("SELECT hash, data FROM history_schema", Schema);
-            Finish(leave: 0);
+            var rows = Math.Max(1, QueryInt64("SELECT COUNT(*) FROM history_row"));
+            ForEachRow("SELECT hash, data FROM history_schema", LoadSchema);
+            DrainDecodes(maxRemaining: 0);
 
-            // In the order of the table's key: any other would sort all rows first, on the disk.
-            Each("SELECT node_id, tier, start_ms, data FROM history_row ORDER BY node_id, tier, start_ms", row =>
+            // Read in primary key order, because any other order requires an on-disk sort of all rows.
+            ForEachRow("SELECT node_id, tier, start_ms, data FROM history_row ORDER BY node_id, tier, start_ms", row =>
             {
-                Archived(row);
-                progress(0.6 + (0.4 * _rows / rows));
+                CheckArchivedRow(row);
+                progress(0.6 + (0.4 * _rowCount / rows));
             });
-            Finish(leave: 0);
+            DrainDecodes(maxRemaining: 0);
         }
 
-        return new CheckReport(_problems, _notes, _events, _samples, _rows);
+        return new CheckReport(_problems, _notes, _eventCount, _sampleCount, _rowCount);
     }
 
-    private void Event(SqliteDataReader row)
+    private void CheckEvent(SqliteDataReader row)
     {
         var id = row.GetString(0);
-        var nr = row.GetInt64(1);
+        var sequenceNr = row.GetInt64(1);
         var deleted = row.GetBoolean(2);
-        if (id != _lastId)
+        if (id != _lastPersistenceId)
         {
-            _lastId = id;
-            _lastNr = 0;
+            _lastPersistenceId = id;
+            _lastSequenceNr = 0;
         }
 
         if (!deleted)
         {
-            if (_lastNr > 0 && nr != _lastNr + 1)
+            if (_lastSequenceNr > 0 && sequenceNr != _lastSequenceNr + 1)
             {
-                Tell(_problems, $"journal of {id}: events {_lastNr + 1} to {nr - 1} are missing");
+                AddMessage(_problems, $"journal of {id}: events {_lastSequenceNr + 1} to {sequenceNr - 1} are missing");
             }
 
-            _lastNr = nr;
-            _events++;
+            _lastSequenceNr = sequenceNr;
+            _eventCount++;
             if (!row.IsDBNull(3) && row.GetInt64(3) == MonitorSerializer.SerializerIdentifier)
             {
                 var manifest = row.GetString(4);
                 var data = (byte[])row.GetValue(5);
-                Decode($"event {nr} of {id}", () =>
+                EnqueueDecode($"event {sequenceNr} of {id}", () =>
                 {
                     var message = MonitorSerializer.ParserOf(manifest).ParseFrom(data);
                     var samples = message is BlockStored { Offered: { } block }
@@ -98,15 +98,15 @@ internal sealed class HistoryCheck(SqliteConnection connection)
                         : 0;
                     return () =>
                     {
-                        _samples += samples;
-                        Message(id, message);
+                        _sampleCount += samples;
+                        CheckMessage(id, message);
                     };
                 });
             }
         }
     }
 
-    private void Message(string id, IMessage message)
+    private void CheckMessage(string id, IMessage message)
     {
         switch (message)
         {
@@ -114,64 +114,64 @@ internal sealed class HistoryCheck(SqliteConnection connection)
                 var key = (id, offered.Incarnation);
                 if (!stored.SealedBySeed)
                 {
-                    if (_blocks.TryGetValue(key, out var last) && offered.Sequence != last + 1)
+                    if (_lastBlockSequences.TryGetValue(key, out var last) && offered.Sequence != last + 1)
                     {
-                        Tell(
+                        AddMessage(
                             _notes,
                             $"blocks {last + 1} to {offered.Sequence - 1} of {id} were given up by the agent, or are stored out of order");
                     }
 
-                    _blocks[key] = offered.Sequence;
+                    _lastBlockSequences[key] = offered.Sequence;
                 }
 
                 break;
             case StateChanged changed:
-                if (_ledger.TryGetValue(changed.NodeId, out var before) && before.To != changed.From)
+                if (_lastStateChanges.TryGetValue(changed.NodeId, out var previous) && previous.To != changed.From)
                 {
-                    Tell(
+                    AddMessage(
                         _problems,
                         $"ledger of {changed.NodeId}: at {changed.TimeMs} it goes on from {changed.From.Word()}, but was "
-                            + $"{before.To.Word()}");
+                            + $"{previous.To.Word()}");
                 }
 
-                if (before is not null && changed.TimeMs < before.TimeMs)
+                if (previous is not null && changed.TimeMs < previous.TimeMs)
                 {
-                    Tell(_problems, $"ledger of {changed.NodeId}: {changed.TimeMs} comes after {before.TimeMs}");
+                    AddMessage(_problems, $"ledger of {changed.NodeId}: {changed.TimeMs} comes after {previous.TimeMs}");
                 }
 
-                _ledger[changed.NodeId] = changed;
+                _lastStateChanges[changed.NodeId] = changed;
                 break;
             case NodeForgotten forgotten:
-                _ledger.Remove(forgotten.NodeId);
+                _lastStateChanges.Remove(forgotten.NodeId);
                 break;
         }
     }
 
-    private void Schema(SqliteDataReader row)
+    private void LoadSchema(SqliteDataReader row)
     {
         var hash = row.GetInt64(0);
         var data = (byte[])row.GetValue(1);
-        Decode($"schema {hash:x16}", () =>
+        EnqueueDecode($"schema {hash:x16}", () =>
         {
             var schema = MetricSchema.FromProto(SchemaAnnounced.Parser.ParseFrom(data));
             return () => _schemas[unchecked((ulong)hash)] = schema;
         });
     }
 
-    private void Archived(SqliteDataReader row)
+    private void CheckArchivedRow(SqliteDataReader row)
     {
         var id = row.GetString(0);
         var tier = (ArchiveTier)row.GetInt32(1);
         var start = row.GetInt64(2);
         var data = (byte[])row.GetValue(3);
-        _rows++;
-        Decode(
-            $"archive of {id}, {Resolution(tier)} from "
+        _rowCount++;
+        EnqueueDecode(
+            $"archive of {id}, {FormatTier(tier)} from "
                 + $"{DateTimeOffset.FromUnixTimeMilliseconds(start).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture)}",
             () =>
             {
                 var samples = tier is ArchiveTier.Minutes or ArchiveTier.Hours ? ReadRollups(data) : ReadSeconds(data);
-                return () => _samples += tier == ArchiveTier.Rest ? samples : 0;
+                return () => _sampleCount += tier == ArchiveTier.Rest ? samples : 0;
             });
     }
 
@@ -191,11 +191,11 @@ internal sealed class HistoryCheck(SqliteConnection connection)
 
     private long ReadSeconds(byte[] data)
     {
-        var all = 0L;
+        var totalSamples = 0L;
         foreach (var run in RawHour.Parser.ParseFrom(data).Runs)
         {
             var samples = run.Chunks.Sum(c => SampleBlock.Open(c.Block.Memory).ReadColumns().Count);
-            all += samples;
+            totalSamples += samples;
             if (samples != run.Samples || !_schemas.ContainsKey(run.SchemaHash))
             {
                 throw new InvalidDataException(samples != run.Samples
@@ -204,21 +204,23 @@ internal sealed class HistoryCheck(SqliteConnection connection)
             }
         }
 
-        return all;
+        return totalSamples;
     }
 
-    private static string Resolution(ArchiveTier tier) => tier switch
+    private static string FormatTier(ArchiveTier tier) => tier switch
     {
         ArchiveTier.Minutes => "minutes",
         ArchiveTier.Hours => "hours",
         _ => "seconds",
     };
 
-    /// <summary>Decodes a row on any core while further ones are read.</summary>
-    /// <param name="decode">Changes nothing. It returns what to do with the result, which happens in the order of the rows.</param>
-    private void Decode(string what, Func<Action> decode)
+    /// <summary>Decodes a row on the thread pool while subsequent rows are read.</summary>
+    /// <param name="decode">
+    /// A function without side effects that returns an action to apply its result. The actions run in row order.
+    /// </param>
+    private void EnqueueDecode(string description, Func<Action> decode)
     {
-        _decoding.Enqueue(Task.Run(() =>
+        _pendingDecodes.Enqueue(Task.Run(() =>
         {
             try
             {
@@ -226,29 +228,29 @@ internal sealed class HistoryCheck(SqliteConnection connection)
             }
             catch (Exception e) when (e is InvalidProtocolBufferException or InvalidDataException or SerializationException)
             {
-                return () => Tell(_problems, $"{what}: {e.Message}");
+                return () => AddMessage(_problems, $"{description}: {e.Message}");
             }
         }));
-        Finish(leave: MostAhead);
+        DrainDecodes(maxRemaining: MaxPendingDecodes);
     }
 
-    private void Finish(int leave)
+    private void DrainDecodes(int maxRemaining)
     {
-        while (_decoding.Count > leave)
+        while (_pendingDecodes.Count > maxRemaining)
         {
-            _decoding.Dequeue().GetAwaiter().GetResult()();
+            _pendingDecodes.Dequeue().GetAwaiter().GetResult()();
         }
     }
 
-    private static void Tell(List<string> where, string what)
+    private static void AddMessage(List<string> messages, string message)
     {
-        if (where.Count < MostTold)
+        if (messages.Count < MaxReportedMessages)
         {
-            where.Add(what);
+            messages.Add(message);
         }
     }
 
-    private void Each(string sql, Action<SqliteDataReader> take)
+    private void ForEachRow(string sql, Action<SqliteDataReader> handleRow)
     {
         using var command = connection.CreateCommand();
         command.CommandText = sql;
@@ -257,27 +259,27 @@ internal sealed class HistoryCheck(SqliteConnection connection)
             using var reader = command.ExecuteReader();
             while (reader.Read())
             {
-                take(reader);
+                handleRow(reader);
             }
         }
         catch (SqliteException e)
         {
-            // Damaged pages end the reading of a table; the check of pages has reported them.
-            Tell(_problems, $"database: {e.Message}");
+            // Corrupt pages abort the table scan. The page check has already reported the details.
+            AddMessage(_problems, $"database: {e.Message}");
         }
     }
 
-    private IEnumerable<string> Strings(string sql)
+    private IEnumerable<string> QueryStrings(string sql)
     {
-        var found = new List<string>();
-        Each(sql, r => found.Add(r.GetString(0)));
-        return found;
+        var values = new List<string>();
+        ForEachRow(sql, r => values.Add(r.GetString(0)));
+        return values;
     }
 
-    private long Number(string sql)
+    private long QueryInt64(string sql)
     {
         var number = 0L;
-        Each(sql, r => number = r.GetInt64(0));
+        ForEachRow(sql, r => number = r.GetInt64(0));
         return number;
     }
 }

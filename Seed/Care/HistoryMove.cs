@@ -8,12 +8,12 @@ using NpgsqlTypes;
 namespace ClusterMonitor.Seed.Care;
 
 /// <summary>
-/// Copies the whole database of a seed from its file to a PostgreSQL server, in one transaction. Rows keep their bytes: every version that
-/// reads them in a file reads them there.
+/// Copies a seed's SQLite database to PostgreSQL in a single transaction. Row contents are copied unchanged, so any version that can read
+/// the SQLite data can also read the copy.
 /// </summary>
-internal sealed class HistoryMove(HistoryDatabase from, HistoryDatabase to)
+internal sealed class HistoryMove(HistoryDatabase sourceDatabase, HistoryDatabase targetDatabase)
 {
-    // Columns with their types, in the order in which rows are copied. The server numbers the journal's rows itself.
+    // The tables to copy, with their sort order and column types. PostgreSQL generates the journal's ordering column.
     private static readonly (string Table, string Order, (string Name, NpgsqlDbType Type)[] Columns)[] Tables =
     [
         ("journal", "ordering",
@@ -38,91 +38,93 @@ internal sealed class HistoryMove(HistoryDatabase from, HistoryDatabase to)
         ]),
     ];
 
-    /// <summary>Copies everything; the server's tables of the journal are there.</summary>
-    /// <param name="progress">Told how far it is, 0 to 1.</param>
-    /// <returns>The number of rows.</returns>
-    /// <exception cref="UserError">The server has a history already; nothing was changed.</exception>
-    /// <exception cref="DbException">One of the databases can't be used; nothing was changed.</exception>
+    /// <summary>Copies all tables. The journal tables must already exist in the target database.</summary>
+    /// <param name="progress">Receives the progress as a value from 0 to 1.</param>
+    /// <returns>The number of rows copied.</returns>
+    /// <exception cref="UserError">The target database already contains history. Nothing is modified.</exception>
+    /// <exception cref="DbException">A database operation failed. Nothing is modified.</exception>
     public long Run(Action<double> progress)
     {
-        using var source = from.Open();
-        using var target = (NpgsqlConnection)to.Open();
-        from.Prepare(source);
-        to.Prepare(target);
+        using var source = sourceDatabase.Open();
+        using var target = (NpgsqlConnection)targetDatabase.Open();
+        sourceDatabase.EnsureArchiveSchema(source);
+        targetDatabase.EnsureArchiveSchema(target);
         using var transaction = target.BeginTransaction();
-        if (!to.IsEmpty())
+        if (!targetDatabase.IsEmpty())
         {
             throw new UserError("the PostgreSQL database has a history already, nothing was changed: name an empty one");
         }
 
-        var all = Tables.Sum(t => HistoryDatabase.Number(source, $"SELECT COUNT(*) FROM {t.Table}"));
-        var done = 0L;
+        var totalRows = Tables.Sum(t => HistoryDatabase.QueryInt64(source, $"SELECT COUNT(*) FROM {t.Table}"));
+        var copiedRows = 0L;
         foreach (var (table, order, columns) in Tables)
         {
-            var names = string.Join(", ", columns.Select(c => c.Name));
+            var columnNames = string.Join(", ", columns.Select(c => c.Name));
             using var command = source.CreateCommand();
-            command.CommandText = $"SELECT {names} FROM {table} ORDER BY {order}";
+            command.CommandText = $"SELECT {columnNames} FROM {table} ORDER BY {order}";
             using var reader = command.ExecuteReader();
-            using var copy = target.BeginBinaryImport($"COPY {table}({names}) FROM STDIN (FORMAT BINARY)");
+            using var importer = target.BeginBinaryImport($"COPY {table}({columnNames}) FROM STDIN (FORMAT BINARY)");
             while (reader.Read())
             {
-                copy.StartRow();
+                importer.StartRow();
                 for (var i = 0; i < columns.Length; i++)
                 {
-                    Write(copy, reader, i, columns[i].Type);
+                    WriteValue(importer, reader, i, columns[i].Type);
                 }
 
-                progress(++done / (double)all);
+                progress(++copiedRows / (double)totalRows);
             }
 
-            copy.Complete();
+            importer.Complete();
         }
 
         transaction.Commit();
-        return done;
+        return copiedRows;
     }
 
-    /// <summary>What the operator must do about the seeds that kept their own copy of the history; null if there are none.</summary>
-    public static string? StandbyAdvice(DataFolder folder)
+    /// <summary>
+    /// Returns instructions for reconfiguring seeds that have their own copy of the history, or null if there are no other seeds.
+    /// </summary>
+    public static string? GetStandbyInstructions(DataFolder folder)
     {
-        var seeds = SeedList.Read(folder.Seeds).Seeds;
+        var seeds = SeedList.Read(folder.SeedListFile).Seeds;
         if (seeds.Length < 2)
         {
             return null;
         }
 
-        // The seed's name may have been an option of its last start, which this command does not know.
+        // Read the name from the certificate, because the seed may have been named with a command-line option.
         using var certificate = KeyFiles.ReadPfx(folder.SeedCertificate.Certificate, "restore it from a backup");
-        var others = seeds.Where(s => s.Name != CertificateNames.Name(certificate)).Select(s => $"{s.Name} at {s.Addresses[^1]}");
-        return $"These seeds still keep their own history: {string.Join(", ", others)}. Set the same {SeedStorage.StoreKey} on each and "
+        var otherSeeds = seeds.Where(s => s.Name != CertificateNames.GetName(certificate)).Select(s => $"{s.Name} at {s.Addresses[^1]}");
+        return $"These seeds still keep their own history: {string.Join(", ", otherSeeds)}. Set the same {SeedStorage.StoreKey} on each and "
             + "restart it, or remove it with Seed cert revoke NAME. Until then it stops with exit code 2, or, if it runs an older "
             + "release, sends every notification a second time";
     }
 
-    private static void Write(NpgsqlBinaryImporter copy, DbDataReader row, int i, NpgsqlDbType type)
+    private static void WriteValue(NpgsqlBinaryImporter importer, DbDataReader row, int ordinal, NpgsqlDbType type)
     {
-        if (row.IsDBNull(i))
+        if (row.IsDBNull(ordinal))
         {
-            copy.WriteNull();
+            importer.WriteNull();
             return;
         }
 
         switch (type)
         {
             case NpgsqlDbType.Bigint:
-                copy.Write(row.GetInt64(i), type);
+                importer.Write(row.GetInt64(ordinal), type);
                 break;
             case NpgsqlDbType.Integer:
-                copy.Write(row.GetInt32(i), type);
+                importer.Write(row.GetInt32(ordinal), type);
                 break;
             case NpgsqlDbType.Boolean:
-                copy.Write(row.GetInt64(i) != 0, type);
+                importer.Write(row.GetInt64(ordinal) != 0, type);
                 break;
             case NpgsqlDbType.Bytea:
-                copy.Write(row.GetFieldValue<byte[]>(i), type);
+                importer.Write(row.GetFieldValue<byte[]>(ordinal), type);
                 break;
             default:
-                copy.Write(row.GetString(i), type);
+                importer.Write(row.GetString(ordinal), type);
                 break;
         }
     }

@@ -1,67 +1,69 @@
 namespace ClusterMonitor.Seed.Care;
 
-/// <summary>A bar on stderr for what takes longer than a second; nothing where nobody looks.</summary>
+/// <summary>
+/// Displays a progress bar on stderr for operations that take longer than one second. Nothing is displayed if stderr is not a terminal.
+/// </summary>
 internal sealed class ProgressLine : IDisposable
 {
-    private const int Cells = 30;
+    private const int BarWidth = 30;
 
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Every = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan InitialDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly ProgramContext _context;
-    private readonly string _what;
-    private readonly long _began;
+    private readonly string _label;
+    private readonly long _startTimestamp;
     private readonly ITimer? _timer;
-    private readonly Lock _gate = new();
-    private Func<double> _share = () => 0;
-    private bool _drawn;
-    private bool _ended;
+    private readonly Lock _lock = new();
+    private Func<double> _getProgress = () => 0;
+    private bool _isDrawn;
+    private bool _isDisposed;
 
-    public ProgressLine(ProgramContext context, string what)
+    public ProgressLine(ProgramContext context, string label)
     {
         _context = context;
-        _what = what;
-        _began = context.Time.GetTimestamp();
+        _label = label;
+        _startTimestamp = context.Time.GetTimestamp();
         if (context.Terminals.Error)
         {
-            _timer = context.Time.CreateTimer(_ => Draw(), null, Soon, Every);
+            _timer = context.Time.CreateTimer(_ => Draw(), null, InitialDelay, RefreshInterval);
         }
     }
 
-    /// <summary>How far it is, 0 to 1; asked from another thread.</summary>
-    public void Watch(Func<double> share) => _share = share;
+    /// <summary>Sets a callback that returns the progress from 0 to 1. The callback is invoked on a timer thread.</summary>
+    public void Track(Func<double> getProgress) => _getProgress = getProgress;
 
-    /// <summary>How far it is, 0 to 1.</summary>
-    public void At(double share) => _share = () => share;
+    /// <summary>Sets the progress to a value from 0 to 1.</summary>
+    public void Report(double fraction) => _getProgress = () => fraction;
 
     public void Dispose()
     {
         _timer?.Dispose();
-        lock (_gate)
+        lock (_lock)
         {
-            _ended = true;
-            if (_drawn)
+            _isDisposed = true;
+            if (_isDrawn)
             {
-                _context.Error.Write("\r" + new string(' ', _what.Length + Cells + 20) + "\r");
+                _context.Error.Write("\r" + new string(' ', _label.Length + BarWidth + 20) + "\r");
             }
         }
     }
 
     private void Draw()
     {
-        lock (_gate)
+        lock (_lock)
         {
-            if (_ended)
+            if (_isDisposed)
             {
                 return;
             }
 
-            var share = Math.Clamp(_share(), 0, 1);
-            var full = (int)(share * Cells);
-            var passed = _context.Time.GetElapsedTime(_began);
+            var fraction = Math.Clamp(_getProgress(), 0, 1);
+            var filledWidth = (int)(fraction * BarWidth);
+            var elapsed = _context.Time.GetElapsedTime(_startTimestamp);
             _context.Error.Write(
-                $"\r{_what} [{new string('#', full)}{new string('-', Cells - full)}] {share * 100,3:0} % {passed.TotalSeconds:0} s");
-            _drawn = true;
+                $"\r{_label} [{new string('#', filledWidth)}{new string('-', BarWidth - filledWidth)}] {fraction * 100,3:0} % {elapsed.TotalSeconds:0} s");
+            _isDrawn = true;
         }
     }
 }

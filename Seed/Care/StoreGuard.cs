@@ -9,108 +9,113 @@ using ClusterMonitor.Seed.Trust.Enrolment;
 namespace ClusterMonitor.Seed.Care;
 
 /// <summary>
-/// Ties a data folder and a shared database to each other. Both store the fingerprint of the monitor's CA: the database to refuse the seeds
-/// of other monitors, the folder to refuse a start without the database.
+/// Binds a data directory to a shared database by storing the CA fingerprint in both. The database copy rejects seeds from other clusters,
+/// and the directory copy prevents the seed from starting without the database.
 /// </summary>
 internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, TimeProvider time)
 {
-    /// <summary>The error for a database that cannot be used. It names where the address is set, as that may be a generated file.</summary>
-    public static UserError Unusable(MonitorSettings settings, Exception cause) => new(
-        $"can't use the PostgreSQL database of {SeedStorage.StoreKey}: {DatabaseErrors.Explain(cause)} "
-            + $"(the address is set in {settings.Origin(SeedStorage.StoreKey)})",
-        cause);
+    /// <summary>
+    /// Creates the error for an unusable database. The message includes the source of the address setting, which may be a generated file.
+    /// </summary>
+    public static UserError CreateDatabaseError(MonitorSettings settings, Exception innerException) => new(
+        $"can't use the PostgreSQL database of {SeedStorage.StoreKey}: {DatabaseErrors.Describe(innerException)} "
+            + $"(the address is set in {settings.GetOrigin(SeedStorage.StoreKey)})",
+        innerException);
 
-    /// <summary>Must run before the seed creates a CA, so that a refused folder can still be used for <c>Seed join</c>.</summary>
-    /// <exception cref="UserError">The folder and the configured database don't belong together, or the database is unusable.</exception>
-    public void Check(string seedName)
+    /// <summary>
+    /// Validates the data directory against the database. Must run before the seed creates a CA, so that a rejected directory can still be
+    /// used with <c>Seed join</c>.
+    /// </summary>
+    /// <exception cref="UserError">The directory and database belong to different clusters, or the database is unusable.</exception>
+    public void Validate(string seedName)
     {
-        var storage = SeedStorage.Of(settings);
-        if (!storage.IsServer)
+        var storage = SeedStorage.FromSettings(settings);
+        if (!storage.IsPostgres)
         {
-            CheckNotMoved(storage);
+            EnsureNotMigrated(storage);
             return;
         }
 
         try
         {
-            var database = HistoryDatabase.Postgres(storage.ConnectionString ?? "");
+            var database = HistoryDatabase.CreatePostgres(storage.ConnectionString ?? "");
             var metadata = new StoreMetadata(database);
-            var isOwn = metadata.Get(StoreMetadata.Authority) is { } stored
-                ? stored == Fingerprint() || MayReplace(stored, database)
-                : metadata.Get(StoreMetadata.MonitorName) is not { } monitor || IsSeedOf(monitor, seedName);
-            if (!isOwn)
+            var isSameCluster = metadata.Get(StoreMetadata.CAFingerprint) is { } storedFingerprint
+                ? storedFingerprint == ComputeCaFingerprint() || CanReplaceCa(storedFingerprint, database)
+                : metadata.Get(StoreMetadata.MonitorName) is not { } clusterName || BelongsToCluster(clusterName, seedName);
+            if (!isSameCluster)
             {
-                throw OtherMonitor();
+                throw CreateClusterMismatchError();
             }
         }
         catch (DbException e) when (storage.IsShared)
         {
-            throw Unusable(settings, e);
+            throw CreateDatabaseError(settings, e);
         }
         catch (DbException)
         {
-            // Without a shared database, the journal is opened next and reports the same error.
+            // For a non-shared database, opening the journal reports the same error next.
         }
     }
 
-    /// <summary>Records the monitor in the database and in the folder. The journal's tables must exist.</summary>
-    /// <param name="warn">Called if the folder can't be written, which must not keep a seed with a full disk from starting.</param>
-    /// <exception cref="UserError">Another monitor has claimed the database.</exception>
-    public void Claim(HistoryDatabase database, Action<string> warn)
+    /// <summary>Records the CA fingerprint in the database and the data directory. The journal tables must already exist.</summary>
+    /// <param name="warn">Called if the directory is not writable. A full disk must not prevent the seed from starting.</param>
+    /// <exception cref="UserError">The database belongs to another cluster.</exception>
+    public void Register(HistoryDatabase database, Action<string> warn)
     {
         var metadata = new StoreMetadata(database);
-        if (Fingerprint() is not { } own)
+        if (ComputeCaFingerprint() is not { } fingerprint)
         {
-            // Seed move on a folder with only a database: the first start creates the CA and claims the database.
+            // `Seed move` can run on a directory without a CA. In that case, the first start creates the CA and records the fingerprint.
             return;
         }
 
-        if (metadata.GetOrAdd(StoreMetadata.Authority, own) is var stored && stored != own)
+        if (metadata.GetOrAdd(StoreMetadata.CAFingerprint, fingerprint) is var storedFingerprint && storedFingerprint != fingerprint)
         {
-            metadata.Set(StoreMetadata.Authority, MayReplace(stored, database) ? own : throw OtherMonitor());
+            metadata.Set(StoreMetadata.CAFingerprint, CanReplaceCa(storedFingerprint, database) ? fingerprint : throw CreateClusterMismatchError());
         }
 
         try
         {
-            if (Marker() != own)
+            if (ReadMarker() != fingerprint)
             {
-                var text = $"# The history of this seed is in the database of {SeedStorage.StoreKey}. Fingerprint of the CA:\n{own}\n";
-                FileModes.WriteAtomically(folder.StoreMarker, Encoding.UTF8.GetBytes(text), FileModes.OwnerFile);
+                var text = $"# The history of this seed is in the database of {SeedStorage.StoreKey}. Fingerprint of the CA:\n{fingerprint}\n";
+                FileModes.WriteAtomically(folder.StoreMarkerFile, Encoding.UTF8.GetBytes(text), FileModes.OwnerFile);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            warn(DataFolder.Unusable(folder.StoreMarker, "write", e).Message);
+            warn(DataFolder.CreateIOError(folder.StoreMarkerFile, "write", e).Message);
         }
     }
 
-    private void CheckNotMoved(SeedStorage storage)
+    private void EnsureNotMigrated(SeedStorage storage)
     {
-        // Older releases wrote no marker. Their Seed move left only the renamed file.
-        var moved = folder.SeedDatabase + ".moved";
-        var evidence = File.Exists(folder.StoreMarker) ? folder.StoreMarker
-            : storage.ConnectionString is null && File.Exists(moved) && !File.Exists(folder.SeedDatabase) ? moved
+        // Earlier releases did not write a marker, so also check for the renamed database file.
+        var movedPath = folder.SeedDatabaseFile + ".moved";
+        var markerPath = File.Exists(folder.StoreMarkerFile) ? folder.StoreMarkerFile
+            : storage.ConnectionString is null && File.Exists(movedPath) && !File.Exists(folder.SeedDatabaseFile) ? movedPath
             : null;
-        if (evidence is not null)
+        if (markerPath is not null)
         {
             throw new UserError(
                 $"the history of {folder.Path} was moved to a PostgreSQL database, but {SeedStorage.StoreKey} is not set: set it "
-                    + $"(is --config missing?), or remove {evidence} to start without that history")
+                    + $"(is --config missing?), or remove {markerPath} to start without that history")
             {
                 ExitCode = ExitCodes.Usage,
             };
         }
     }
 
-    /// <summary>The first seed may replace a stolen CA by a new one while no other seed runs.</summary>
-    private bool MayReplace(string stored, HistoryDatabase database) =>
-        !SeedTrust.IsSecond(folder) && Marker() == stored && !new SeedTable(database).IsInUse();
+    /// <summary>Allows the first seed to replace a compromised CA while no other seed is running.</summary>
+    private bool CanReplaceCa(string storedFingerprint, HistoryDatabase database) =>
+        !SeedTrust.IsJoinedSeed(folder) && ReadMarker() == storedFingerprint && !new SeedTable(database).IsInUse();
 
-    /// <summary>For a database of an older release, which has a name but no fingerprint.</summary>
-    private bool IsSeedOf(string monitor, string name) => File.Exists(folder.JoinedSeed) || (folder.HasAuthority && (name == monitor
-        || new EnrolmentStore(folder, time).Read().Certificates.Values.Any(c => c.Role == PeerRoles.Seed && c.IsOf(monitor))));
+    /// <summary>Checks ownership of a database from an earlier release, which stores a name but no fingerprint.</summary>
+    private bool BelongsToCluster(string clusterName, string name) => File.Exists(folder.JoinedSeedFile) || (folder.HasCaKey && (name == clusterName
+        || new EnrollmentStore(folder, time).Read().Certificates.Values.Any(c => c.Role == PeerRoles.Seed && c.HasName(clusterName))));
 
-    private UserError OtherMonitor() => new(
+    private UserError CreateClusterMismatchError() => new(
         $"the PostgreSQL database belongs to another monitor: its seeds have a different CA than {folder.Path}. To add this seed to that "
             + "monitor, use Seed join with an empty data folder; "
             + $"for a separate monitor, set {SeedStorage.StoreKey} to an empty database")
@@ -118,14 +123,14 @@ internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, Ti
         ExitCode = ExitCodes.Usage,
     };
 
-    private string? Marker() => File.Exists(folder.StoreMarker) ? File.ReadLines(folder.StoreMarker).LastOrDefault() : null;
+    private string? ReadMarker() => File.Exists(folder.StoreMarkerFile) ? File.ReadLines(folder.StoreMarkerFile).LastOrDefault() : null;
 
-    /// <summary>Hashes the public key, because a lost CA certificate is issued again from the same key.</summary>
-    /// <returns>Null if the folder has no CA yet.</returns>
-    private string? Fingerprint()
+    /// <summary>Hashes the public key rather than the certificate, because a lost CA certificate is reissued from the same key.</summary>
+    /// <returns>The fingerprint, or null if the directory has no CA.</returns>
+    private string? ComputeCaFingerprint()
     {
-        var file = SeedTrust.IsSecond(folder) ? folder.SeedCertificate.Authority : Path.Combine(folder.Ca, "ca.crt");
-        file = folder.HasAuthority && !File.Exists(file) ? folder.SeedCertificate.Authority : file;
+        var file = SeedTrust.IsJoinedSeed(folder) ? folder.SeedCertificate.CaCertificate : Path.Combine(folder.CaDirectory, "ca.crt");
+        file = folder.HasCaKey && !File.Exists(file) ? folder.SeedCertificate.CaCertificate : file;
         if (!File.Exists(file))
         {
             return null;

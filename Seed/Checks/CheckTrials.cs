@@ -4,50 +4,53 @@ using ClusterMonitor.Seed.Checks.Reading;
 namespace ClusterMonitor.Seed.Checks;
 
 /// <summary>
-/// Checks that somebody tries now: each of their places runs them once, and the asker gets the results when all are there, or when the time
-/// is over. Pure.
+/// Tracks on-demand check runs. Each location runs the check once, and the caller receives the results when all locations have reported or
+/// the timeout expires.
 /// </summary>
 internal sealed class CheckTrials
 {
-    /// <summary>Time for the way there and back, in addition to the check's own.</summary>
-    private const long WayMs = 3_000;
+    /// <summary>The time added to the check timeout for communication with the agents.</summary>
+    private const long RoundTripAllowanceMs = 3_000;
 
     private readonly Dictionary<string, Trial> _trials = new(StringComparer.Ordinal);
-    private int _last;
+    private int _lastTrialId;
 
-    /// <summary>The checks to run, and their places.</summary>
-    public IEnumerable<(CheckTask Task, IReadOnlyList<ProbeLocation> Places)> Tasks => _trials.Values.Select(t => (t.Task, t.Places));
+    /// <summary>Gets the pending tasks and the locations that run them.</summary>
+    public IEnumerable<(CheckTask Task, IReadOnlyList<ProbeLocation> Places)> Tasks => _trials.Values.Select(t => (t.Task, t.Locations));
 
-    public void Begin(Check check, IReadOnlyList<ProbeLocation> places, Action<CheckTried> answer, ClockReading now)
+    public void Start(Check check, IReadOnlyList<ProbeLocation> locations, Action<CheckTried> onCompleted, ClockReading now)
     {
-        var task = new CheckTask(check.Task) { Check = $"{check.Name}?{++_last}", Once = true }; // no check of the file can be called so
-        _trials.Add(task.Check, new Trial(task, places, answer, now.MonoMs + task.TimeoutMs + WayMs));
+        var task = new CheckTask(check.Task) { Check = $"{check.Name}?{++_lastTrialId}", Once = true }; // '?' is invalid in check names.
+        _trials.Add(task.Check, new Trial(task, locations, onCompleted, now.MonoMs + task.TimeoutMs + RoundTripAllowanceMs));
     }
 
-    public void Take(ChecksSeen seen)
+    public void RecordResults(ChecksSeen report)
     {
-        foreach (var result in seen.Results)
+        foreach (var result in report.Results)
         {
             if (_trials.TryGetValue(result.Check, out var trial))
             {
-                trial.Seen[seen.NodeId] = result;
+                trial.Results[report.NodeId] = result;
             }
         }
     }
 
-    /// <summary>Answers those whose time has come. True when any ended: agents can forget them.</summary>
-    public bool Pass(ClockReading now)
+    /// <summary>
+    /// Completes the trials that have all results or have timed out. Returns true if any trial completed, in which case the assignments
+    /// must be updated.
+    /// </summary>
+    public bool CompleteDueTrials(ClockReading now)
     {
-        var over = _trials.Values.Where(t => now.MonoMs >= t.UntilMonoMs || t.Places.All(p => t.Seen.ContainsKey(p.NodeId))).ToList();
-        foreach (var trial in over)
+        var completed = _trials.Values.Where(t => now.MonoMs >= t.DeadlineMonoMs || t.Locations.All(p => t.Results.ContainsKey(p.NodeId))).ToList();
+        foreach (var trial in completed)
         {
             _trials.Remove(trial.Task.Check);
-            var places = trial.Places.OrderBy(p => p.Name, StringComparer.Ordinal).Select(p => new PlaceSeen
+            var locations = trial.Locations.OrderBy(p => p.Name, StringComparer.Ordinal).Select(p => new PlaceSeen
             {
                 NodeId = p.NodeId,
                 Node = p.Name,
-                Last = trial.Seen.GetValueOrDefault(p.NodeId),
-                Says = trial.Seen.GetValueOrDefault(p.NodeId)?.Outcome switch
+                Last = trial.Results.GetValueOrDefault(p.NodeId),
+                Says = trial.Results.GetValueOrDefault(p.NodeId)?.Outcome switch
                 {
                     CheckOutcome.Good => PlaceSays.Good,
                     CheckOutcome.Bad => PlaceSays.Bad,
@@ -55,14 +58,14 @@ internal sealed class CheckTrials
                     _ => PlaceSays.Nothing,
                 },
             });
-            trial.Answer(new CheckTried { Places = { places } });
+            trial.OnCompleted(new CheckTried { Places = { locations } });
         }
 
-        return over.Count > 0;
+        return completed.Count > 0;
     }
 
-    private sealed record Trial(CheckTask Task, IReadOnlyList<ProbeLocation> Places, Action<CheckTried> Answer, long UntilMonoMs)
+    private sealed record Trial(CheckTask Task, IReadOnlyList<ProbeLocation> Locations, Action<CheckTried> OnCompleted, long DeadlineMonoMs)
     {
-        public Dictionary<string, CheckResult> Seen { get; } = new(StringComparer.Ordinal);
+        public Dictionary<string, CheckResult> Results { get; } = new(StringComparer.Ordinal);
     }
 }

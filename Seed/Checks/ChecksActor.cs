@@ -7,73 +7,75 @@ using ClusterMonitor.Seed.Membership;
 namespace ClusterMonitor.Seed.Checks;
 
 /// <summary>
-/// Passes the agents' results, the states of nodes, the file and time to the <see cref="ChecksEngine"/>, its events to the journal, its
-/// plan to the agents and its verdicts to alerts and dashboards.
+/// Hosts the <see cref="ChecksEngine"/>. Forwards check results, node states and configuration changes to the engine, persists its events,
+/// and publishes assignments to agents and check states to alerts and dashboards.
 /// </summary>
 internal sealed class ChecksActor : WriteBehindActor<ChecksState>
 {
     private readonly ChecksSettings _settings;
-    private readonly ChecksDependencies _needs;
+    private readonly ChecksDependencies _dependencies;
     private readonly CheckTrials _trials = new();
-    private readonly LongPollSubscribers<ChecksFrame> _viewers;
+    private readonly LongPollSubscribers<ChecksFrame> _subscribers;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly AgentMesh? _mesh;
     private ChecksEngine _engine;
-    private long _shownVersion;
-    private string _problem = "";
-    private IReadOnlyList<string> _differing = [];
-    private ServicesKnown? _known;
+    private long _publishedVersion;
+    private string _configError = "";
+    private IReadOnlyList<string> _seedsWithDifferentConfig = [];
+    private ServicesKnown? _configuredChecks;
 
-    public ChecksActor(ChecksSettings settings, ChecksDependencies needs)
-        : base(SeedPaths.Checks, settings.Pace, needs.Clock)
+    public ChecksActor(ChecksSettings settings, ChecksDependencies dependencies)
+        : base(SeedPaths.Checks, settings.Persistence, dependencies.Clock)
     {
         _settings = settings;
-        _needs = needs;
-        _mesh = settings.Mesh ? new AgentMesh(settings.SeedName) : null;
-        _engine = Engine();
-        _viewers = new LongPollSubscribers<ChecksFrame>(settings.SeedIncarnation, FrameSince, this);
-        Await(Meanwhile);
+        _dependencies = dependencies;
+        _mesh = settings.IsMeshEnabled ? new AgentMesh(settings.SeedName) : null;
+        _engine = CreateEngine();
+        _subscribers = new LongPollSubscribers<ChecksFrame>(settings.SeedIncarnation, CreateFrame, this);
+        AwaitRecovery(HandleDuringRecovery);
     }
 
-    private enum Time
+    private enum TimerEvent
     {
         Tick,
-        Read,
-        Watched,
+        ReloadConfig,
+        RecordLiveness,
     }
 
-    protected override void Begin()
+    protected override void OnRecovered()
     {
-        _engine = Engine();
+        _engine = CreateEngine();
         _engine.Start(Now);
         Become(() =>
         {
-            Keeping();
-            Watching();
-            Answering();
+            RegisterJournalHandlers();
+            RegisterUpdateHandlers();
+            RegisterQueryHandlers();
         });
-        _needs.File.Anew();
-        Read();
-        _needs.Membership.Tell(new RepublishState(), Self);
-        Timers.StartPeriodicTimer(Time.Tick, Time.Tick, _settings.TickEvery);
-        Timers.StartPeriodicTimer(Time.Read, Time.Read, _settings.ReadEvery);
-        Timers.StartPeriodicTimer(Time.Watched, Time.Watched, _settings.WatchedEvery);
+        _dependencies.File.Reset();
+        ReloadConfig();
+        _dependencies.Membership.Tell(new RepublishState(), Self);
+        Timers.StartPeriodicTimer(TimerEvent.Tick, TimerEvent.Tick, _settings.TickInterval);
+        Timers.StartPeriodicTimer(TimerEvent.ReloadConfig, TimerEvent.ReloadConfig, _settings.ReloadInterval);
+        Timers.StartPeriodicTimer(TimerEvent.RecordLiveness, TimerEvent.RecordLiveness, _settings.LivenessInterval);
     }
 
-    protected override void Told(string? trouble)
+    protected override void OnJournalStatusChanged(string? error)
     {
-        // Without checks there is nothing to write; other actors report faults of the journal.
-        if (_engine.Services.Count > 0 || trouble is null)
+        // Nothing is written when no checks are configured, and other actors already report journal errors.
+        if (_engine.Services.Count > 0 || error is null)
         {
-            _needs.Fleet.Tell(
-                new WarningRaised(SeedPaths.Checks, trouble is null ? "" : "the ledger of services is not written down: " + trouble), Self);
+            _dependencies.Fleet.Tell(
+                new WarningRaised(SeedPaths.Checks, error is null ? "" : "the ledger of services is not written down: " + error), Self);
         }
     }
 
-    private ChecksEngine Engine() => new(Book, _settings.SeedName, _settings.OwnNode, _mesh);
+    private ChecksEngine CreateEngine() => new(State, _settings.SeedName, _settings.LocalNodeName, _mesh);
 
-    /// <summary>Until the journal is read there is no verdict. Agents and membership repeat everything.</summary>
-    private void Meanwhile(object message)
+    /// <summary>
+    /// Rejects queries until the journal has been recovered. Updates can be dropped because agents and membership resend them.
+    /// </summary>
+    private void HandleDuringRecovery(object message)
     {
         if (message is ChecksPull or MeshPull or TryCheck or SetMaintenance or EventsQuery or FleetStatusQuery or StateTimelinesQuery)
         {
@@ -84,116 +86,116 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         }
     }
 
-    private void Watching()
+    private void RegisterUpdateHandlers()
     {
-        Receive<ChecksSeen>(seen =>
+        Receive<ChecksSeen>(report =>
         {
-            _engine.Take(seen, Now);
-            _trials.Take(seen);
-            Say();
+            _engine.Apply(report, Now);
+            _trials.RecordResults(report);
+            PublishChanges();
         });
-        Receive<NodeStatusChanged>(_engine.Take);
-        Receive<NodeRemoved>(removed => _engine.Forget(removed.NodeId));
-        Receive<ChecksDiffer>(differ =>
+        Receive<NodeStatusChanged>(_engine.Apply);
+        Receive<NodeRemoved>(removed => _engine.RemoveNode(removed.NodeId));
+        Receive<ChecksDiffer>(mismatch =>
         {
-            _differing = differ.Seeds;
-            _engine.Touch();
+            _seedsWithDifferentConfig = mismatch.Seeds;
+            _engine.IncrementVersion();
         });
-        Receive<Time>(time =>
+        Receive<TimerEvent>(time =>
         {
             switch (time)
             {
-                case Time.Tick:
-                    Tick();
+                case TimerEvent.Tick:
+                    OnTick();
                     break;
-                case Time.Read:
-                    Read();
-                    _needs.Peers.Tell(new ChecksRead(_engine.Hash), Self);
+                case TimerEvent.ReloadConfig:
+                    ReloadConfig();
+                    _dependencies.Peers.Tell(new ChecksRead(_engine.Hash), Self);
                     break;
                 default:
-                    Watched();
+                    RecordLiveness();
                     break;
             }
         });
     }
 
-    private void Answering()
+    private void RegisterQueryHandlers()
     {
         Receive<ChecksPull>(
             pull => pull.Check.Length == 0,
-            pull => _viewers.Pull(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _engine.Version));
-        Receive<ChecksPull>(pull => OfService(pull.Check, service => Sender.Tell(new ChecksFrame
+            pull => _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _engine.Version));
+        Receive<ChecksPull>(pull => WithService(pull.Check, service => Sender.Tell(new ChecksFrame
         {
             SeedIncarnation = _settings.SeedIncarnation,
             Full = true,
             TimeMs = Now.WallMs,
-            Problem = _problem,
-            Services = { _engine.Show(service, Now.WallMs, withLedger: true) },
+            Problem = _configError,
+            Services = { _engine.GetServiceInfo(service, Now.WallMs, includeHistory: true) },
         })));
         Receive<MeshPull>(
-            _ => Sender.Tell(_mesh?.Show(Now)
+            _ => Sender.Tell(_mesh?.CreateFrame(Now)
                 ?? (object)new QueryRefused { Text = "monitor.seed.mesh is off: agents don't measure how far they are from each other" }));
-        Receive<EventsQuery>(query => Sender.Tell(Events(query)));
+        Receive<EventsQuery>(query => Sender.Tell(QueryEvents(query)));
         Receive<FleetStatusQuery>(
             query => Sender.Tell(new FleetStatus([.. _engine.Services.Values.Select(s => s.ToNode(query.TimeMs))])));
-        Receive<StateTimelinesQuery>(query => Sender.Tell(Book.Lives(query)));
-        Receive<LongPollExpired>(ended => _viewers.Answer(ended.Viewer));
-        Receive<TryCheck>(attempt => OfService(attempt.Check, service => Try(service, Sender)));
-        Receive<SetMaintenance>(set => OfService(
-            set.Node,
-            service => Expect(service, set),
+        Receive<StateTimelinesQuery>(query => Sender.Tell(State.GetTimelines(query)));
+        Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
+        Receive<TryCheck>(request => WithService(request.Check, service => StartTrial(service, Sender)));
+        Receive<SetMaintenance>(request => WithService(
+            request.Node,
+            service => HandleSetMaintenance(service, request),
             "no node or service is called \"{0}\": `Tui status` lists nodes, `Tui checks` services"));
         Receive<MaintenanceDue>(due =>
         {
-            _engine.Expect(due, Now);
-            Say();
+            _engine.ApplyMaintenance(due, Now);
+            PublishChanges();
         });
         Receive<RepublishState>(_ =>
         {
-            // While the file was never read, the removed services are unknown.
-            if (_known is { } known)
+            // The set of configured checks is unknown until the file has been loaded successfully.
+            if (_configuredChecks is { } known)
             {
-                _needs.Alerts.Tell(known, Self);
+                _dependencies.Alerts.Tell(known, Self);
             }
 
-            TellAlerts(_engine.Services.Values);
+            PublishStatuses(_engine.Services.Values);
         });
     }
 
-    /// <summary>Changes of state, also of services whose check was removed.</summary>
-    private IMessage Events(EventsQuery query)
+    /// <summary>Returns state transitions, including those of removed checks.</summary>
+    private IMessage QueryEvents(EventsQuery query)
     {
         if (query.ToMs < query.FromMs)
         {
             return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "the range ends before it starts" };
         }
 
-        var ledgers = Book.Services.Where(s => query.Node.Length == 0 || s.Key == query.Node).Select(s => s.Value).ToList();
-        return query.Node.Length > 0 && ledgers.Count == 0
-            ? MembershipQueries.Unknown(query.Node)
-            : new EventsAnswer { Services = { AvailabilityHistory.Find(query, ledgers) } };
+        var histories = State.Services.Where(s => query.Node.Length == 0 || s.Key == query.Node).Select(s => s.Value).ToList();
+        return query.Node.Length > 0 && histories.Count == 0
+            ? MembershipQueries.CreateUnknownNodeError(query.Node)
+            : new EventsAnswer { Services = { AvailabilityHistory.Find(query, histories) } };
     }
 
-    private void Tick()
+    private void OnTick()
     {
-        if (_trials.Pass(Now) | _engine.Pass(Now))
+        if (_trials.CompleteDueTrials(Now) | _engine.Tick(Now))
         {
-            Assign();
+            PublishAssignments();
         }
 
-        Say();
-        if (_shownVersion != _engine.Version)
+        PublishChanges();
+        if (_publishedVersion != _engine.Version)
         {
-            _shownVersion = _engine.Version;
-            _viewers.AnswerAll();
+            _publishedVersion = _engine.Version;
+            _subscribers.RespondToAll();
         }
     }
 
-    private void Read()
+    private void ReloadConfig()
     {
         try
         {
-            if (_needs.File.Changed() is not { } checks)
+            if (_dependencies.File.ReloadIfChanged() is not { } checks)
             {
                 return;
             }
@@ -203,109 +205,109 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
                 _log.Info("{Count} services are checked", checks.Count);
             }
 
-            _problem = "";
-            _engine.Use(checks, Now);
-            _known = new ServicesKnown([.. checks.Select(c => c.Name)]);
-            _needs.Alerts.Tell(_known, Self);
+            _configError = "";
+            _engine.UpdateChecks(checks, Now);
+            _configuredChecks = new ServicesKnown([.. checks.Select(c => c.Name)]);
+            _dependencies.Alerts.Tell(_configuredChecks, Self);
         }
         catch (HoconException e)
         {
-            _problem = e.Message;
+            _configError = e.Message;
             _log.Error("The file of checks is broken, the checks before it go on: {Why}", e.Message);
         }
 
-        _needs.Fleet.Tell(
-            new WarningRaised(SeedPaths.Checks + "-file", _problem.Length == 0 ? "" : "the file of checks is broken: " + _problem), Self);
-        _engine.Touch();
-        Tick();
+        _dependencies.Fleet.Tell(
+            new WarningRaised(SeedPaths.Checks + "-file", _configError.Length == 0 ? "" : "the file of checks is broken: " + _configError), Self);
+        _engine.IncrementVersion();
+        OnTick();
     }
 
-    private void Say()
+    private void PublishChanges()
     {
-        var events = _engine.TakeEvents();
+        var events = _engine.DrainEvents();
         if (events.Count > 0)
         {
-            // So that an outage is in the ledger, and not just its start, if this seed dies soon after.
-            Timers.StartSingleTimer(nameof(Say), Time.Watched, _settings.WatchedAfterChange);
+            // Record liveness soon after a transition so that the outage has a nonzero duration even if this seed crashes.
+            Timers.StartSingleTimer(nameof(PublishChanges), TimerEvent.RecordLiveness, _settings.LivenessDelayAfterChange);
         }
 
         Commit(events);
-        TellAlerts(_engine.TakeChanged());
+        PublishStatuses(_engine.DrainChangedServices());
     }
 
-    private void Assign() => _needs.Nodes.Tell(new ChecksPlanned(_engine.Assigned(_trials.Tasks)), Self);
+    private void PublishAssignments() => _dependencies.Nodes.Tell(new ChecksPlanned(_engine.GetAssignments(_trials.Tasks)), Self);
 
-    private void TellAlerts(IEnumerable<Service> services)
+    private void PublishStatuses(IEnumerable<MonitoredService> services)
     {
         foreach (var service in services)
         {
-            var standing = service.ToStanding(Now.WallMs);
-            var stands = new ServiceStatusChanged(service.Check.Name, service.Check.Labels, service.Machine?.NodeId ?? "", standing);
-            _needs.Alerts.Tell(stands with { Warning = service.Warning }, Self);
+            var status = service.ToStatus(Now.WallMs);
+            var statusChanged = new ServiceStatusChanged(service.Check.Name, service.Check.Labels, service.HostNode?.NodeId ?? "", status);
+            _dependencies.Alerts.Tell(statusChanged with { Warning = service.Warning }, Self);
         }
     }
 
-    private void Watched()
+    private void RecordLiveness()
     {
-        if (_engine.Services.Count > 0 && Trouble is null)
+        if (_engine.Services.Count > 0 && JournalError is null)
         {
             var watched = new SeedWatched { TimeMs = Now.WallMs, SeedIncarnation = _settings.SeedIncarnation };
-            Book.Apply(watched, Now);
+            State.Apply(watched, Now);
             Commit([watched]);
         }
     }
 
-    private void Try(Service service, IActorRef asker)
+    private void StartTrial(MonitoredService service, IActorRef replyTo)
     {
-        var places = _engine.PlacesOf(service.Check);
-        if (places.Count == 0)
+        var locations = _engine.GetLocations(service.Check);
+        if (locations.Count == 0)
         {
-            asker.Tell(new QueryRefused { Text = $"nobody can look at {service.Check.Name}: {service.Reason}" });
+            replyTo.Tell(new QueryRefused { Text = $"nobody can look at {service.Check.Name}: {service.Reason}" });
             return;
         }
 
-        _trials.Begin(service.Check, places, tried => asker.Tell(tried), Now);
-        Assign();
+        _trials.Start(service.Check, locations, result => replyTo.Tell(result), Now);
+        PublishAssignments();
     }
 
-    private void Expect(Service service, SetMaintenance set)
+    private void HandleSetMaintenance(MonitoredService service, SetMaintenance request)
     {
-        if (MembershipQueries.Refusal(set) is { } refused)
+        if (MembershipQueries.Validate(request) is { } rejection)
         {
-            Sender.Tell(refused);
+            Sender.Tell(rejection);
             return;
         }
 
-        _engine.Expect(service, set, Now);
-        var asker = Sender;
-        var text = MembershipQueries.Announced(service.Check.Name, set, Now.WallMs);
-        Commit(_engine.TakeEvents(), () => asker.Tell(new OperatorDone { Text = text }));
-        Say();
+        _engine.ApplyMaintenance(service, request, Now);
+        var replyTo = Sender;
+        var text = MembershipQueries.FormatMaintenanceResult(service.Check.Name, request, Now.WallMs);
+        Commit(_engine.DrainEvents(), () => replyTo.Tell(new OperatorDone { Text = text }));
+        PublishChanges();
     }
 
-    /// <param name="unknown">What to answer when there is none, with {0} for its name.</param>
-    private void OfService(string name, Action<Service> then, string unknown = "no service is called \"{0}\": `Tui checks` lists them")
+    /// <param name="notFoundMessage">The error message if the check is not found. {0} is replaced with the name.</param>
+    private void WithService(string name, Action<MonitoredService> action, string notFoundMessage = "no service is called \"{0}\": `Tui checks` lists them")
     {
         if (_engine.Services.TryGetValue(name, out var service))
         {
-            then(service);
+            action(service);
         }
         else
         {
             Sender.Tell(new QueryRefused
             {
                 Reason = QueryRefusal.UnknownNode,
-                Text = unknown.Replace("{0}", name, StringComparison.Ordinal),
+                Text = notFoundMessage.Replace("{0}", name, StringComparison.Ordinal),
             });
         }
     }
 
-    private ChecksFrame FrameSince(long known)
+    private ChecksFrame CreateFrame(long knownVersion)
     {
-        var frame = _engine.FrameSince(known, Now.WallMs);
+        var frame = _engine.CreateFrame(knownVersion, Now.WallMs);
         frame.SeedIncarnation = _settings.SeedIncarnation;
-        frame.Problem = _problem;
-        frame.Differing.Add(_differing);
+        frame.Problem = _configError;
+        frame.Differing.Add(_seedsWithDifferentConfig);
         return frame;
     }
 }

@@ -6,55 +6,57 @@ using ClusterMonitor.Seed.Checks.Reading;
 namespace ClusterMonitor.Seed.Checks;
 
 /// <summary>
-/// All of checks except time, files and actors: takes the agents' results and the states of nodes, assigns checks to agents, and turns
-/// verdicts into events, which change the book at once and have to be journalled. Pure.
+/// Implements the check logic without I/O or timers. Consumes check results and node states, assigns checks to agents, and produces events.
+/// Events are applied to the state immediately and must be persisted by the caller.
 /// </summary>
-/// <param name="seedName">The observer in the evidence.</param>
-/// <param name="ownNode">Name of the node on the seed's own machine; empty: it has none.</param>
-/// <param name="mesh">Distances between agents; null: they are not measured.</param>
-internal sealed class ChecksEngine(ChecksState book, string seedName, string ownNode, AgentMesh? mesh = null)
+/// <param name="seedName">The observer name recorded in the evidence.</param>
+/// <param name="localNodeName">The name of the node on the seed's host, or empty if there is none.</param>
+/// <param name="mesh">The latency mesh, or null if the mesh is disabled.</param>
+internal sealed class ChecksEngine(ChecksState state, string seedName, string localNodeName, AgentMesh? mesh = null)
 {
-    /// <summary>Limits how often the mesh is planned, as a plan visits every agent: with 5,000 agents, every 10 s at most.</summary>
+    /// <summary>
+    /// Rate-limits mesh updates, which iterate over every agent. With 5,000 agents, the mesh is updated at most every 10 seconds.
+    /// </summary>
     private const int MeshAgentsPerSecond = 500;
 
-    private readonly SortedDictionary<string, Service> _services = new(StringComparer.Ordinal);
-    private readonly ProbeLocations _places = new(ownNode);
+    private readonly SortedDictionary<string, MonitoredService> _services = new(StringComparer.Ordinal);
+    private readonly ProbeLocations _locations = new(localNodeName);
     private readonly List<IMessage> _events = [];
-    private readonly HashSet<Service> _changed = [];
+    private readonly HashSet<MonitoredService> _changed = [];
     private IReadOnlyList<Check> _checks = [];
-    private Dictionary<string, ImmutableArray<ProbeLocation>> _plan = new(StringComparer.Ordinal);
-    private bool _isPlanDue;
-    private bool _isMeshDue;
-    private long _meshAfterMs = long.MinValue; // steady clock
-    private long _removedAt = 1; // version of the newest frame that lacks a service of the one before
+    private Dictionary<string, ImmutableArray<ProbeLocation>> _assignments = new(StringComparer.Ordinal);
+    private bool _needsReassignment;
+    private bool _needsMeshUpdate;
+    private long _nextMeshUpdateMs = long.MinValue; // Monotonic clock.
+    private long _lastRemovalVersion = 1; // Version of the last check removal.
 
-    public IReadOnlyDictionary<string, Service> Services => _services;
+    public IReadOnlyDictionary<string, MonitoredService> Services => _services;
 
-    /// <summary>Of the newest change that dashboards show; 0 means "no frame known".</summary>
+    /// <summary>The version of the latest change visible to dashboards. Clients use 0 to indicate that they have no frame.</summary>
     public long Version { get; private set; } = 1;
 
-    /// <summary>Hash of the checks, to compare them with those of other seeds.</summary>
-    public ulong Hash { get; private set; } = HashOf([]);
+    /// <summary>The hash of the check configuration, used to detect differences between seeds.</summary>
+    public ulong Hash { get; private set; } = ComputeHash([]);
 
-    /// <summary>After recovery: the time since a seed last watched is unknown, for all that were watched then.</summary>
+    /// <summary>Called after recovery. Marks all active checks as unknown from the last time that a seed was running.</summary>
     public void Start(ClockReading now)
     {
-        foreach (var (name, _) in book.Services
+        foreach (var (name, _) in state.Services
             .Where(s => s.Value.State is not (AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityLeft))
             .ToList())
         {
-            Change(name, AvailabilityState.AvailabilityUnknown, "no seed watched", "", Math.Min(book.LastWatchedMs, now.WallMs));
+            RecordTransition(name, AvailabilityState.AvailabilityUnknown, "no seed watched", "", Math.Min(state.LastActiveMs, now.WallMs));
         }
     }
 
-    /// <summary>Replaces the checks. One that keeps its name keeps its verdict.</summary>
-    public void Use(IReadOnlyList<Check> checks, ClockReading now)
+    /// <summary>Replaces the configured checks. A check whose name is unchanged keeps its state.</summary>
+    public void UpdateChecks(IReadOnlyList<Check> checks, ClockReading now)
     {
         _checks = checks;
-        Hash = HashOf(checks);
-        _isPlanDue = true;
+        Hash = ComputeHash(checks);
+        _needsReassignment = true;
         var names = checks.Select(c => c.Name).ToHashSet(StringComparer.Ordinal);
-        foreach (var (name, _) in book.Services
+        foreach (var (name, _) in state.Services
             .Where(s => !names.Contains(s.Key) && s.Value.State != AvailabilityState.AvailabilityLeft)
             .ToList())
         {
@@ -62,69 +64,69 @@ internal sealed class ChecksEngine(ChecksState book, string seedName, string own
             var renamed = checks.FirstOrDefault(
                 c => !_services.ContainsKey(c.Name) && c.Task.Kind == task?.Kind && c.Task.Target == task.Target);
             var reason = renamed is null ? "its check was taken out of the file" : $"its check is called {renamed.Name} now";
-            Change(name, AvailabilityState.AvailabilityLeft, reason, "", now.WallMs, renamed?.Name);
+            RecordTransition(name, AvailabilityState.AvailabilityLeft, reason, "", now.WallMs, renamed?.Name);
         }
 
         foreach (var name in _services.Keys.Where(n => !names.Contains(n)).ToList())
         {
             _services.Remove(name);
-            _removedAt = ++Version;
+            _lastRemovalVersion = ++Version;
         }
 
         foreach (var check in checks)
         {
             if (!_services.TryGetValue(check.Name, out var service))
             {
-                _services.Add(check.Name, service = new Service(check, book.Of(check.Name)));
+                _services.Add(check.Name, service = new MonitoredService(check, state.GetOrCreateHistory(check.Name)));
             }
             else if (service.Check.Task.Revision != check.Task.Revision)
             {
-                // Earlier results are of something else.
-                service.Views = [];
+                // Discard results from the previous revision of the check.
+                service.LocationStates = [];
             }
 
             service.Check = check;
-            Touch(service);
+            IncrementVersion(service);
         }
     }
 
-    /// <summary>A node's name or state has changed.</summary>
-    public void Take(NodeStatusChanged changed) => _isPlanDue |= _places.Take(changed);
+    /// <summary>Applies a change to a node's identity or state.</summary>
+    public void Apply(NodeStatusChanged changed) => _needsReassignment |= _locations.Apply(changed);
 
-    public void Forget(string nodeId)
+    public void RemoveNode(string nodeId)
     {
-        mesh?.Forget(nodeId);
-        _isPlanDue |= _places.Forget(nodeId);
+        mesh?.RemoveNode(nodeId);
+        _needsReassignment |= _locations.Remove(nodeId);
     }
 
-    public void Take(ChecksSeen seen, ClockReading now)
+    public void Apply(ChecksSeen report, ClockReading now)
     {
-        _isPlanDue |= mesh?.Take(seen, now) ?? false;
-        foreach (var result in seen.Results)
+        _needsReassignment |= mesh?.RecordResults(report, now) ?? false;
+        foreach (var result in report.Results)
         {
             if (!_services.TryGetValue(result.Check, out var service) || service.Check.Task.Revision != result.Revision)
             {
                 continue;
             }
 
-            if (service.Views.Find(v => v.Place.NodeId == seen.NodeId) is not { } view)
+            if (service.LocationStates.Find(v => v.Location.NodeId == report.NodeId) is not { } locationState)
             {
-                _isPlanDue |= result.Outcome != CheckOutcome.NotDone && _places.ClearRefusal(service.Check, seen.NodeId);
+                _needsReassignment |= result.Outcome != CheckOutcome.NotDone && _locations.ClearRejection(service.Check, report.NodeId);
             }
-            else if (view.Take(result, service.Check, now))
+            else if (locationState.RecordResult(result, service.Check, now))
             {
-                if (view.Says == PlaceSays.NotDone)
+                if (locationState.Status == PlaceSays.NotDone)
                 {
-                    PassOver(service, view, now);
+                    ExcludeLocation(service, locationState, now);
                 }
 
-                Touch(service);
-                Judge(service, now);
+                IncrementVersion(service);
+                Evaluate(service, now);
             }
         }
     }
 
-    public void Expect(Service service, SetMaintenance set, ClockReading now) => Expect(
+    public void ApplyMaintenance(MonitoredService service, SetMaintenance set, ClockReading now) => ApplyMaintenance(
         service,
         new MaintenanceSet
         {
@@ -136,211 +138,214 @@ internal sealed class ChecksEngine(ChecksState book, string seedName, string own
         },
         now);
 
-    /// <summary>The calendar announces an absence.</summary>
-    public void Expect(MaintenanceDue due, ClockReading now)
+    /// <summary>Applies a scheduled maintenance window to the matching checks.</summary>
+    public void ApplyMaintenance(MaintenanceDue due, ClockReading now)
     {
         foreach (var service in _services.Values)
         {
-            if (due.Fits(service.Check.Name, service.Check.Labels) && due.IsNews(service.Ledger.Maintenance.LastOrDefault()))
+            if (due.Matches(service.Check.Name, service.Check.Labels) && due.ShouldApply(service.History.Maintenance.LastOrDefault()))
             {
-                Expect(service, due.For(service.Check.Name, now.WallMs), now);
+                ApplyMaintenance(service, due.CreateEvent(service.Check.Name, now.WallMs), now);
             }
         }
     }
 
-    private void Expect(Service service, MaintenanceSet set, ClockReading now)
+    private void ApplyMaintenance(MonitoredService service, MaintenanceSet set, ClockReading now)
     {
-        Do(set, now);
-        Touch(service);
-        Judge(service, now);
+        RaiseEvent(set, now);
+        IncrementVersion(service);
+        Evaluate(service, now);
     }
 
-    /// <summary>Time has passed. True when agents are to look at other things than before.</summary>
-    public bool Pass(ClockReading now)
+    /// <summary>Performs time-based processing. Returns true if the agent assignments must be republished.</summary>
+    public bool Tick(ClockReading now)
     {
         foreach (var service in _services.Values)
         {
-            foreach (var view in service.Views.Where(v => v.IsSilent(service.Check, now)).ToList())
+            foreach (var locationState in service.LocationStates.Where(v => v.IsStale(service.Check, now)).ToList())
             {
-                PassOver(service, view, now);
+                ExcludeLocation(service, locationState, now);
             }
         }
 
-        _places.LookThrough();
-        var planned = _isPlanDue;
-        if (planned)
+        _locations.RefreshIndexes();
+        var shouldReassign = _needsReassignment;
+        if (shouldReassign)
         {
-            Plan(now);
+            Reassign(now);
         }
 
-        // Results are judged when they come; apart from that only a maintenance starts and ends by time alone.
-        foreach (var service in _services.Values.Where(s => planned || s.Ledger.Maintenance.Count > 0))
+        // Results are evaluated on arrival, so only reassignment and maintenance windows require evaluation here.
+        foreach (var service in _services.Values.Where(s => shouldReassign || s.History.Maintenance.Count > 0))
         {
-            Judge(service, now);
+            Evaluate(service, now);
         }
 
-        return PlanMesh(now) || planned;
+        return TryUpdateMesh(now) || shouldReassign;
     }
 
-    /// <summary>The checks of each agent, by the id of its node.</summary>
-    /// <param name="trials">Checks that somebody tries now, with the places that run them once.</param>
-    public IReadOnlyDictionary<string, ChecksAssigned> Assigned(IEnumerable<(CheckTask Task, IReadOnlyList<ProbeLocation> Places)> trials)
+    /// <summary>Returns the check assignments of each agent, keyed by node ID.</summary>
+    /// <param name="trials">The on-demand runs and the locations that run them.</param>
+    public IReadOnlyDictionary<string, ChecksAssigned> GetAssignments(IEnumerable<(CheckTask Task, IReadOnlyList<ProbeLocation> Places)> trials)
     {
         var tasks = _checks
-            .SelectMany(check => CheckPlan.TasksOf(check, _plan[check.Name]).Concat(CheckPlan.TasksOf(check, Retrying(check))))
-            .Concat(trials.SelectMany(trial => trial.Places.Select(place => (place.NodeId, trial.Task))))
+            .SelectMany(check => CheckPlan.CreateTasks(check, _assignments[check.Name]).Concat(CheckPlan.CreateTasks(check, GetRetryingLocations(check))))
+            .Concat(trials.SelectMany(trial => trial.Places.Select(location => (location.NodeId, trial.Task))))
             .ToLookup(t => t.NodeId, t => t.Task, StringComparer.Ordinal);
-        return _places.All.ToDictionary(
-            place => place.NodeId,
-            place => new ChecksAssigned { Tasks = { tasks[place.NodeId] }, Peers = { mesh?.TasksOf(place.NodeId) ?? [] } },
+        return _locations.All.ToDictionary(
+            location => location.NodeId,
+            location => new ChecksAssigned { Tasks = { tasks[location.NodeId] }, Peers = { mesh?.GetTasks(location.NodeId) ?? [] } },
             StringComparer.Ordinal);
     }
 
-    /// <summary>The agents that are assigned a check.</summary>
-    public IReadOnlyList<ProbeLocation> PlacesOf(Check check) => [.. _plan.GetValueOrDefault(check.Name, []), .. Retrying(check)];
+    /// <summary>Returns the locations to which a check is assigned.</summary>
+    public IReadOnlyList<ProbeLocation> GetLocations(Check check) => [.. _assignments.GetValueOrDefault(check.Name, []), .. GetRetryingLocations(check)];
 
-    /// <summary>Events since this was last called, to be journalled in this order.</summary>
-    public IReadOnlyList<IMessage> TakeEvents()
+    /// <summary>Returns the events raised since the last call, in the order in which they must be persisted.</summary>
+    public IReadOnlyList<IMessage> DrainEvents()
     {
-        IMessage[] taken = [.. _events];
+        IMessage[] events = [.. _events];
         _events.Clear();
-        return taken;
+        return events;
     }
 
-    /// <summary>Services whose state, reason or labels changed since this was last called.</summary>
-    public IReadOnlyList<Service> TakeChanged()
+    /// <summary>Returns the checks whose state, reason or warning has changed since the last call.</summary>
+    public IReadOnlyList<MonitoredService> DrainChangedServices()
     {
-        Service[] taken = [.. _changed.Where(s => _services.ContainsKey(s.Check.Name))];
+        MonitoredService[] services = [.. _changed.Where(s => _services.ContainsKey(s.Check.Name))];
         _changed.Clear();
-        return taken;
-    }
-
-    /// <summary>Changes since a version, for dashboards; everything if a service was removed since, or the version is unknown.</summary>
-    public ChecksFrame FrameSince(long known, long nowMs)
-    {
-        var full = known < _removedAt || known > Version;
-        return new ChecksFrame
-        {
-            Version = Version,
-            Full = full,
-            TimeMs = nowMs,
-            Services = { _services.Values.Where(s => full || s.Version > known).Select(s => Show(s, nowMs, withLedger: false)) },
-        };
-    }
-
-    public ServiceInfo Show(Service service, long nowMs, bool withLedger) =>
-        service.ToInfo(nowMs, _places.Refused(service.Check), withLedger);
-
-    /// <summary>Something else that is shown has changed.</summary>
-    public void Touch() => Version++;
-
-    private static ulong HashOf(IReadOnlyList<Check> checks) =>
-        StableHash.Of(string.Join('\n', checks.Select(c => $"{c.Name} {c.Task.Revision}")));
-
-    private void PassOver(Service service, LocationState view, ClockReading now)
-    {
-        var seen = view.ToSeen();
-        if (view.Says != PlaceSays.NotDone)
-        {
-            seen.Says = PlaceSays.NotDone;
-            seen.Last = new CheckResult { Reason = "its agent does not answer: does it run an older release?" };
-        }
-
-        service.Views.Remove(view);
-        _places.Refuse(service.Check, view.Place, seen, now);
-        _isPlanDue = true;
-        Touch(service);
+        return services;
     }
 
     /// <summary>
-    /// Agents that could not run a check and that no other agent replaces. They keep the check, so that it starts to work as soon as the
-    /// cause is fixed.
+    /// Returns the changes since the given version. Returns a full frame if the version is unknown or a check has been removed since that
+    /// version.
     /// </summary>
-    private ImmutableArray<ProbeLocation> Retrying(Check check) =>
-        _plan.TryGetValue(check.Name, out var planned) && planned.Length < check.Places
-            ? [.. _places.Refusing(check).ExceptBy(planned.Select(p => p.NodeId), p => p.NodeId).Take(check.Places - planned.Length)]
+    public ChecksFrame CreateFrame(long knownVersion, long nowMs)
+    {
+        var isFullFrame = knownVersion < _lastRemovalVersion || knownVersion > Version;
+        return new ChecksFrame
+        {
+            Version = Version,
+            Full = isFullFrame,
+            TimeMs = nowMs,
+            Services = { _services.Values.Where(s => isFullFrame || s.Version > knownVersion).Select(s => GetServiceInfo(s, nowMs, includeHistory: false)) },
+        };
+    }
+
+    public ServiceInfo GetServiceInfo(MonitoredService service, long nowMs, bool includeHistory) =>
+        service.ToInfo(nowMs, _locations.GetRejectedResults(service.Check), includeHistory);
+
+    /// <summary>Signals a dashboard-visible change that is not specific to one check.</summary>
+    public void IncrementVersion() => Version++;
+
+    private static ulong ComputeHash(IReadOnlyList<Check> checks) =>
+        StableHash.Compute(string.Join('\n', checks.Select(c => $"{c.Name} {c.Task.Revision}")));
+
+    private void ExcludeLocation(MonitoredService service, LocationState locationState, ClockReading now)
+    {
+        var locationResult = locationState.ToProto();
+        if (locationState.Status != PlaceSays.NotDone)
+        {
+            locationResult.Says = PlaceSays.NotDone;
+            locationResult.Last = new CheckResult { Reason = "its agent does not answer: does it run an older release?" };
+        }
+
+        service.LocationStates.Remove(locationState);
+        _locations.RecordRejection(service.Check, locationState.Location, locationResult, now);
+        _needsReassignment = true;
+        IncrementVersion(service);
+    }
+
+    /// <summary>
+    /// Returns the agents that failed to run a check and have no replacement. The check stays assigned to these agents so that it recovers
+    /// as soon as the cause is fixed.
+    /// </summary>
+    private ImmutableArray<ProbeLocation> GetRetryingLocations(Check check) =>
+        _assignments.TryGetValue(check.Name, out var assigned) && assigned.Length < check.LocationCount
+            ? [.. _locations.GetRejectingLocations(check).ExceptBy(assigned.Select(p => p.NodeId), p => p.NodeId).Take(check.LocationCount - assigned.Length)]
             : [];
 
-    private List<ProbeLocation> Looking() => [.. _places.All.Where(p => p.CanLook).OrderBy(p => p.NodeId, StringComparer.Ordinal)];
+    private List<ProbeLocation> GetAvailableLocations() => [.. _locations.All.Where(p => p.CanProbe).OrderBy(p => p.NodeId, StringComparer.Ordinal)];
 
-    private bool PlanMesh(ClockReading now)
+    private bool TryUpdateMesh(ClockReading now)
     {
-        if (mesh is null || !_isMeshDue || now.MonoMs < _meshAfterMs)
+        if (mesh is null || !_needsMeshUpdate || now.MonoMs < _nextMeshUpdateMs)
         {
             return false;
         }
 
-        var looking = Looking();
-        mesh.Plan(looking, now);
-        _isMeshDue = false;
-        _meshAfterMs = now.MonoMs + (looking.Count / MeshAgentsPerSecond * 1000L);
+        var available = GetAvailableLocations();
+        mesh.UpdateAssignments(available, now);
+        _needsMeshUpdate = false;
+        _nextMeshUpdateMs = now.MonoMs + (available.Count / MeshAgentsPerSecond * 1000L);
         return true;
     }
 
-    private void Plan(ClockReading now)
+    private void Reassign(ClockReading now)
     {
-        _isPlanDue = false;
-        _isMeshDue = true;
-        _plan = CheckPlan.Make(_checks, Looking(), (check, place) => _places.MayLook(check, place, now));
+        _needsReassignment = false;
+        _needsMeshUpdate = true;
+        _assignments = CheckPlan.Create(_checks, GetAvailableLocations(), (check, location) => _locations.CanRun(check, location, now));
         foreach (var service in _services.Values)
         {
-            var before = service.Views.ToDictionary(v => v.Place.NodeId, StringComparer.Ordinal);
-            service.Views = [.. _plan[service.Check.Name].Select(p => before.GetValueOrDefault(p.NodeId) ?? new LocationState(p, now))];
-            foreach (var view in service.Views)
+            var previous = service.LocationStates.ToDictionary(v => v.Location.NodeId, StringComparer.Ordinal);
+            service.LocationStates = [.. _assignments[service.Check.Name].Select(p => previous.GetValueOrDefault(p.NodeId) ?? new LocationState(p, now))];
+            foreach (var locationState in service.LocationStates)
             {
-                view.Place = _places.Find(view.Place.NodeId)!;
+                locationState.Location = _locations.Find(locationState.Location.NodeId)!;
             }
 
-            service.Machine = _places.MachineOf(service.Check);
-            Touch(service);
+            service.HostNode = _locations.FindHostNode(service.Check);
+            IncrementVersion(service);
         }
     }
 
-    private void Judge(Service service, ClockReading now)
+    private void Evaluate(MonitoredService service, ClockReading now)
     {
-        var verdict = QuorumResult.Of(service, _places, now.WallMs);
-        var warning = QuorumResult.WarningOf(service);
-        if (verdict.State != service.Ledger.State)
+        var result = QuorumResult.Evaluate(service, _locations, now.WallMs);
+        var warning = QuorumResult.GetWarning(service);
+        if (result.State != service.History.State)
         {
             var evidence = string.Join(
-                "; ", service.Views.Select(v => $"{v.Place.Name}: {(v.IsAgainst ? v.Why(service.Check) : v.Says.Word())}"));
-            Change(service.Check.Name, verdict.State, verdict.Reason, evidence, now.WallMs);
+                "; ", service.LocationStates.Select(v => $"{v.Location.Name}: {(v.IsFailing ? v.GetFailureReason(service.Check) : v.Status.Word())}"));
+            RecordTransition(service.Check.Name, result.State, result.Reason, evidence, now.WallMs);
         }
-        else if (verdict.Reason == service.Reason && Equals(warning, service.Warning))
+        else if (result.Reason == service.Reason && Equals(warning, service.Warning))
         {
             return;
         }
 
-        service.Reason = verdict.Reason;
+        service.Reason = result.Reason;
         service.Warning = warning;
         _changed.Add(service);
-        Touch(service);
+        IncrementVersion(service);
     }
 
-    private void Change(string name, AvailabilityState to, string reason, string evidence, long wallMs, string? renamedTo = null)
+    private void RecordTransition(string name, AvailabilityState to, string reason, string evidence, long timeMs, string? renamedTo = null)
     {
-        // The ledger never goes back, whatever the clock does.
-        var ledger = book.Of(name);
-        var last = ledger.Transitions is [.., var newest] ? newest.TimeMs : 0;
+        // Keep transition times monotonic even if the system clock moves backward.
+        var history = state.GetOrCreateHistory(name);
+        var lastTimeMs = history.Transitions is [.., var latest] ? latest.TimeMs : 0;
         var change = new StateChanged
         {
             NodeId = name,
             Name = name,
-            TimeMs = Math.Max(wallMs, last),
-            From = ledger.State,
+            TimeMs = Math.Max(timeMs, lastTimeMs),
+            From = history.State,
             To = to,
             Reason = reason,
             Evidence = new Evidence { Observer = seedName, Detail = evidence },
             RenamedTo = renamedTo ?? "",
         };
-        Do(change, default);
+        RaiseEvent(change, default);
     }
 
-    private void Do(IMessage e, ClockReading now)
+    private void RaiseEvent(IMessage e, ClockReading now)
     {
-        book.Apply(e, now);
+        state.Apply(e, now);
         _events.Add(e);
     }
 
-    private void Touch(Service service) => service.Version = ++Version;
+    private void IncrementVersion(MonitoredService service) => service.Version = ++Version;
 }

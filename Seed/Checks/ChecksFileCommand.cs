@@ -3,46 +3,48 @@ using ClusterMonitor.Seed.Checks.Reading;
 
 namespace ClusterMonitor.Seed.Checks;
 
-/// <summary>The verbs of <c>Seed checks</c>: some change or read the file, <c>test</c> asks the running seed.</summary>
+/// <summary>
+/// Implements the <c>Seed checks</c> subcommands. Only <c>test</c> requires a running seed; the others operate on the checks file.
+/// </summary>
 internal static class ChecksFileCommand
 {
-    private const string Heading =
+    private const string FileHeader =
         "# Services that agents check: docs/CHECKS.md lists what can be written here. It is read again when it changes.\n";
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromMinutes(3);
 
     public static void AddTo(ProgramCommand root)
     {
-        var checks = root.Verb("checks", "Services that agents check from several places");
-        var add = checks.Verb("add", "Adds a check to the file");
+        var checks = root.AddCommand("checks", "Services that agents check from several places");
+        var add = checks.AddCommand("add", "Adds a check to the file");
         var address = new Argument<string>("ADDRESS") { Description = "https://shop.example/, HOST:PORT (a TCP port) or HOST (ping)" };
-        var called = new Option<string?>("--name") { HelpName = "NAME", Description = "Name of the check [default: its host]" };
-        add.Add(address, called);
-        add.OnRun(run => AddAsync(run, run.Arguments.GetValue(address)!, run.Arguments.GetValue(called)));
+        var nameOption = new Option<string?>("--name") { HelpName = "NAME", Description = "Name of the check [default: its host]" };
+        add.Add(address, nameOption);
+        add.SetHandler(run => AddAsync(run, run.Arguments.GetValue(address)!, run.Arguments.GetValue(nameOption)));
 
-        var remove = checks.Verb("remove", "Removes a check from the file");
-        var removed = new Argument<string>("NAME") { Description = "Name of a check" };
-        remove.Add(removed);
-        remove.OnRun(run => RemoveAsync(run, run.Arguments.GetValue(removed)!));
+        var remove = checks.AddCommand("remove", "Removes a check from the file");
+        var nameToRemove = new Argument<string>("NAME") { Description = "Name of a check" };
+        remove.Add(nameToRemove);
+        remove.SetHandler(run => RemoveAsync(run, run.Arguments.GetValue(nameToRemove)!));
 
-        checks.Verb("list", "Lists the checks in the file, or its mistakes").OnRun(ListAsync);
+        checks.AddCommand("list", "Lists the checks in the file, or its mistakes").SetHandler(ListAsync);
 
-        var test = checks.Verb("test", "Runs a check now from each of its places, and prints each phase; needs the running seed");
+        var test = checks.AddCommand("test", "Runs a check now from each of its places, and prints each phase; needs the running seed");
         var name = new Argument<string>("NAME") { Description = "Name of the check" };
         test.Add(name);
-        test.OnRun(run => TestAsync(run, run.Arguments.GetValue(name)!));
+        test.SetHandler(run => TestAsync(run, run.Arguments.GetValue(name)!));
     }
 
-    private static async Task<int> AddAsync(ProgramRun run, string address, string? called)
+    private static async Task<int> AddAsync(ProgramRun run, string address, string? requestedName)
     {
-        var (found, problem) = CheckTarget.OfAddress(address);
-        var target = found ?? throw new UsageError($"ADDRESS is \"{address}\"; it {problem}");
-        var name = called ?? DefaultName(target.Host);
-        if (!CheckReader.IsName(name))
+        var (parsedTarget, error) = CheckTarget.ParseAddress(address);
+        var target = parsedTarget ?? throw new UsageError($"ADDRESS is \"{address}\"; it {error}");
+        var name = requestedName ?? GetDefaultName(target.Host);
+        if (!CheckReader.IsValidName(name))
         {
             throw new UsageError($"\"{name}\" can't name a check; give it another --name of up to 64 letters, digits, '-', '_' and '.'");
         }
 
-        var folder = run.Folder();
+        var folder = run.GetDataFolder();
         if (!Directory.Exists(folder.Path))
         {
             throw new UserError(
@@ -50,32 +52,32 @@ internal static class ChecksFileCommand
                     + "seed first");
         }
 
-        var path = folder.Checks;
-        var before = File.Exists(path) ? Read(run, path) : [];
-        if (before.FirstOrDefault(c => c.Name == name) is { } taken)
+        var path = folder.ChecksFile;
+        var existingChecks = File.Exists(path) ? LoadChecks(run, path) : [];
+        if (existingChecks.FirstOrDefault(c => c.Name == name) is { } duplicate)
         {
-            throw new UserError($"{path} has a check {name} already, of {taken.Task.Target}: give this one another --name");
+            throw new UserError($"{path} has a check {name} already, of {duplicate.Task.Target}: give this one another --name");
         }
 
         Append(
             run, folder, $"{HoconPath.Render([name])} = {new HoconScalar(address, quoted: true, new HoconOrigin("", 0, 0)).ToHocon()}\n");
         await run.PrintAsync($"{name} is in {path}: `Tui checks` shows its state, `Seed checks test {name}` tries it now")
             .ConfigureAwait(false);
-        if (Surprise(target) is { } surprise)
+        if (GetTargetHint(target) is { } hint)
         {
-            await run.PrintAsync(surprise).ConfigureAwait(false);
+            await run.PrintAsync(hint).ConfigureAwait(false);
         }
 
-        if (!Directory.Exists(folder.Seed))
+        if (!Directory.Exists(folder.SeedDirectory))
         {
             await run.Context.Error.WriteLineAsync(ControlCharEscaper.Escape(
                 $"no seed has used {folder.Path} so far: if yours runs with another folder, name that with --data")).ConfigureAwait(false);
         }
 
-        return ExitCodes.Done;
+        return ExitCodes.Success;
     }
 
-    private static string DefaultName(string host)
+    private static string GetDefaultName(string host)
     {
         // A name that starts with a hyphen would be parsed as an option.
         var name = host.StartsWith(':') ? "ipv6" + host
@@ -86,7 +88,7 @@ internal static class ChecksFileCommand
 
     private static async Task<int> RemoveAsync(ProgramRun run, string name)
     {
-        var path = run.Folder().Checks;
+        var path = run.GetDataFolder().ChecksFile;
         if (!File.Exists(path))
         {
             throw new UserError($"{path} does not exist, so it has no check {name}: name the seed's data folder with --data");
@@ -94,9 +96,9 @@ internal static class ChecksFileCommand
 
         try
         {
-            if (!ChecksFile.Remove(path, name, run.Context.Environment.GetValueOrDefault, out var others))
+            if (!ChecksFile.Remove(path, name, run.Context.Environment.GetValueOrDefault, out var otherNames))
             {
-                throw new UserError($"{path} has no check {name}{DidYouMean.Hint(name, others)}");
+                throw new UserError($"{path} has no check {name}{DidYouMean.FormatHint(name, otherNames)}");
             }
         }
         catch (HoconException e)
@@ -105,14 +107,14 @@ internal static class ChecksFileCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw DataFolder.Unusable(path, "write to", e);
+            throw DataFolder.CreateIOError(path, "write to", e);
         }
 
         return await run.PrintAsync($"{name} is removed from {path}").ConfigureAwait(false);
     }
 
-    /// <summary>A surprising property of the given address; null: none.</summary>
-    private static string? Surprise(CheckTarget target) =>
+    /// <summary>Returns a hint if the target may not behave as the user expects; otherwise, null.</summary>
+    private static string? GetTargetHint(CheckTarget target) =>
         target.Host == "localhost" || (IPAddress.TryParse(target.Host, out var address) && IPAddress.IsLoopback(address))
             ? $"each agent checks its own {target.Host}: `from = NAME` in a block of the file chooses one"
         : target.Kind == CheckKind.Ping ? $"it is pinged; its pages would be https://{target.Host}/, a port {target.Host}:PORT"
@@ -120,53 +122,53 @@ internal static class ChecksFileCommand
 
     private static void Append(ProgramRun run, DataFolder folder, string line)
     {
-        var path = folder.Checks;
+        var path = folder.ChecksFile;
         try
         {
             folder.Create(folder.Path);
-            ConfigFileEditor.Add(path, Heading, line, proposed => new ChecksFile(proposed, run.Context.Environment.GetValueOrDefault).Read());
+            ConfigFileEditor.Append(path, FileHeader, line, proposed => new ChecksFile(proposed, run.Context.Environment.GetValueOrDefault).Read());
         }
         catch (HoconException e)
         {
-            // Braces around all of the file, for example.
+            // Appending fails if, for example, the whole file is enclosed in braces.
             throw new UserError($"nothing can be added at the end of {path}; write this line where it belongs: {line.Trim()}", e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw DataFolder.Unusable(path, "write to", e);
+            throw DataFolder.CreateIOError(path, "write to", e);
         }
     }
 
     private static async Task<int> ListAsync(ProgramRun run)
     {
-        var path = run.Folder().Checks;
+        var path = run.GetDataFolder().ChecksFile;
         if (!File.Exists(path))
         {
             return await run.PrintAsync($"{path} does not exist: `Seed checks add https://shop.example/` makes it").ConfigureAwait(false);
         }
 
-        var rows = Read(run, path).Select(c => new[]
+        var rows = LoadChecks(run, path).Select(c => new[]
         {
             c.Name,
             c.Task.Kind.Word(),
             c.Task.Target,
             Durations.Say(c.Task.IntervalMs),
-            c.Places == int.MaxValue ? "all" : $"{c.Places}",
-            $"{c.Agree}",
+            c.LocationCount == int.MaxValue ? "all" : $"{c.LocationCount}",
+            $"{c.Quorum}",
         }).ToList();
-        ReportTables.Write(run.Context, ["SERVICE", "KIND", "WHAT", "EVERY", "PLACES", "AGREE"], rows, numbersFrom: 3, numbersTo: 5);
-        return ExitCodes.Done;
+        ReportTables.Write(run.Context, ["SERVICE", "KIND", "WHAT", "EVERY", "PLACES", "AGREE"], rows, firstNumericColumn: 3, lastNumericColumn: 5);
+        return ExitCodes.Success;
     }
 
     private static async Task<int> TestAsync(ProgramRun run, string name)
     {
         await using var link = run.OpenLink();
-        var tried = await link.AskAsync<CheckTried>(new TryCheck { Check = name }, Patience).ConfigureAwait(false);
-        CheckTables.WritePlaces(run.Context, tried.Places);
-        return tried.Places.Any(p => p.Says == PlaceSays.Good) ? ExitCodes.Done : ExitCodes.Failed;
+        var response = await link.AskAsync<CheckTried>(new TryCheck { Check = name }, TestTimeout).ConfigureAwait(false);
+        CheckTables.WriteLocations(run.Context, response.Places);
+        return response.Places.Any(p => p.Says == PlaceSays.Good) ? ExitCodes.Success : ExitCodes.Failure;
     }
 
-    private static IReadOnlyList<Check> Read(ProgramRun run, string path)
+    private static IReadOnlyList<Check> LoadChecks(ProgramRun run, string path)
     {
         try
         {

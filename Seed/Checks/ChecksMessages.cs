@@ -3,31 +3,33 @@ using ClusterMonitor.Seed.Journal;
 
 namespace ClusterMonitor.Seed.Checks;
 
-/// <summary>How services are watched.</summary>
-/// <param name="SeedName">The observer in the evidence.</param>
-/// <param name="OwnNode">Name of the node on the seed's own machine; empty: it is not monitored.</param>
-internal sealed record ChecksSettings(string SeedName, ulong SeedIncarnation, string OwnNode)
+/// <summary>Configures the checks actor.</summary>
+/// <param name="SeedName">The observer name recorded in the evidence.</param>
+/// <param name="LocalNodeName">The name of the node on the seed's host, or empty if the host is not monitored.</param>
+internal sealed record ChecksSettings(string SeedName, ulong SeedIncarnation, string LocalNodeName)
 {
-    /// <summary>Whether agents measure how far they are from each other.</summary>
-    public bool Mesh { get; init; } = true;
+    /// <summary>Gets a value indicating whether agents measure the latency to each other.</summary>
+    public bool IsMeshEnabled { get; init; } = true;
 
-    /// <summary>Interval for assigning checks, and for changes by time alone.</summary>
-    public TimeSpan TickEvery { get; init; } = TimeSpan.FromMilliseconds(500);
+    /// <summary>The interval at which checks are assigned and time-based transitions are evaluated.</summary>
+    public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Interval of checks for changes to the file.</summary>
-    public TimeSpan ReadEvery { get; init; } = TimeSpan.FromSeconds(1);
+    /// <summary>The interval at which the checks file is polled for changes.</summary>
+    public TimeSpan ReloadInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How often it is written down that a seed watches: the most by which an absence can be misjudged.</summary>
-    public TimeSpan WatchedEvery { get; init; } = TimeSpan.FromSeconds(10);
+    /// <summary>
+    /// The interval at which seed liveness is persisted. This value bounds the error in the recorded start of a seed outage.
+    /// </summary>
+    public TimeSpan LivenessInterval { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>After a change this is written down sooner.</summary>
-    public TimeSpan WatchedAfterChange { get; init; } = TimeSpan.FromSeconds(1);
+    /// <summary>The delay before seed liveness is persisted after a state transition.</summary>
+    public TimeSpan LivenessDelayAfterChange { get; init; } = TimeSpan.FromSeconds(1);
 
-    public PersistenceOptions Pace { get; init; } = new();
+    public PersistenceOptions Persistence { get; init; } = new();
 }
 
-/// <summary>The actors that checks use.</summary>
-/// <param name="Membership">Publishes all standings on request.</param>
+/// <summary>Provides the dependencies of the checks actor.</summary>
+/// <param name="Membership">Republishes the status of all nodes on request.</param>
 internal sealed record ChecksDependencies(
     ICanTell Membership,
     ICanTell Nodes,
@@ -36,6 +38,6 @@ internal sealed record ChecksDependencies(
     ChecksFile File,
     TimeProvider Clock)
 {
-    /// <summary>Tells other seeds which services are checked.</summary>
+    /// <summary>The actor that shares the check configuration hash with other seeds.</summary>
     public ICanTell Peers { get; init; } = ActorRefs.Nobody;
 }

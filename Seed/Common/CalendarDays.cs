@@ -1,57 +1,59 @@
 namespace ClusterMonitor.Seed.Common;
 
-/// <summary>Days by the calendar, as people write them: <c>sunday</c>, <c>first sunday</c>, <c>12-25</c>. Pure.</summary>
+/// <summary>A set of calendar days, parsed from expressions such as <c>sunday</c>, <c>first sunday</c> or <c>12-25</c>.</summary>
 internal sealed class CalendarDays
 {
     public const string Hint =
         "a day such as sunday, \"monday to friday\", \"first sunday\", \"last friday\", \"last day\", 15 (of each month), "
             + "12-25 (of each year), 2026-12-24, or \"2026-12-24 to 2027-01-02\"";
 
-    private const string To = " to ";
+    private const string RangeSeparator = " to ";
 
     private static readonly string[] Weekdays = ["sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday"];
-    private static readonly string[] Places = ["first", "second", "third", "fourth"];
+    private static readonly string[] Ordinals = ["first", "second", "third", "fourth"];
 
-    private readonly ImmutableArray<Func<DateOnly, bool>> _parts;
+    private readonly ImmutableArray<Func<DateOnly, bool>> _predicates;
 
-    private CalendarDays(ImmutableArray<Func<DateOnly, bool>> parts) => _parts = parts;
+    private CalendarDays(ImmutableArray<Func<DateOnly, bool>> predicates) => _predicates = predicates;
 
-    public static CalendarDays Every { get; } = new([_ => true]);
+    public static CalendarDays EveryDay { get; } = new([_ => true]);
 
-    public bool Fit(DateOnly day) => _parts.Any(p => p(day));
+    public bool Matches(DateOnly day) => _predicates.Any(p => p(day));
 
-    /// <summary>Null: one of them can't be read, which <paramref name="unknown"/> names.</summary>
-    public static CalendarDays? TryParse(IEnumerable<string> texts, out string unknown)
+    /// <summary>
+    /// Parses the day expressions. If an expression is invalid, returns null and sets <paramref name="invalidText"/> to that expression.
+    /// </summary>
+    public static CalendarDays? TryParse(IEnumerable<string> texts, out string invalidText)
     {
-        unknown = "";
-        var parts = ImmutableArray.CreateBuilder<Func<DateOnly, bool>>();
+        invalidText = "";
+        var predicates = ImmutableArray.CreateBuilder<Func<DateOnly, bool>>();
         foreach (var text in texts)
         {
-            if (Part(text.Trim().ToLowerInvariant()) is not { } part)
+            if (ParsePredicate(text.Trim().ToLowerInvariant()) is not { } predicate)
             {
-                unknown = text;
+                invalidText = text;
                 return null;
             }
 
-            parts.Add(part);
+            predicates.Add(predicate);
         }
 
-        return parts.Count == 0 ? Every : new CalendarDays(parts.ToImmutable());
+        return predicates.Count == 0 ? EveryDay : new CalendarDays(predicates.ToImmutable());
     }
 
-    private static Func<DateOnly, bool>? Part(string text)
+    private static Func<DateOnly, bool>? ParsePredicate(string text)
     {
-        if (text.Split(To) is [var from, var to])
+        if (text.Split(RangeSeparator) is [var from, var to])
         {
-            return WeekdayOf(from) is { } first && WeekdayOf(to) is { } last
+            return ParseWeekday(from) is { } first && ParseWeekday(to) is { } last
                 ? day => ((int)day.DayOfWeek - first + 7) % 7 <= (last - first + 7) % 7
-                : DateOf(from) is { } begin && DateOf(to) is { } end && begin <= end ? day => day >= begin && day <= end : null;
+                : ParseDate(from) is { } begin && ParseDate(to) is { } end && begin <= end ? day => day >= begin && day <= end : null;
         }
 
-        if (text.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var place, var name] && WeekdayOf(name) is { } weekday)
+        if (text.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var ordinal, var name] && ParseWeekday(name) is { } weekday)
         {
-            var week = Array.IndexOf(Places, place);
-            return place == "last" ? day => (int)day.DayOfWeek == weekday && day.AddDays(7).Month != day.Month
+            var week = Array.IndexOf(Ordinals, ordinal);
+            return ordinal == "last" ? day => (int)day.DayOfWeek == weekday && day.AddDays(7).Month != day.Month
                 : week >= 0 ? day => (int)day.DayOfWeek == weekday && (day.Day - 1) / 7 == week
                 : null;
         }
@@ -61,68 +63,73 @@ internal sealed class CalendarDays
             return text == "every day" ? _ => true : day => day.AddDays(1).Day == 1;
         }
 
-        if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var ofMonth))
+        if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var dayOfMonth))
         {
-            return ofMonth is >= 1 and <= 31 ? day => day.Day == ofMonth : null;
+            return dayOfMonth is >= 1 and <= 31 ? day => day.Day == dayOfMonth : null;
         }
 
-        // A leap year, so that 02-29 is a day.
-        return WeekdayOf(text) is { } one ? day => (int)day.DayOfWeek == one
-            : DateOf(text) is { } date ? day => day == date
-            : text.Length == 5 && DateOf("2024-" + text) is { } ofYear ? day => (day.Month, day.Day) == (ofYear.Month, ofYear.Day)
+        // Parse with a leap year so that 02-29 is valid.
+        return ParseWeekday(text) is { } dayOfWeek ? day => (int)day.DayOfWeek == dayOfWeek
+            : ParseDate(text) is { } date ? day => day == date
+            : text.Length == 5 && ParseDate("2024-" + text) is { } annualDate ? day => (day.Month, day.Day) == (annualDate.Month, annualDate.Day)
             : null;
     }
 
-    /// <summary>Also by its first letters: <c>sun</c>.</summary>
-    private static int? WeekdayOf(string text) =>
-        text.Length >= 3 && Array.FindIndex(Weekdays, d => d.StartsWith(text, StringComparison.Ordinal)) is >= 0 and var found
-            ? found
+    /// <summary>Parses a weekday name or a prefix of at least three letters, such as <c>sun</c>.</summary>
+    private static int? ParseWeekday(string text) =>
+        text.Length >= 3 && Array.FindIndex(Weekdays, d => d.StartsWith(text, StringComparison.Ordinal)) is >= 0 and var index
+            ? index
             : null;
 
-    private static DateOnly? DateOf(string text) =>
+    private static DateOnly? ParseDate(string text) =>
         DateOnly.TryParseExact(text, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.None, out var date) ? date : null;
 }
 
-/// <summary>Hours on some days, by the clocks of a time zone. Pure.</summary>
-/// <param name="Days">On which they start.</param>
-/// <param name="To">Earlier than <paramref name="From"/>: on the next day; the same: a whole day.</param>
+/// <summary>A recurring time window on selected days in a time zone.</summary>
+/// <param name="Days">The days on which the window starts.</param>
+/// <param name="To">
+/// The end time. A time earlier than <paramref name="From"/> falls on the next day, and an equal time means a full day.
+/// </param>
 internal sealed record CalendarHours(CalendarDays Days, TimeOnly From, TimeOnly To, TimeZoneInfo Zone)
 {
-    /// <summary>So that the 29th of February is found.</summary>
-    private const int FarDays = 366 * 8;
+    /// <summary>Leap days can be up to eight years apart.</summary>
+    private const int MaxLookaheadDays = 366 * 8;
 
-    /// <summary>Bounds the merging of windows that follow each other without end.</summary>
+    /// <summary>Limits merging when windows are contiguous indefinitely.</summary>
     private const long MaxMergeMs = 366L * 86_400_000;
 
-    /// <summary>Length by the zone's clocks, which replaces <see cref="To"/> and may exceed a day; null: not set.</summary>
+    /// <summary>The window length in local time, or null to use <see cref="To"/>. The length can exceed one day.</summary>
     public TimeSpan? Length { get; init; }
 
-    /// <summary>The hours that a moment is in, Unix milliseconds; null: none. Of several, those that end last.</summary>
-    public (long FromMs, long ToMs)? At(long wallMs)
+    /// <summary>
+    /// Returns the window that contains the given Unix time in milliseconds, or null if there is none. If windows overlap, returns the one
+    /// that ends last.
+    /// </summary>
+    public (long FromMs, long ToMs)? GetWindowAt(long timeMs)
     {
-        var today = DayOf(wallMs);
-        (long FromMs, long ToMs)? found = null;
+        var today = GetLocalDate(timeMs);
+        (long FromMs, long ToMs)? match = null;
         for (var day = today.AddDays(-1 - (Length?.Days ?? 0)); day <= today; day = day.AddDays(1))
         {
-            if (Days.Fit(day) && Of(day) is var hours && wallMs >= hours.FromMs && wallMs < hours.ToMs)
+            if (Days.Matches(day) && GetWindowForDay(day) is var window && timeMs >= window.FromMs && timeMs < window.ToMs)
             {
-                found = hours;
+                match = window;
             }
         }
 
-        return found;
+        return match;
     }
 
-    /// <summary>The next ones that start after a moment; null: there are none.</summary>
-    public (long FromMs, long ToMs)? After(long wallMs)
+    /// <summary>Returns the first window that starts after the given time, or null if there is none.</summary>
+    public (long FromMs, long ToMs)? GetNextWindow(long timeMs)
     {
-        var today = DayOf(wallMs);
-        for (var i = 0; i < FarDays; i++)
+        var today = GetLocalDate(timeMs);
+        for (var i = 0; i < MaxLookaheadDays; i++)
         {
             var day = today.AddDays(i);
-            if (Days.Fit(day) && Of(day) is var hours && hours.FromMs > wallMs)
+            if (Days.Matches(day) && GetWindowForDay(day) is var window && window.FromMs > timeMs)
             {
-                return hours;
+                return window;
             }
         }
 
@@ -133,12 +140,12 @@ internal sealed record CalendarHours(CalendarDays Days, TimeOnly From, TimeOnly 
     public (long FromMs, long ToMs) Merge((long FromMs, long ToMs) window)
     {
         var (fromMs, toMs) = window;
-        while (window.FromMs - fromMs < MaxMergeMs && At(fromMs - 1) is { } previous)
+        while (window.FromMs - fromMs < MaxMergeMs && GetWindowAt(fromMs - 1) is { } previous)
         {
             fromMs = previous.FromMs;
         }
 
-        while (toMs - window.ToMs < MaxMergeMs && At(toMs) is { } next)
+        while (toMs - window.ToMs < MaxMergeMs && GetWindowAt(toMs) is { } next)
         {
             toMs = next.ToMs;
         }
@@ -146,15 +153,18 @@ internal sealed record CalendarHours(CalendarDays Days, TimeOnly From, TimeOnly 
         return (fromMs, toMs);
     }
 
-    private DateOnly DayOf(long wallMs) =>
-        DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(wallMs), Zone).DateTime);
+    private DateOnly GetLocalDate(long timeMs) =>
+        DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(timeMs), Zone).DateTime);
 
-    /// <summary>Of a time that clocks show twice, the first one begins and the second one ends them.</summary>
-    private (long FromMs, long ToMs) Of(DateOnly day)
+    /// <summary>
+    /// Returns the window that starts on the given day. For an ambiguous local time, the start uses the first occurrence and the end uses
+    /// the second.
+    /// </summary>
+    private (long FromMs, long ToMs) GetWindowForDay(DateOnly day)
     {
-        var from = TimeParser.FirstAt(day.ToDateTime(From), Zone).ToUnixTimeMilliseconds();
+        var from = TimeParser.GetFirstOccurrence(day.ToDateTime(From), Zone).ToUnixTimeMilliseconds();
         var length = Length ?? (To == From ? TimeSpan.FromDays(1) : To - From);
-        var to = TimeParser.LastAt(day.ToDateTime(From) + length, Zone).ToUnixTimeMilliseconds();
+        var to = TimeParser.GetLastOccurrence(day.ToDateTime(From) + length, Zone).ToUnixTimeMilliseconds();
         return (from, to > from ? to : from + (long)length.TotalMilliseconds);
     }
 }

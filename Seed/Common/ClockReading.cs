@@ -1,15 +1,15 @@
 namespace ClusterMonitor.Seed.Common;
 
 /// <summary>
-/// One instant by both clocks of the seed. Silence and deadlines are measured on the steady one, so that a clock that is
-/// stepped makes nobody look dead; the ledger is written in the other.
+/// A point in time read from both the wall clock and the monotonic clock. Timeouts use the monotonic clock so that clock adjustments do not
+/// cause false failures. The availability history uses the wall clock.
 /// </summary>
-/// <param name="WallMs">The clock that people read, Unix milliseconds.</param>
-/// <param name="MonoMs">Milliseconds of a clock that never steps.</param>
+/// <param name="WallMs">The wall-clock time in Unix milliseconds.</param>
+/// <param name="MonoMs">The monotonic time in milliseconds.</param>
 internal readonly record struct ClockReading(long WallMs, long MonoMs)
 {
-    public static ClockReading Of(TimeProvider clock) =>
+    public static ClockReading From(TimeProvider clock) =>
         new(clock.GetUtcNow().ToUnixTimeMilliseconds(), clock.GetTimestamp() / (clock.TimestampFrequency / 1000));
 
-    public long WallOf(long monoMs) => WallMs - (MonoMs - monoMs);
+    public long ToWallMs(long monoMs) => WallMs - (MonoMs - monoMs);
 }

@@ -5,26 +5,28 @@ using static SQLitePCL.raw;
 
 namespace ClusterMonitor.Seed.Common;
 
-/// <summary>Explains an error of the database with its remedy, where the driver gives only a code.</summary>
+/// <summary>Converts database driver errors into actionable messages.</summary>
 internal static class DatabaseErrors
 {
     public const string DiskFull = "no space is left for the database: free some, writing goes on by itself";
-    public const string SecondWriter = "another seed is writing to the same database";
+    public const string ConcurrentWriter = "another seed is writing to the same database";
 
-    public static string Explain(Exception e) => Cause(e) switch
+    public static string Describe(Exception e) => FindDbException(e) switch
     {
-        SqliteException sqlite => Explain(sqlite),
-        DbException when IsSecondWriter(e) => SecondWriter,
+        SqliteException sqlite => Describe(sqlite),
+        DbException when IsConcurrentWriter(e) => ConcurrentWriter,
         { InnerException: AuthenticationException tls } =>
             $"TLS failed: is the server's certificate for this host, and signed by sslrootcert? {tls.GetBaseException().Message}",
         var cause => cause.Message,
     };
 
-    /// <summary>Whether another program writes the same journal: on a server, the number of an event was taken.</summary>
-    public static bool IsSecondWriter(Exception e) => Cause(e) is DbException { SqlState: "23505" };
+    /// <summary>
+    /// Returns true for a PostgreSQL unique violation, which indicates that another process is writing to the same journal.
+    /// </summary>
+    public static bool IsConcurrentWriter(Exception e) => FindDbException(e) is DbException { SqlState: "23505" };
 
-    // The plug-in wraps the driver's exceptions.
-    private static Exception Cause(Exception e)
+    // The persistence plugin wraps driver exceptions.
+    private static Exception FindDbException(Exception e)
     {
         for (var inner = e; inner is not null; inner = inner.InnerException)
         {
@@ -38,7 +40,7 @@ internal static class DatabaseErrors
     }
 
     // https://www.sqlite.org/rescode.html
-    private static string Explain(SqliteException e) => e.SqliteErrorCode switch
+    private static string Describe(SqliteException e) => e.SqliteErrorCode switch
     {
         SQLITE_BUSY or SQLITE_LOCKED => "the database is locked by another program: end that program",
         SQLITE_FULL => DiskFull,

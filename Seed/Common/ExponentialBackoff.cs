@@ -1,12 +1,12 @@
 namespace ClusterMonitor.Seed.Common;
 
-/// <summary>How long to wait before something that failed is tried again: twice as long after each failure in a row.</summary>
-internal readonly record struct ExponentialBackoff(TimeSpan First, TimeSpan Longest)
+/// <summary>Computes a retry delay that doubles after each consecutive failure.</summary>
+internal readonly record struct ExponentialBackoff(TimeSpan InitialDelay, TimeSpan MaxDelay)
 {
-    public TimeSpan After(int failures)
+    public TimeSpan GetDelay(int failures)
     {
-        // Past 2^20 every sensible longest pause is reached.
-        var doubled = First * Math.Pow(2, Math.Clamp(failures - 1, 0, 20));
-        return doubled < Longest ? doubled : Longest;
+        // Cap the exponent to avoid overflow. A factor of 2^20 exceeds any practical maximum delay.
+        var delay = InitialDelay * Math.Pow(2, Math.Clamp(failures - 1, 0, 20));
+        return delay < MaxDelay ? delay : MaxDelay;
     }
 }

@@ -1,15 +1,18 @@
 namespace ClusterMonitor.Seed.Common;
 
-/// <summary>On the event stream: an actor has recovered its state from the journal.</summary>
+/// <summary>Published on the event stream when an actor has recovered its state from the journal.</summary>
 internal sealed record JournalLoaded(string PersistenceId);
 
-/// <summary>Whether the database takes writes. Membership reports it, because it writes every few seconds. Thread-safe.</summary>
+/// <summary>
+/// Tracks whether the database accepts writes. The membership actor updates this value because it writes every few seconds. This class is
+/// thread-safe.
+/// </summary>
 internal sealed class JournalHealth
 {
     private volatile bool _isFailing;
 
     public bool IsFailing => _isFailing;
 
-    /// <param name="error">Null: the last write succeeded.</param>
+    /// <param name="error">The write error, or null if the last write succeeded.</param>
     public void Report(string? error) => _isFailing = error is not null;
 }

@@ -5,73 +5,73 @@ namespace ClusterMonitor.Seed.Common;
 
 internal interface IVersionedDocument
 {
-    /// <summary>Version of the format; a program reads only its own.</summary>
+    /// <summary>The format version. Documents with a different version are rejected.</summary>
     int Version { get; }
 }
 
-/// <summary>Where a book is kept.</summary>
+/// <summary>Stores a single document with atomic updates.</summary>
 internal interface IDocumentStore<T>
 {
     T Read();
 
-    /// <summary>Changes the content, while nobody else does.</summary>
-    /// <param name="change">Returns the new content, and a result for the caller.</param>
-    TResult Update<TResult>(Func<T, (T Book, TResult Result)> change);
+    /// <summary>Updates the document under an exclusive lock.</summary>
+    /// <param name="update">Returns the updated document and a result for the caller.</param>
+    TResult Update<TResult>(Func<T, (T Book, TResult Result)> update);
 }
 
 /// <summary>
-/// A JSON file that commands and a running seed change, one at a time, each under a lock. It is written whole or not at all, and only its
-/// owner reads it.
+/// Stores a document in a JSON file that is shared between CLI commands and the running seed. Updates are serialized by a file lock and
+/// written atomically. The file is readable only by its owner.
 /// </summary>
-/// <param name="remedy">What to do about a damaged file, to follow a semicolon.</param>
-internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> type, T empty, string remedy) : IDocumentStore<T>
+/// <param name="recoveryHint">The recovery instructions appended to errors about a corrupt file.</param>
+internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> typeInfo, T empty, string recoveryHint) : IDocumentStore<T>
     where T : class, IVersionedDocument
 {
-    /// <summary>Others hold the lock for milliseconds.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    /// <summary>Other processes normally hold the lock for only a few milliseconds.</summary>
+    private static readonly TimeSpan LockTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private FileStamp _stamp;
-    private T? _book;
+    private T? _cached;
 
     public string LockFile { get; init; } = path + ".lock";
 
-    public FileStamp Stamp => FileStamp.Of(path);
+    public FileStamp Stamp => FileStamp.FromPath(path);
 
-    /// <exception cref="UserError">The file is damaged or can't be read.</exception>
+    /// <exception cref="UserError">The file is corrupt or cannot be read.</exception>
     public T Read()
     {
         var stamp = Stamp;
-        lock (_gate)
+        lock (_lock)
         {
-            if (_book is null || stamp != _stamp)
+            if (_cached is null || stamp != _stamp)
             {
-                _book = Load();
+                _cached = Load();
                 _stamp = stamp;
             }
 
-            return _book;
+            return _cached;
         }
     }
 
-    /// <summary>Changes the content. The file is written only if it differs.</summary>
-    /// <param name="change">Returns the new content, and a result for the caller.</param>
-    /// <exception cref="UserError">The file can't be written, or others hold it for too long.</exception>
-    public TResult Update<TResult>(Func<T, (T Book, TResult Result)> change)
+    /// <summary>Updates the document. The file is written only if the content has changed.</summary>
+    /// <param name="update">Returns the updated document and a result for the caller.</param>
+    /// <exception cref="UserError">The file cannot be written, or acquiring the lock timed out.</exception>
+    public TResult Update<TResult>(Func<T, (T Book, TResult Result)> update)
     {
         try
         {
-            using var held = Hold();
+            using var fileLock = AcquireLock();
 
-            // Not from memory: two changes of the same length within a tick of the file system's clock have the same stamp.
-            var before = Load();
-            var (book, result) = change(before);
-            if (!book.Equals(before))
+            // Bypass the cache, because two writes of equal length within the file system's timestamp resolution have the same stamp.
+            var current = Load();
+            var (document, result) = update(current);
+            if (!document.Equals(current))
             {
-                Write(JsonSerializer.SerializeToUtf8Bytes(book, type));
-                lock (_gate)
+                Write(JsonSerializer.SerializeToUtf8Bytes(document, typeInfo));
+                lock (_lock)
                 {
-                    _book = null;
+                    _cached = null;
                 }
             }
 
@@ -79,15 +79,15 @@ internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> type, T empt
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw DataFolder.Unusable(path, "write", e);
+            throw DataFolder.CreateIOError(path, "write", e);
         }
     }
 
-    // Revoking access must work on a full disk too.
+    // Use the disk reserve so that access can be revoked even when the disk is full.
     private void Write(byte[] content)
     {
         var reserve = new DiskReserve(Path.GetDirectoryName(Path.GetFullPath(path))!);
-        var usesReserve = reserve.MakeRoom(content.Length);
+        var usesReserve = reserve.ReleaseIfNeeded(content.Length);
         FileModes.WriteAtomically(path, content, FileModes.OwnerFile);
         if (usesReserve)
         {
@@ -95,11 +95,11 @@ internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> type, T empt
         }
     }
 
-    private FileStream Hold()
+    private FileStream AcquireLock()
     {
         try
         {
-            return FileModes.Lock(LockFile, Patience);
+            return FileModes.AcquireLock(LockFile, LockTimeout);
         }
         catch (IOException e) when (e is not DirectoryNotFoundException)
         {
@@ -112,18 +112,18 @@ internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> type, T empt
         try
         {
             return !File.Exists(path) ? empty
-                : JsonSerializer.Deserialize(File.ReadAllBytes(path), type) is not { } book
-                    ? throw new UserError($"{path} is damaged (it is empty); {remedy}")
-                : book.Version == empty.Version ? book
-                : throw new UserError($"{path} has version {book.Version}, and this program reads {empty.Version}; {remedy}");
+                : JsonSerializer.Deserialize(File.ReadAllBytes(path), typeInfo) is not { } document
+                    ? throw new UserError($"{path} is damaged (it is empty); {recoveryHint}")
+                : document.Version == empty.Version ? document
+                : throw new UserError($"{path} has version {document.Version}, and this program reads {empty.Version}; {recoveryHint}");
         }
         catch (JsonException e)
         {
-            throw new UserError($"{path} is damaged (line {e.LineNumber + 1}: {e.Message.TrimEnd('.')}); {remedy}", e);
+            throw new UserError($"{path} is damaged (line {e.LineNumber + 1}: {e.Message.TrimEnd('.')}); {recoveryHint}", e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw DataFolder.Unusable(path, "read", e);
+            throw DataFolder.CreateIOError(path, "read", e);
         }
     }
 }

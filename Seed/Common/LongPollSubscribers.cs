@@ -1,72 +1,72 @@
 namespace ClusterMonitor.Seed.Common;
 
 /// <summary>
-/// Dashboards and pages that look at something. Each asks for what is newer than what it has, and is answered when there is something, or
-/// when its patience ends.
+/// Tracks long-poll requests from dashboards and the web UI. Each request completes when a newer version is available or its timeout
+/// expires.
 /// </summary>
-/// <param name="seedIncarnation">This process of the seed: versions of another one mean nothing.</param>
-/// <param name="frameSince">Gives all that has changed since a version; everything when that is 0.</param>
-/// <param name="fit">Makes a frame what a viewer can take; null: it takes all.</param>
+/// <param name="seedIncarnation">Identifies this seed process. Versions from other processes are not comparable.</param>
+/// <param name="createFrame">Returns the changes since a version, or the full state for version 0.</param>
+/// <param name="adaptFrame">Adapts a frame to a subscriber, or null to send frames unchanged.</param>
 internal sealed class LongPollSubscribers<TFrame>(
-    ulong seedIncarnation, Func<long, TFrame> frameSince, IWithTimers owner, Func<IActorRef, TFrame, TFrame>? fit = null)
+    ulong seedIncarnation, Func<long, TFrame> createFrame, IWithTimers owner, Func<IActorRef, TFrame, TFrame>? adaptFrame = null)
     where TFrame : class
 {
-    private const int LongestPatienceMs = 10_000;
+    private const int MaxWaitMs = 10_000;
 
     private readonly Dictionary<IActorRef, long> _knownVersions = [];
 
-    public bool Any => _knownVersions.Count > 0;
+    public bool HasSubscribers => _knownVersions.Count > 0;
 
-    /// <param name="incarnation">The process of the seed from which it has what it has.</param>
-    /// <param name="maxWaitMs">How long it waits for news; 0: it wants an answer at once.</param>
-    public void Pull(IActorRef viewer, ulong incarnation, long knownVersion, int maxWaitMs, long version)
+    /// <param name="incarnation">The seed incarnation that issued the subscriber's version.</param>
+    /// <param name="maxWaitMs">The maximum time to wait for a change, or 0 to respond immediately.</param>
+    public void HandlePoll(IActorRef subscriber, ulong incarnation, long knownVersion, int maxWaitMs, long currentVersion)
     {
-        var known = KnownVersion(incarnation, knownVersion);
-        _knownVersions[viewer] = known;
-        if (maxWaitMs <= 0 || known != version)
+        var clientVersion = NormalizeVersion(incarnation, knownVersion);
+        _knownVersions[subscriber] = clientVersion;
+        if (maxWaitMs <= 0 || clientVersion != currentVersion)
         {
-            Answer(viewer);
+            Respond(subscriber);
         }
         else
         {
             owner.Timers.StartSingleTimer(
-                viewer, new LongPollExpired(viewer), TimeSpan.FromMilliseconds(Math.Min(maxWaitMs, LongestPatienceMs)));
+                subscriber, new LongPollExpired(subscriber), TimeSpan.FromMilliseconds(Math.Min(maxWaitMs, MaxWaitMs)));
         }
     }
 
-    /// <summary>A version that a viewer has, as this process counts: 0 if it comes from another one.</summary>
-    public long KnownVersion(ulong incarnation, long knownVersion) => incarnation == seedIncarnation ? knownVersion : 0;
+    /// <summary>Returns the subscriber's version, or 0 if the version was issued by another seed incarnation.</summary>
+    public long NormalizeVersion(ulong incarnation, long knownVersion) => incarnation == seedIncarnation ? knownVersion : 0;
 
-    public void Answer(IActorRef viewer)
+    public void Respond(IActorRef subscriber)
     {
-        if (_knownVersions.Remove(viewer, out var known))
+        if (_knownVersions.Remove(subscriber, out var clientVersion))
         {
-            owner.Timers.Cancel(viewer);
-            Tell(viewer, frameSince(known));
+            owner.Timers.Cancel(subscriber);
+            Send(subscriber, createFrame(clientVersion));
         }
     }
 
-    /// <summary>Something has changed: answers all who wait. Most of them have the same version, and get the same frame.</summary>
-    public void AnswerAll()
+    /// <summary>Responds to all waiting subscribers. Subscribers with the same version share one frame.</summary>
+    public void RespondToAll()
     {
         var frames = new Dictionary<long, TFrame>();
-        foreach (var (viewer, known) in _knownVersions)
+        foreach (var (subscriber, clientVersion) in _knownVersions)
         {
-            if (!frames.TryGetValue(known, out var frame))
+            if (!frames.TryGetValue(clientVersion, out var frame))
             {
-                frame = frameSince(known);
-                frames.Add(known, frame);
+                frame = createFrame(clientVersion);
+                frames.Add(clientVersion, frame);
             }
 
-            owner.Timers.Cancel(viewer);
-            Tell(viewer, frame);
+            owner.Timers.Cancel(subscriber);
+            Send(subscriber, frame);
         }
 
         _knownVersions.Clear();
     }
 
-    private void Tell(IActorRef viewer, TFrame frame) => viewer.Tell(fit is null ? frame : fit(viewer, frame));
+    private void Send(IActorRef subscriber, TFrame frame) => subscriber.Tell(adaptFrame is null ? frame : adaptFrame(subscriber, frame));
 }
 
-/// <summary>A viewer has waited for as long as it wanted to.</summary>
-internal sealed record LongPollExpired(IActorRef Viewer);
+/// <summary>Indicates that a subscriber's long-poll timeout has expired.</summary>
+internal sealed record LongPollExpired(IActorRef Subscriber);

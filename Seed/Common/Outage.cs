@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Common;
 
-/// <summary>A time in which a node was neither available nor excused.</summary>
-/// <param name="FromMs">When it began, Unix milliseconds.</param>
-/// <param name="ToMs">When it ended, Unix milliseconds; while it lasts, the end of the time that was asked for.</param>
+/// <summary>A period of unplanned unavailability.</summary>
+/// <param name="FromMs">The start time in Unix milliseconds.</param>
+/// <param name="ToMs">The end time in Unix milliseconds, or the end of the queried range if the outage is ongoing.</param>
 internal readonly record struct Outage(long FromMs, long ToMs, string Reason);

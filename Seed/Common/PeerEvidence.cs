@@ -1,13 +1,15 @@
 namespace ClusterMonitor.Seed.Common;
 
-/// <summary>Evidence from the links about the peers at their other ends.</summary>
+/// <summary>Provides link-level liveness information about remote peers.</summary>
 internal interface IPeerEvidence
 {
-    /// <summary>One of several seeds has just been silent: agents that are on their way need more time.</summary>
+    /// <summary>
+    /// Gets a value indicating whether another seed has recently been unresponsive, so reconnecting agents need more time.
+    /// </summary>
     bool AgentsAreDelayed => false;
 
     /// <summary>
-    /// Milliseconds since anything came from this address, where something is due every half second; null: there is no link to it.
+    /// Returns the milliseconds since data was last received from the address, or null if there is no link. Data is expected every 500 ms.
     /// </summary>
-    long? SilentMs(Address address);
+    long? GetIdleMs(Address address);
 }

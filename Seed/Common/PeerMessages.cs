@@ -1,32 +1,32 @@
 namespace ClusterMonitor.Seed.Common;
 
-// Messages between the seed's actors and SeedPeers. None of them crosses a wire.
+// These messages are local to the seed process and are never serialized.
 
-/// <summary>any actor -> peers: send this to all living seeds, or to only one.</summary>
-internal sealed record ToPeers(IMessage Message, string? Only = null);
+/// <summary>Sends a message to all connected seeds, or to a single seed if one is specified.</summary>
+internal sealed record ToPeers(IMessage Message, string? TargetSeed = null);
 
-/// <summary>peers -> membership, trust, alerts, setup: this seed has appeared, and knows nothing of earlier messages.</summary>
+/// <summary>Indicates that a peer seed has connected. The peer has not received any earlier messages.</summary>
 internal sealed record PeerAppeared(string Name);
 
-/// <summary>peers -> membership, trust, alerts, setup: this seed is gone; its messages no longer count.</summary>
+/// <summary>Indicates that a peer seed has disconnected and the state it reported must be discarded.</summary>
 internal sealed record PeerLost(string Name);
 
-/// <summary>peers -> the actor concerned: a message of another seed.</summary>
+/// <summary>Wraps a message received from another seed.</summary>
 internal sealed record PeerMessage(string Name, IMessage Message);
 
-/// <summary>checks -> peers, every second: a hash of the services that are checked.</summary>
+/// <summary>Reports the hash of the local check configuration. Sent once per second.</summary>
 internal sealed record ChecksRead(ulong Hash);
 
-/// <summary>peers -> checks, whenever it changes: the seeds that check other services.</summary>
+/// <summary>Lists the seeds whose check configuration differs from the local one. Sent whenever the list changes.</summary>
 internal sealed record ChecksDiffer(IReadOnlyList<string> Seeds);
 
-/// <summary>peers -> trust: answered with <see cref="SeedsGone"/>.</summary>
+/// <summary>Requests the revoked seeds from the trust actor. The response is <see cref="SeedsGone"/>.</summary>
 internal sealed record SeedsGoneQuery;
 
-/// <summary>trust -> peers, also whenever it changes: seeds whose certificates were all shut out.</summary>
+/// <summary>Lists the seeds whose certificates have all been revoked. Sent on request and whenever the list changes.</summary>
 internal sealed record SeedsGone(IReadOnlyList<string> Names);
 
-/// <summary>peers -> alerts: the seed that speaks to people from now on.</summary>
-/// <param name="Name">What it is called; empty: it is not decided yet.</param>
-/// <param name="Address">Of its actor system; null: it is this one.</param>
+/// <summary>Identifies the seed that is responsible for sending notifications.</summary>
+/// <param name="Name">The leader's name, or empty if no leader has been elected.</param>
+/// <param name="Address">The address of the leader's actor system, or null if this seed is the leader.</param>
 internal sealed record LeaderElected(string Name, Address? Address);

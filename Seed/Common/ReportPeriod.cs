@@ -8,39 +8,39 @@ internal enum ReportLength
     Month,
 }
 
-/// <summary>A month, or a week from Monday (ISO 8601), by the calendar of a time zone. Pure.</summary>
-/// <param name="First">Its first day.</param>
-internal sealed record ReportPeriod(ReportLength Length, DateOnly First, TimeZoneInfo Zone)
+/// <summary>A calendar month or ISO 8601 week in a time zone.</summary>
+/// <param name="Start">The first day of the period.</param>
+internal sealed record ReportPeriod(ReportLength Length, DateOnly Start, TimeZoneInfo Zone)
 {
     public const string Hint = "a month such as 2026-11, or a week such as 2026-W47";
 
-    /// <summary>The day after its last one.</summary>
-    public DateOnly End => Length == ReportLength.Month ? First.AddMonths(1) : First.AddDays(7);
+    /// <summary>The day after the last day of the period.</summary>
+    public DateOnly End => Length == ReportLength.Month ? Start.AddMonths(1) : Start.AddDays(7);
 
-    public long FromMs => TimeParser.BeginOf(First, Zone).ToUnixTimeMilliseconds();
+    public long FromMs => TimeParser.GetStartOfDay(Start, Zone).ToUnixTimeMilliseconds();
 
-    public long ToMs => TimeParser.BeginOf(End, Zone).ToUnixTimeMilliseconds();
+    public long ToMs => TimeParser.GetStartOfDay(End, Zone).ToUnixTimeMilliseconds();
 
-    public ReportPeriod Before => this with { First = Length == ReportLength.Month ? First.AddMonths(-1) : First.AddDays(-7) };
+    public ReportPeriod Previous => this with { Start = Length == ReportLength.Month ? Start.AddMonths(-1) : Start.AddDays(-7) };
 
-    /// <summary><c>2026-11</c> or <c>2026-W47</c>.</summary>
+    /// <summary>The period identifier, such as <c>2026-11</c> or <c>2026-W47</c>.</summary>
     public string Id => Length == ReportLength.Month
-        ? First.ToString("yyyy-MM", CultureInfo.InvariantCulture)
-        : $"{ISOWeek.GetYear(First):0000}-W{ISOWeek.GetWeekOfYear(First):00}";
+        ? Start.ToString("yyyy-MM", CultureInfo.InvariantCulture)
+        : $"{ISOWeek.GetYear(Start):0000}-W{ISOWeek.GetWeekOfYear(Start):00}";
 
-    /// <summary><c>November 2026</c>, or <c>week 47 of 2026, from 16 November</c>.</summary>
+    /// <summary>The display name, such as <c>November 2026</c> or <c>week 47 of 2026, from 16 November</c>.</summary>
     public string Name => Length == ReportLength.Month
-        ? First.ToString("MMMM yyyy", CultureInfo.InvariantCulture)
+        ? Start.ToString("MMMM yyyy", CultureInfo.InvariantCulture)
         : string.Create(
             CultureInfo.InvariantCulture,
-            $"week {ISOWeek.GetWeekOfYear(First)} of {ISOWeek.GetYear(First)}, from {First:d MMMM}");
+            $"week {ISOWeek.GetWeekOfYear(Start)} of {ISOWeek.GetYear(Start)}, from {Start:d MMMM}");
 
-    /// <summary>The period that a moment is in.</summary>
-    public static ReportPeriod At(ReportLength length, TimeZoneInfo zone, long wallMs)
+    /// <summary>Returns the period that contains the given time.</summary>
+    public static ReportPeriod FromTimestamp(ReportLength length, TimeZoneInfo zone, long timeMs)
     {
-        var day = DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(wallMs), zone).DateTime);
-        var first = length == ReportLength.Month ? day.AddDays(1 - day.Day) : day.AddDays(-(((int)day.DayOfWeek + 6) % 7));
-        return new ReportPeriod(length, first, zone);
+        var day = DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(timeMs), zone).DateTime);
+        var start = length == ReportLength.Month ? day.AddDays(1 - day.Day) : day.AddDays(-(((int)day.DayOfWeek + 6) % 7));
+        return new ReportPeriod(length, start, zone);
     }
 
     public static bool TryParse(string text, TimeZoneInfo zone, [NotNullWhen(true)] out ReportPeriod? period)
@@ -62,9 +62,9 @@ internal sealed record ReportPeriod(ReportLength Length, DateOnly First, TimeZon
         return period is not null;
     }
 
-    /// <summary>A time zone by its name.</summary>
-    /// <param name="local">The seed's own, for an empty name; it may have no name that can be found.</param>
-    public static bool TryZone(string name, TimeZoneInfo local, [NotNullWhen(true)] out TimeZoneInfo? zone)
+    /// <summary>Looks up a time zone by ID.</summary>
+    /// <param name="local">The seed's time zone, used if the name is empty. Its ID may not be in the system database.</param>
+    public static bool TryFindTimeZone(string name, TimeZoneInfo local, [NotNullWhen(true)] out TimeZoneInfo? zone)
     {
         zone = name.Length == 0 || name == local.Id ? local : null;
         return zone is not null || TimeZoneInfo.TryFindSystemTimeZoneById(name, out zone);

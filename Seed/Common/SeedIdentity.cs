@@ -1,17 +1,17 @@
 namespace ClusterMonitor.Seed.Common;
 
-/// <summary>Facts about the seed in every frame that don't change while it runs.</summary>
+/// <summary>Immutable information about the seed process that is included in every frame.</summary>
 internal sealed record SeedIdentity(string Name, string Address, string Version, long StartedMs, ulong Incarnation)
 {
-    /// <summary>Address of the pages for browsers; empty: there are none.</summary>
-    public string Pages { get; init; } = "";
+    /// <summary>The URL of the web UI, or empty if the web UI is disabled.</summary>
+    public string WebUrl { get; init; } = "";
 
-    public SeedInfo ToInfo(int dashboards) => new()
+    public SeedInfo ToInfo(int dashboardCount) => new()
     {
         Name = Name,
         Address = Address,
         Version = Version,
         StartedMs = StartedMs,
-        DashboardsConnected = dashboards,
+        DashboardsConnected = dashboardCount,
     };
 }

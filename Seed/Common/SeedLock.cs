@@ -1,42 +1,42 @@
 namespace ClusterMonitor.Seed.Common;
 
 /// <summary>
-/// One seed per data folder: <c>seed/lock</c> is locked (flock) while one runs, and <c>seed/address</c> has the address on which that
-/// one listens. The lock goes with the process, however it ends; the files stay.
+/// Ensures that only one seed uses a data directory. The running seed holds a lock (flock) on <c>seed/lock</c> and writes its listen
+/// address to <c>seed/address</c>. The lock is released when the process exits, but the files remain.
 /// </summary>
 internal sealed class SeedLock(DataFolder folder, FileStream file) : IDisposable
 {
-    /// <summary>Takes the lock, or returns null and where the seed that has it listens.</summary>
-    /// <param name="running">HOST:PORT of the running one; null when it has not written it yet.</param>
-    public static SeedLock? TryTake(DataFolder folder, out HostPort? running)
+    /// <summary>Acquires the lock, or returns null if another seed holds it.</summary>
+    /// <param name="runningAddress">The address of the running seed, or null if that seed has not written its address yet.</param>
+    public static SeedLock? TryAcquire(DataFolder folder, out HostPort? runningAddress)
     {
-        running = null;
-        var path = PathIn(folder);
+        runningAddress = null;
+        var path = GetLockPath(folder);
         try
         {
-            return new SeedLock(folder, FileModes.Lock(path));
+            return new SeedLock(folder, FileModes.AcquireLock(path));
         }
         catch (UnauthorizedAccessException e)
         {
-            throw DataFolder.Unusable(path, "lock", e);
+            throw DataFolder.CreateIOError(path, "lock", e);
         }
         catch (IOException e) when (e is not (FileNotFoundException or DirectoryNotFoundException))
         {
-            running = WhereIs(folder);
+            runningAddress = ReadAddress(folder);
             return null;
         }
         catch (IOException e)
         {
-            throw DataFolder.Unusable(path, "lock", e);
+            throw DataFolder.CreateIOError(path, "lock", e);
         }
     }
 
-    /// <summary>Where the seed of this folder listens, or last listened; null if none ever did.</summary>
-    public static HostPort? WhereIs(DataFolder folder)
+    /// <summary>Returns the current or last listen address of the seed, or null if no seed has run in the directory.</summary>
+    public static HostPort? ReadAddress(DataFolder folder)
     {
         try
         {
-            return HostPort.TryParse(File.ReadAllText(AddressIn(folder)).Trim(), null, out var address, out _) ? address : null;
+            return HostPort.TryParse(File.ReadAllText(GetAddressPath(folder)).Trim(), null, out var address, out _) ? address : null;
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -44,22 +44,22 @@ internal sealed class SeedLock(DataFolder folder, FileStream file) : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw DataFolder.Unusable(AddressIn(folder), "read", e);
+            throw DataFolder.CreateIOError(GetAddressPath(folder), "read", e);
         }
     }
 
-    public void Tell(HostPort address)
+    public void WriteAddress(HostPort address)
     {
         var line = Encoding.UTF8.GetBytes(address + "\n");
-        Write(AddressIn(folder), FileModes.OwnerFile);
-        Write(folder.DashboardAddress, FileModes.GroupFile);
+        WriteIfChanged(GetAddressPath(folder), FileModes.OwnerFile);
+        WriteIfChanged(folder.DashboardAddressFile, FileModes.GroupFile);
 
-        // The address rarely changes, so a restart on a full disk usually needs no space here.
-        void Write(string path, UnixFileMode mode)
+        // Skip the write if the address is unchanged, so that a restart usually succeeds on a full disk.
+        void WriteIfChanged(string path, UnixFileMode mode)
         {
             if (!File.Exists(path) || !File.ReadAllBytes(path).AsSpan().SequenceEqual(line))
             {
-                new DiskReserve(folder.Seed).MakeRoom();
+                new DiskReserve(folder.SeedDirectory).ReleaseIfNeeded();
                 FileModes.WriteAtomically(path, line, mode);
             }
         }
@@ -67,8 +67,8 @@ internal sealed class SeedLock(DataFolder folder, FileStream file) : IDisposable
 
     public void Dispose() => file.Dispose();
 
-    private static string PathIn(DataFolder folder) => Path.Combine(folder.Seed, "lock");
+    private static string GetLockPath(DataFolder folder) => Path.Combine(folder.SeedDirectory, "lock");
 
-    // A file of its own: on Unix .NET does not let others read what one has locked.
-    private static string AddressIn(DataFolder folder) => Path.Combine(folder.Seed, "address");
+    // The address is stored in a separate file because .NET on Unix prevents other processes from reading a locked file.
+    private static string GetAddressPath(DataFolder folder) => Path.Combine(folder.SeedDirectory, "address");
 }

@@ -1,87 +1,84 @@
 namespace ClusterMonitor.Seed.Common;
 
-// Messages between the seed's own actors. None of them crosses a wire.
+// These messages are local to the seed process and are never serialized.
 
-/// <summary>
-/// NodeRegistry -> membership: may this agent stream? Answered with <see cref="AgentAdmitted"/> or <see cref="AgentRefused"/>.
-/// </summary>
-/// <param name="Agent">Its sender; the address in its path is the node's address.</param>
+/// <summary>Requests admission of an agent. The response is <see cref="AgentAdmitted"/> or <see cref="AgentRefused"/>.</summary>
+/// <param name="Agent">The sender of the hello message. Its actor path contains the node's address.</param>
 internal sealed record AdmitAgent(NodeHello Hello, IActorRef Agent);
 
-/// <summary>membership -> nodes: the agent may stream.</summary>
+/// <summary>Indicates that the agent is allowed to stream samples.</summary>
 internal sealed record AgentAdmitted(NodeHello Hello, IActorRef Agent)
 {
     public TimeSpan JoinAfter { get; init; }
 }
 
-/// <summary>membership -> nodes: the agent may not stream; <paramref name="Refusal"/> goes to it as it is.</summary>
+/// <summary>Indicates that the agent was rejected. <paramref name="Refusal"/> is forwarded to the agent unchanged.</summary>
 internal sealed record AgentRefused(HelloRefused Refusal, IActorRef Agent);
 
-/// <summary>NodeAggregate -> fleet, membership and alerts: a live sample arrived. The sender is the agent.</summary>
-/// <param name="Sample">The sample; nobody changes it.</param>
+/// <summary>Published to the fleet, membership and alerts actors when a live sample arrives. The sender is the agent.</summary>
+/// <param name="Sample">The sample. The instance is shared and must not be modified.</param>
 internal sealed record NodeSampled(string NodeId, ulong Incarnation, MetricSchema Schema, Sample Sample, NodeVitals Vitals)
 {
-    /// <summary>Time of its arrival by the seed's clock, Unix milliseconds.</summary>
-    public long AtMs { get; init; }
+    /// <summary>The arrival time according to the seed's clock, in Unix milliseconds.</summary>
+    public long ReceivedAtMs { get; init; }
 
-    /// <summary>The agent's clock minus the seed's.</summary>
+    /// <summary>The offset of the agent's clock from the seed's clock. Positive if the agent is ahead.</summary>
     public long SkewMs { get; init; }
 
     public IReadOnlyList<string> FailedCollectors { get; init; } = [];
 
-    /// <summary>Live samples that were dropped since the aggregate started, as the agent sent too many.</summary>
-    public long Shed { get; init; }
+    /// <summary>The number of live samples dropped by rate limiting since the aggregate started.</summary>
+    public long DroppedSamples { get; init; }
 }
 
 /// <summary>
-/// membership -> nodes: samples of this agent arrive, and membership has forgotten its hello, as an actor does that failed: claim again
-/// what was admitted.
+/// Requests that an agent's admission be repeated. Sent when membership receives samples from an agent whose hello message it has lost, for
+/// example after an actor restart.
 /// </summary>
-internal sealed record ResendClaim(string NodeId, ulong Incarnation);
+internal sealed record ResendAdmission(string NodeId, ulong Incarnation);
 
-/// <summary>membership -> nodes: these nodes are known (after recovery, and when one is new); each has its aggregate from now on.</summary>
+/// <summary>Lists known nodes so that an aggregate is started for each one. Sent after recovery and when a node is added.</summary>
 internal sealed record NodesKnown(IReadOnlyList<NodeHello> Nodes);
 
 /// <summary>
-/// membership -> nodes: the agent is gone (down, left, or replaced by a newer incarnation): seal the tail seen on the live lane.
+/// Indicates that an agent is down, has left or was replaced by a newer incarnation. The remaining live samples must be sealed.
 /// </summary>
 internal sealed record AgentGone(string NodeId, ulong Incarnation);
 
 /// <summary>
-/// membership -> nodes: the agent was lost sight of. It may be back in a moment, but should the seed end before it is down, nobody would
-/// know its last seconds: seal them now. Its own blocks take their place if it returns.
+/// Indicates that the connection to an agent was lost. The latest live samples are sealed immediately so that they survive a seed shutdown.
+/// If the agent reconnects, its own blocks replace them.
 /// </summary>
 internal sealed record AgentCutOff(string NodeId, ulong Incarnation);
 
-/// <summary>
-/// membership -> nodes: whether its journal can be written now, whenever that changes. Nodes that could not write are tried again then.
-/// </summary>
-internal sealed record JournalWritable(bool Now);
+/// <summary>Indicates whether the membership journal is writable. Sent on every change so that nodes can retry failed writes.</summary>
+internal sealed record JournalWritable(bool IsWritable);
 
 /// <summary>
-/// dashboards -> nodes -> membership, the way of an agent's hello: can agents be admitted and stored? Answered with
+/// Checks whether agents can be admitted and their data stored, using the same path as an agent's hello message. The response is
 /// <see cref="JournalWritable"/>.
 /// </summary>
 internal sealed record ReadyQuery;
 
-/// <summary>membership -> nodes and fleet: the operator removed this node.</summary>
+/// <summary>Indicates that an operator has removed the node.</summary>
 internal sealed record NodeRemoved(string NodeId);
 
-/// <summary>membership -> fleet: identity or standing changed; null parts are unchanged.</summary>
-internal sealed record NodeStatusChanged(string NodeId, NodeIdentity? Identity, NodeStanding? Standing)
+/// <summary>Indicates that a node's identity or status has changed. Null properties are unchanged.</summary>
+internal sealed record NodeStatusChanged(string NodeId, NodeIdentity? Identity, NodeStanding? Status)
 {
-    /// <summary>The node left before the upgrade to a release that alerts on departures, and has not been back since.</summary>
+    /// <summary>True if the node left before the upgrade to a release that alerts on departures and has not reconnected since.</summary>
     public bool LeftBeforeUpgrade { get; init; }
 }
 
-/// <summary>NodeAggregate -> fleet: the node's journal was read for the first time, so its history can be asked for.</summary>
+/// <summary>Indicates that the node's journal has been recovered and its history can be queried.</summary>
 internal sealed record HistoryReadable(string NodeId);
 
-/// <summary>dashboards -> membership: the ledger of a node. Answered with <see cref="AvailabilityResponse"/>.</summary>
+/// <summary>Requests the availability history of a node. The response is <see cref="AvailabilityResponse"/>.</summary>
 internal sealed record AvailabilityQuery(string NodeId);
 
 /// <summary>
-/// Evidence, the newest transitions and outages (newest first, at most 100 each; outages of 30 days) and the maintenance of a node.
+/// Contains a node's evidence, maintenance windows, latest transitions and outages from the last 30 days. Transitions and outages are
+/// ordered newest first and limited to 100 each.
 /// </summary>
 internal sealed record AvailabilityResponse(
     Evidence Evidence,
@@ -90,96 +87,97 @@ internal sealed record AvailabilityResponse(
     long FirstSeenMs,
     IReadOnlyList<Outage> Outages);
 
-/// <summary>dashboards -> membership: the state of every node at an instant. Answered with <see cref="FleetStatus"/>.</summary>
+/// <summary>Requests the state of every node at a point in time. The response is <see cref="FleetStatus"/>.</summary>
 internal sealed record FleetStatusQuery(long TimeMs);
 
-/// <summary>The nodes that were known then, with their current identity and their standing at that time.</summary>
+/// <summary>Contains the nodes known at the requested time, with their current identity and their status at that time.</summary>
 internal sealed record FleetStatus(IReadOnlyList<FleetNode> Nodes);
 
-/// <summary>
-/// reports -> membership and checks: the states of every node, or service, in a range. Answered with <see cref="StateTimelines"/>.
-/// </summary>
-/// <param name="AsThen">
-/// Under the names and labels that they had then, also if they were removed since. A service keeps its newest name.
+/// <summary>Requests the states of every node or check in a time range. The response is <see cref="StateTimelines"/>.</summary>
+/// <param name="UseHistoricalIdentity">
+/// True to use the names and labels from that time and include nodes that have since been removed. Checks always use their latest name.
 /// </param>
-internal sealed record StateTimelinesQuery(long FromMs, long ToMs, bool AsThen = false);
+internal sealed record StateTimelinesQuery(long FromMs, long ToMs, bool UseHistoricalIdentity = false);
 
-internal sealed record StateTimelines(IReadOnlyList<StateTimeline> Lives);
+internal sealed record StateTimelines(IReadOnlyList<StateTimeline> Timelines);
 
-/// <summary>The states of a node or service one after the other, without the time before it was there.</summary>
+/// <summary>The consecutive states of a node or check, starting from when it was first seen.</summary>
 internal sealed record StateTimeline(string Id, string Name, IReadOnlyList<StateInterval> Spans)
 {
-    /// <summary>Of a node, if it was asked for as it was then.</summary>
+    /// <summary>The node's historical identity, if requested.</summary>
     public NodeIdentity? Identity { get; init; }
 }
 
-/// <param name="ToMs">Exclusive.</param>
+/// <param name="ToMs">The exclusive end time.</param>
 internal readonly record struct StateInterval(AvailabilityState State, long FromMs, long ToMs, string Reason);
 
 /// <summary>
-/// dashboards -> nodes: current values of a node. Answered with <see cref="NodeDetail"/> with the aggregate's part filled in.
+/// Requests the current values of a node. The response is a <see cref="NodeDetail"/> that contains only the aggregate's fields.
 /// </summary>
 internal sealed record AggregateQuery(string NodeId);
 
-/// <summary>Anyone in the seed -> fleet: what the operator must know, by source; empty when it is over.</summary>
+/// <summary>Sets the operator warning for a source. Empty text clears the warning.</summary>
 internal sealed record WarningRaised(string Source, string Text);
 
-/// <summary>fleet -> membership: the projection was restarted; publish everything again.</summary>
+/// <summary>Requests that the full state be published again, for example after a subscriber restarts.</summary>
 internal sealed record RepublishState;
 
-/// <summary>trust -> membership: a peer was refused; it belongs into the events.</summary>
-/// <param name="Name">What it is called, as far as that is known.</param>
-/// <param name="Who">The role and the address of the peer.</param>
-/// <param name="Reason">In an operator's words; the same for the same cause.</param>
-internal sealed record PeerRefused(string Name, string Who, string Reason);
+/// <summary>Reports a rejected peer so that the rejection is recorded in the event history.</summary>
+/// <param name="Name">The peer's name, if known.</param>
+/// <param name="Peer">The peer's role and address.</param>
+/// <param name="Reason">A user-facing reason, which must be identical for the same cause.</param>
+internal sealed record PeerRefused(string Name, string Peer, string Reason);
 
 /// <summary>
-/// alerts -> nodes: the processes and units that agents have to watch, by the rules; at the start and whenever the file changed.
+/// Specifies the processes and units that the rules require agents to monitor. Sent at startup and whenever the rules file changes.
 /// </summary>
-/// <param name="Of">Those of the node with this hello; may be called from any thread.</param>
-internal sealed record ProcessesWatched(Func<NodeHello, WatchProcesses> Of);
+/// <param name="GetWatchList">Returns the watch list for a node. Can be called from any thread.</param>
+internal sealed record ProcessesWatched(Func<NodeHello, WatchProcesses> GetWatchList);
+
+/// <summary>Contains the check assignments, keyed by node ID. Nodes without an entry have no checks.</summary>
+internal sealed record ChecksPlanned(IReadOnlyDictionary<string, ChecksAssigned> Assignments);
 
 /// <summary>
-/// checks -> nodes: what each agent is to look at from now on, by the id of its node; who is not named has nothing to look at.
+/// Announces a scheduled maintenance window for the matching nodes and checks. The message is repeated during the window, and manual
+/// changes made during the window take precedence.
 /// </summary>
-internal sealed record ChecksPlanned(IReadOnlyDictionary<string, ChecksAssigned> Of);
-
-/// <summary>
-/// alerts -> membership and checks: these nodes and services may be away now, as each time by the calendar. Repeated while it lasts; what
-/// an operator says during it counts more.
-/// </summary>
-/// <param name="Fits">Decides by name and labels; may be called from any thread.</param>
+/// <param name="Matches">Selects targets by name and labels. Can be called from any thread.</param>
 internal sealed record MaintenanceDue(
-    string Plan, Func<string, IReadOnlyDictionary<string, string>, bool> Fits, long FromMs, long ToMs, string Why)
+    string ScheduleName, Func<string, IReadOnlyDictionary<string, string>, bool> Matches, long FromMs, long ToMs, string Reason)
 {
-    private const string CalendarPrefix = "maintenance.";
+    private const string ScheduleUserPrefix = "maintenance.";
 
-    /// <summary>The window has not started yet. It only extends a maintenance that lasts until its start, so that no gap opens.</summary>
+    /// <summary>
+    /// True if the window has not started yet. An upcoming window only extends maintenance that lasts until its start, which prevents a gap
+    /// between the two.
+    /// </summary>
     public bool IsUpcoming { get; init; }
 
-    /// <param name="last">The last maintenance that was announced.</param>
-    public bool IsNews(MaintenanceSet? last) => last switch
+    /// <param name="last">The most recently announced maintenance window.</param>
+    public bool ShouldApply(MaintenanceSet? last) => last switch
     {
         null => !IsUpcoming,
         _ when last.ToMs >= ToMs => false,
         _ when IsUpcoming => last.ToMs >= FromMs,
-        _ => last.FromMs < FromMs || last.Who.StartsWith(CalendarPrefix, StringComparison.Ordinal),
+        _ => last.FromMs < FromMs || last.Who.StartsWith(ScheduleUserPrefix, StringComparison.Ordinal),
     };
 
-    public MaintenanceSet For(string id, long nowMs) =>
-        new() { NodeId = id, FromMs = nowMs, ToMs = ToMs, Why = Why, Who = CalendarPrefix + Plan };
+    public MaintenanceSet CreateEvent(string id, long nowMs) =>
+        new() { NodeId = id, FromMs = nowMs, ToMs = ToMs, Why = Reason, Who = ScheduleUserPrefix + ScheduleName };
 }
 
-/// <summary>checks -> alerts: all services that are watched; what fires about another one is over.</summary>
+/// <summary>Lists all configured checks. Alerts for any other check are resolved.</summary>
 internal sealed record ServicesKnown(IReadOnlyCollection<string> Names);
 
-/// <summary>checks -> alerts: a service's state, whenever it changes.</summary>
-/// <param name="MachineId">Id of the node it runs on; empty: unknown.</param>
-internal sealed record ServiceStatusChanged(string Name, IReadOnlyDictionary<string, string> Labels, string MachineId, NodeStanding Standing)
+/// <summary>Published whenever the state of a check changes.</summary>
+/// <param name="HostNodeId">The ID of the node that hosts the target, or empty if unknown.</param>
+internal sealed record ServiceStatusChanged(string Name, IReadOnlyDictionary<string, string> Labels, string HostNodeId, NodeStanding Status)
 {
-    /// <summary>The warning of its check: one without a kind if there is none, null if that is not known.</summary>
+    /// <summary>The check's current warning, an empty warning if there is none, or null if unknown.</summary>
     public CheckWarning? Warning { get; init; }
 }
 
-/// <summary>alerts -> dashboards: a rule acts on a machine. It is written down already, unlike what operators ask for.</summary>
+/// <summary>
+/// Indicates that a rule has started a remediation action. Unlike operator actions, the action has already been recorded in the audit log.
+/// </summary>
 internal sealed record RemediationStarted(MachineAction Action);

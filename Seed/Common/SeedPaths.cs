@@ -2,7 +2,7 @@ namespace ClusterMonitor.Seed.Common;
 
 internal static class SeedPaths
 {
-    /// <summary>Registry of nodes: agents send their hello here (relative to <c>/user</c>).</summary>
+    /// <summary>The node registry, relative to <c>/user</c>. Agents send their hello messages to this path.</summary>
     public const string Nodes = "nodes";
 
     public const string Membership = "membership";

@@ -1,7 +1,9 @@
 namespace ClusterMonitor.Seed.Common;
 
-/// <summary>A running seed stops because its config does not fit the other seeds. A restart would not help.</summary>
-/// <param name="message">What is wrong and how to fix it.</param>
+/// <summary>
+/// The shutdown reason used when the seed's configuration is incompatible with the other seeds. A restart does not resolve this error.
+/// </summary>
+/// <param name="message">A description of the problem and how to fix it.</param>
 internal sealed class SeedRejected(string message) : CoordinatedShutdown.Reason
 {
     public string Message => message;

@@ -4,35 +4,34 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace ClusterMonitor.Seed.Common;
 
-/// <summary>A book that several seeds share, as a row of their PostgreSQL database.</summary>
-/// <param name="open">Opens a connection.</param>
-internal sealed class SqlDocumentStore<T>(Func<DbConnection> open, string name, JsonTypeInfo<T> type, T empty) : IDocumentStore<T>
+/// <summary>Stores a document in a PostgreSQL row so that multiple seeds can share it.</summary>
+internal sealed class SqlDocumentStore<T>(Func<DbConnection> openConnection, string name, JsonTypeInfo<T> typeInfo, T empty) : IDocumentStore<T>
     where T : class, IVersionedDocument
 {
-    public const string Table = "CREATE TABLE IF NOT EXISTS seed_book(name VARCHAR(64) NOT NULL PRIMARY KEY, data TEXT NOT NULL)";
+    public const string CreateTableSql = "CREATE TABLE IF NOT EXISTS seed_book(name VARCHAR(64) NOT NULL PRIMARY KEY, data TEXT NOT NULL)";
 
-    /// <exception cref="UserError">The database can't be used now.</exception>
-    public T Read() => Update(book => (book, book));
+    /// <exception cref="UserError">The database is unavailable.</exception>
+    public T Read() => Update(document => (document, document));
 
-    /// <exception cref="UserError">The database can't be used now.</exception>
-    public TResult Update<TResult>(Func<T, (T Book, TResult Result)> change)
+    /// <exception cref="UserError">The database is unavailable.</exception>
+    public TResult Update<TResult>(Func<T, (T Book, TResult Result)> update)
     {
         try
         {
-            using var connection = open();
+            using var connection = openConnection();
             using var transaction = connection.BeginTransaction();
-            Run(connection, "INSERT INTO seed_book(name, data) VALUES (@name, @data) ON CONFLICT (name) DO NOTHING", empty);
-            var before = JsonSerializer.Deserialize(
-                (string)Run(connection, "SELECT data FROM seed_book WHERE name = @name FOR UPDATE", empty)!, type)!;
-            if (before.Version != empty.Version)
+            ExecuteScalar(connection, "INSERT INTO seed_book(name, data) VALUES (@name, @data) ON CONFLICT (name) DO NOTHING", empty);
+            var current = JsonSerializer.Deserialize(
+                (string)ExecuteScalar(connection, "SELECT data FROM seed_book WHERE name = @name FOR UPDATE", empty)!, typeInfo)!;
+            if (current.Version != empty.Version)
             {
-                throw new UserError($"the {name} in the database are of version {before.Version}, this program knows {empty.Version}");
+                throw new UserError($"the {name} in the database are of version {current.Version}, this program knows {empty.Version}");
             }
 
-            var (book, result) = change(before);
-            if (!book.Equals(before))
+            var (document, result) = update(current);
+            if (!document.Equals(current))
             {
-                Run(connection, "UPDATE seed_book SET data = @data WHERE name = @name", book);
+                ExecuteScalar(connection, "UPDATE seed_book SET data = @data WHERE name = @name", document);
             }
 
             transaction.Commit();
@@ -44,11 +43,11 @@ internal sealed class SqlDocumentStore<T>(Func<DbConnection> open, string name, 
         }
     }
 
-    private object? Run(DbConnection connection, string sql, T book)
+    private object? ExecuteScalar(DbConnection connection, string sql, T document)
     {
         using var command = connection.CreateCommand();
         command.CommandText = sql;
-        foreach (var (key, value) in new[] { ("name", name), ("data", JsonSerializer.Serialize(book, type)) })
+        foreach (var (key, value) in new[] { ("name", name), ("data", JsonSerializer.Serialize(document, typeInfo)) })
         {
             var parameter = command.CreateParameter();
             parameter.ParameterName = key;

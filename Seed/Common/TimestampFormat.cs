@@ -1,11 +1,11 @@
 namespace ClusterMonitor.Seed.Common;
 
-/// <summary>Times as reasons carry them.</summary>
+/// <summary>Formats timestamps for use in state change reasons.</summary>
 internal static class TimestampFormat
 {
-    public static string Time(long unixMs) => Instant(unixMs).ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
+    public static string Format(long unixMs) => ToDateTimeOffset(unixMs).ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
 
-    /// <summary>The nearest time that .NET has.</summary>
-    public static DateTimeOffset Instant(long unixMs) =>
+    /// <summary>Converts Unix milliseconds, clamping the value between the Unix epoch and the maximum supported date.</summary>
+    public static DateTimeOffset ToDateTimeOffset(long unixMs) =>
         DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(unixMs, 0, 253_402_300_799_999));
 }

@@ -3,106 +3,106 @@ using ClusterMonitor.Seed.Nodes;
 
 namespace ClusterMonitor.Seed.Fleet;
 
-/// <param name="Alerts">Writes down who did what.</param>
+/// <param name="Alerts">The actor that records the audit log.</param>
 internal sealed record ActionDependencies(IActorRef Nodes, ICanTell Fleet, ICanTell Alerts, TimeProvider Clock);
 
 /// <summary>
-/// Has agents do what operators ask for. Each action is written down before it begins, and again with its outcome, also when the operator
-/// has gone.
+/// Dispatches operator actions to agents. Each action is recorded in the audit log before it starts and again when it completes, even if
+/// the operator has disconnected.
 /// </summary>
 internal sealed class ActionCoordinator : ReceiveActor
 {
-    /// <summary>Of the agent: its helper has to be started, and looks at all units that it may touch.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+    /// <summary>Allows time for the agent to start its helper process and enumerate the permitted units.</summary>
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>An agent keeps outcomes as long.</summary>
-    private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(10);
+    /// <summary>Matches how long agents retain action results.</summary>
+    private static readonly TimeSpan ResultRetention = TimeSpan.FromMinutes(10);
 
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
-    private readonly ActionDependencies _needs;
+    private readonly ActionDependencies _dependencies;
     private readonly ActionTickets _tickets;
 
-    /// <summary>Actions whose outcome this seed waits for, or has just heard.</summary>
-    private readonly ConcurrentDictionary<ulong, MachineAction> _followed = [];
+    /// <summary>The actions that are in progress or have recently completed.</summary>
+    private readonly ConcurrentDictionary<ulong, MachineAction> _trackedActions = [];
 
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stoppingCts = new();
 
-    public ActionCoordinator(ActionDependencies needs)
+    public ActionCoordinator(ActionDependencies dependencies)
     {
-        _needs = needs;
-        _tickets = new ActionTickets(needs.Clock);
-        Receive<MachineAction>(begun =>
+        _dependencies = dependencies;
+        _tickets = new ActionTickets(dependencies.Clock);
+        Receive<MachineAction>(started =>
         {
-            if (_followed.TryAdd(begun.Id, begun))
+            if (_trackedActions.TryAdd(started.Id, started))
             {
-                _ = FollowAsync(begun);
+                _ = WaitForCompletionAsync(started);
             }
         });
-        Receive<RemediationStarted>(repair =>
+        Receive<RemediationStarted>(remediation =>
         {
-            // It may be followed already: the book has it before the journal does.
-            _followed[repair.Action.Id] = repair.Action;
-            _ = CarryOutAsync(repair.Action, new DoAction
+            // The action may already be tracked, because the in-memory state is updated before the journal write completes.
+            _trackedActions[remediation.Action.Id] = remediation.Action;
+            _ = ExecuteAsync(remediation.Action, new DoAction
             {
-                Ticket = repair.Action.Id,
-                Verb = repair.Action.Verb,
-                Target = repair.Action.Target,
-                Who = repair.Action.Word.Who,
-                Alert = repair.Action.Alert,
+                Ticket = remediation.Action.Id,
+                Verb = remediation.Action.Verb,
+                Target = remediation.Action.Target,
+                Who = remediation.Action.Word.Who,
+                Alert = remediation.Action.Alert,
             });
         });
-        ReceiveWith<ActionsQuery>(ListAsync);
-        ReceiveWith<DoAction>(BeginAsync);
-        ReceiveWith<ActionNext>(NextAsync);
-        ReceiveWith<ActionStop>(stop => OnNodeAsync(stop.Node, node => AskAsync(node.NodeId, new ActionAsked { Stop = stop })));
+        ReceiveRequest<ActionsQuery>(ListAsync);
+        ReceiveRequest<DoAction>(BeginAsync);
+        ReceiveRequest<ActionNext>(GetNextOutputAsync);
+        ReceiveRequest<ActionStop>(stop => WithNodeAsync(stop.Node, node => SendToAgentAsync(node.NodeId, new ActionAsked { Stop = stop })));
     }
 
-    private long NowMs => _needs.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+    private long NowMs => _dependencies.Clock.GetUtcNow().ToUnixTimeMilliseconds();
 
-    protected override void PostStop() => _stop.Cancel();
+    protected override void PostStop() => _stoppingCts.Cancel();
 
-    private static QueryRefused Refused(string why) => new() { Text = why };
+    private static QueryRefused CreateRejection(string reason) => new() { Text = reason };
 
-    private void ReceiveWith<T>(Func<T, Task<IMessage>> answer) => Receive<T>(request => answer(request).PipeTo(
-        Sender, Self, failure: e => Refused($"the seed can't do this: {e.Message}")));
+    private void ReceiveRequest<T>(Func<T, Task<IMessage>> handler) => Receive<T>(request => handler(request).PipeTo(
+        Sender, Self, failure: e => CreateRejection($"the seed can't do this: {e.Message}")));
 
-    private async Task<IMessage> OnNodeAsync(string nameOrId, Func<FleetNode, Task<IMessage>> act)
+    private async Task<IMessage> WithNodeAsync(string nameOrId, Func<FleetNode, Task<IMessage>> handler)
     {
-        var found = await _needs.Fleet.Ask<IMessage>(new FleetNodeQuery(nameOrId), Patience).ConfigureAwait(false);
-        return found is FleetNode node ? await act(node).ConfigureAwait(false) : found;
+        var lookupResult = await _dependencies.Fleet.Ask<IMessage>(new FleetNodeQuery(nameOrId), RequestTimeout).ConfigureAwait(false);
+        return lookupResult is FleetNode node ? await handler(node).ConfigureAwait(false) : lookupResult;
     }
 
-    private Task<IMessage> ListAsync(ActionsQuery query) => OnNodeAsync(query.Node, async node =>
+    private Task<IMessage> ListAsync(ActionsQuery query) => WithNodeAsync(query.Node, async node =>
     {
-        var answer = await AskAsync(node.NodeId, new ActionAsked { List = query }).ConfigureAwait(false);
-        var allowed = answer as ActionsAllowed ?? new ActionsAllowed { Problem = ((QueryRefused)answer).Text };
+        var response = await SendToAgentAsync(node.NodeId, new ActionAsked { List = query }).ConfigureAwait(false);
+        var allowed = response as ActionsAllowed ?? new ActionsAllowed { Problem = ((QueryRefused)response).Text };
         return new ActionsAllowed(allowed) { Ticket = _tickets.Issue() };
     });
 
     private async Task<IMessage> BeginAsync(DoAction action)
     {
-        if (!_tickets.Use(action.Ticket))
+        if (!_tickets.TryRedeem(action.Ticket))
         {
-            // A link or a proxy may repeat a request: the second one gets the output of the first.
-            return _followed.ContainsKey(action.Ticket)
+            // A link or proxy may repeat a request. A duplicate receives the output of the original action.
+            return _trackedActions.ContainsKey(action.Ticket)
                 ? new ActionOutput { Id = action.Ticket }
-                : Refused("this arrived too late, so it was not done: try again");
+                : CreateRejection("this arrived too late, so it was not done: try again");
         }
 
-        foreach (var old in _followed.Values.Where(a => a.EndedMs > 0 && a.EndedMs < NowMs - LongestSilence.TotalMilliseconds))
+        foreach (var expired in _trackedActions.Values.Where(a => a.EndedMs > 0 && a.EndedMs < NowMs - ResultRetention.TotalMilliseconds))
         {
-            _followed.TryRemove(old.Id, out _);
+            _trackedActions.TryRemove(expired.Id, out _);
         }
 
-        return await OnNodeAsync(action.Node, async node =>
+        return await WithNodeAsync(action.Node, async node =>
         {
             if (action.Verb == "log")
             {
-                return await HandOverAsync(node.NodeId, action).ConfigureAwait(false); // it changes nothing
+                return await DispatchAsync(node.NodeId, action).ConfigureAwait(false); // Read-only, so not audited.
             }
 
-            var noted = new MachineAction
+            var auditEntry = new MachineAction
             {
                 Id = action.Ticket,
                 Word = new AlertWord { Who = action.Who, Why = action.Why, TimeMs = NowMs },
@@ -112,62 +112,62 @@ internal sealed class ActionCoordinator : ReceiveActor
                 Target = action.Target,
                 Alert = action.Alert,
             };
-            _followed[noted.Id] = noted;
-            if (await NoteAsync(noted).ConfigureAwait(false) is QueryRefused unwritten)
+            _trackedActions[auditEntry.Id] = auditEntry;
+            if (await WriteAuditEntryAsync(auditEntry).ConfigureAwait(false) is QueryRefused auditFailure)
             {
-                _followed.TryRemove(noted.Id, out _);
-                return unwritten;
+                _trackedActions.TryRemove(auditEntry.Id, out _);
+                return auditFailure;
             }
 
-            return await CarryOutAsync(noted, action).ConfigureAwait(false);
+            return await ExecuteAsync(auditEntry, action).ConfigureAwait(false);
         }).ConfigureAwait(false);
     }
 
-    /// <summary>Has the agent do what is written down, and writes down its outcome, now or later.</summary>
-    private async Task<IMessage> CarryOutAsync(MachineAction noted, DoAction action)
+    /// <summary>Runs an action that has already been audited and records its result on completion.</summary>
+    private async Task<IMessage> ExecuteAsync(MachineAction auditEntry, DoAction action)
     {
-        var answer = await HandOverAsync(noted.NodeId, action).ConfigureAwait(false);
-        switch (answer)
+        var response = await DispatchAsync(auditEntry.NodeId, action).ConfigureAwait(false);
+        switch (response)
         {
-            case QueryRefused no:
-                await EndAsync(noted, 1, no.Text).ConfigureAwait(false);
+            case QueryRefused rejection:
+                await CompleteAsync(auditEntry, 1, rejection.Text).ConfigureAwait(false);
                 break;
             case ActionOutput { End: { } end }:
-                await EndAsync(noted, end.ExitCode, end.Text).ConfigureAwait(false);
+                await CompleteAsync(auditEntry, end.ExitCode, end.Text).ConfigureAwait(false);
                 break;
             default:
-                _ = FollowAsync(noted);
+                _ = WaitForCompletionAsync(auditEntry);
                 break;
         }
 
-        return answer;
+        return response;
     }
 
-    /// <summary>The agent's own ticket shows it that this order is fresh.</summary>
-    private async Task<IMessage> HandOverAsync(string nodeId, DoAction action)
+    /// <summary>Requests a ticket from the agent first, so that the agent can verify that the request is recent.</summary>
+    private async Task<IMessage> DispatchAsync(string nodeId, DoAction action)
     {
-        var answer = await AskAsync(nodeId, new ActionAsked { List = new ActionsQuery() }).ConfigureAwait(false);
-        if (answer is not ActionsAllowed { Ticket: var ticket })
+        var response = await SendToAgentAsync(nodeId, new ActionAsked { List = new ActionsQuery() }).ConfigureAwait(false);
+        if (response is not ActionsAllowed { Ticket: var ticket })
         {
-            return answer;
+            return response;
         }
 
         var begin = new ActionBegin { Ticket = ticket, Action = action };
-        answer = await AskAsync(nodeId, new ActionAsked { Begin = begin }).ConfigureAwait(false);
-        return answer is QueryRefused { Reason: QueryRefusal.NoAgent }
-            ? new ActionOutput { Id = action.Ticket } // it may have begun: its agent will tell when it is back
-            : answer;
+        response = await SendToAgentAsync(nodeId, new ActionAsked { Begin = begin }).ConfigureAwait(false);
+        return response is QueryRefused { Reason: QueryRefusal.NoAgent }
+            ? new ActionOutput { Id = action.Ticket } // The action may have started.
+            : response;
     }
 
-    private async Task<IMessage> NextAsync(ActionNext next)
+    private async Task<IMessage> GetNextOutputAsync(ActionNext next)
     {
-        var answer = await OnNodeAsync(next.Node, node => AskAsync(node.NodeId, new ActionAsked { Next = next })).ConfigureAwait(false);
-        if (answer is not QueryRefused || !_followed.TryGetValue(next.Id, out var action))
+        var response = await WithNodeAsync(next.Node, node => SendToAgentAsync(node.NodeId, new ActionAsked { Next = next })).ConfigureAwait(false);
+        if (response is not QueryRefused || !_trackedActions.TryGetValue(next.Id, out var action))
         {
-            return answer;
+            return response;
         }
 
-        // The link to the agent is cut, but will be back.
+        // Treat the lost agent connection as temporary so that the client keeps polling.
         var output = new ActionOutput { Id = next.Id, Next = next.After };
         if (action.EndedMs > 0)
         {
@@ -175,66 +175,66 @@ internal sealed class ActionCoordinator : ReceiveActor
         }
         else
         {
-            await Task.Delay(Pause, _needs.Clock, _stop.Token).ConfigureAwait(false);
+            await Task.Delay(RetryDelay, _dependencies.Clock, _stoppingCts.Token).ConfigureAwait(false);
         }
 
         return output;
     }
 
-    /// <summary>Waits for the outcome, over broken links too.</summary>
-    private async Task FollowAsync(MachineAction action)
+    /// <summary>Polls the agent for the result, retrying across connection failures.</summary>
+    private async Task WaitForCompletionAsync(MachineAction action)
     {
-        var heard = _needs.Clock.GetTimestamp();
-        while (!_stop.IsCancellationRequested)
+        var lastResponseTimestamp = _dependencies.Clock.GetTimestamp();
+        while (!_stoppingCts.IsCancellationRequested)
         {
             var next = new ActionNext { Id = action.Id, After = -1 };
-            var answer = await AskAsync(action.NodeId, new ActionAsked { Next = next }).ConfigureAwait(false);
-            var silence = _needs.Clock.GetElapsedTime(heard);
-            switch (answer)
+            var response = await SendToAgentAsync(action.NodeId, new ActionAsked { Next = next }).ConfigureAwait(false);
+            var elapsed = _dependencies.Clock.GetElapsedTime(lastResponseTimestamp);
+            switch (response)
             {
                 case ActionOutput { End: { } end }:
-                    await EndAsync(action, end.ExitCode, end.Text).ConfigureAwait(false);
+                    await CompleteAsync(action, end.ExitCode, end.Text).ConfigureAwait(false);
                     return;
                 case ActionOutput:
-                    heard = _needs.Clock.GetTimestamp();
+                    lastResponseTimestamp = _dependencies.Clock.GetTimestamp();
                     continue;
-                case QueryRefused { Reason: not QueryRefusal.NoAgent } when silence > 2 * ActionTickets.Life:
-                    await EndAsync(action, 1, "its agent has started again since, and can't tell").ConfigureAwait(false);
+                case QueryRefused { Reason: not QueryRefusal.NoAgent } when elapsed > 2 * ActionTickets.Lifetime:
+                    await CompleteAsync(action, 1, "its agent has started again since, and can't tell").ConfigureAwait(false);
                     return;
-                case QueryRefused when silence > LongestSilence:
-                    await EndAsync(action, 1, "the link to its agent was cut, so the outcome is not known").ConfigureAwait(false);
+                case QueryRefused when elapsed > ResultRetention:
+                    await CompleteAsync(action, 1, "the link to its agent was cut, so the outcome is not known").ConfigureAwait(false);
                     return;
             }
 
-            await Task.Delay(Pause, _needs.Clock, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(RetryDelay, _dependencies.Clock, _stoppingCts.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task EndAsync(MachineAction action, int exitCode, string outcome)
+    private async Task CompleteAsync(MachineAction action, int exitCode, string outcome)
     {
         var ended = new MachineAction(action) { EndedMs = NowMs, ExitCode = exitCode, Outcome = outcome };
-        _followed.TryUpdate(action.Id, ended, action);
-        await NoteAsync(ended).ConfigureAwait(false);
+        _trackedActions.TryUpdate(action.Id, ended, action);
+        await WriteAuditEntryAsync(ended).ConfigureAwait(false);
     }
 
-    private async Task<IMessage> NoteAsync(MachineAction action)
+    private async Task<IMessage> WriteAuditEntryAsync(MachineAction action)
     {
         try
         {
-            return await _needs.Alerts.Ask<IMessage>(action, Patience).ConfigureAwait(false);
+            return await _dependencies.Alerts.Ask<IMessage>(action, RequestTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {
-            return Refused("this can't be written down now, so it was not done");
+            return CreateRejection("this can't be written down now, so it was not done");
         }
     }
 
-    private async Task<IMessage> AskAsync(string nodeId, ActionAsked asked)
+    private async Task<IMessage> SendToAgentAsync(string nodeId, ActionAsked message)
     {
         try
         {
-            var question = new AgentRequest(nodeId, ask => new ActionAsked(asked) { Ask = ask }) { CanAnswer = AgentRequest.HasActions };
-            return await _needs.Nodes.Ask<IMessage>(question, Patience).ConfigureAwait(false);
+            var request = new AgentRequest(nodeId, ask => new ActionAsked(message) { Ask = ask }) { IsSupported = AgentRequest.SupportsActions };
+            return await _dependencies.Nodes.Ask<IMessage>(request, RequestTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {

@@ -1,20 +1,19 @@
 namespace ClusterMonitor.Seed.Fleet;
 
-// What DashboardDoor and the seed's host ask of the fleet and the door.
 
-/// <summary>dashboards -> fleet: the row of a node by name or id, with all its parts. Answered with that or a refusal.</summary>
+/// <summary>Requests a node by name or ID. The response is the complete node or a rejection.</summary>
 internal sealed record FleetNodeQuery(string NameOrId);
 
-/// <summary>dashboards -> fleet: pass a request about a node on. Its answer goes straight to the asker.</summary>
-/// <param name="WithId">Makes the request for the node of this id.</param>
-/// <param name="Elsewhere">Gets the original if there is no such node; null: the asker is told so.</param>
-internal sealed record NodeRequest(string NameOrId, Func<string, object> WithId, IActorRef To, object Original, ICanTell? Elsewhere);
+/// <summary>Resolves a node name and forwards a request for that node. The response is sent directly to the original sender.</summary>
+/// <param name="CreateRequest">Creates the request for the resolved node ID.</param>
+/// <param name="Fallback">Receives the original request if the node is not found. If null, the sender receives a not-found error.</param>
+internal sealed record NodeRequest(string NameOrId, Func<string, object> CreateRequest, IActorRef Target, object Original, ICanTell? Fallback);
 
-/// <summary>dashboards -> fleet: the number of viewers changed.</summary>
+/// <summary>Indicates that the number of connected viewers has changed.</summary>
 internal sealed record ViewersCounted(int Count);
 
-/// <summary>host -> dashboards -> fleet: who would notice if the seed stopped? Answered with <see cref="ConnectedPeers"/>.</summary>
+/// <summary>Requests the peers that would be affected if the seed stopped. The response is <see cref="ConnectedPeers"/>.</summary>
 internal sealed record GetConnectedPeers;
 
-/// <summary>Names of connected agents (except the seed's own) and of viewers on other terminals.</summary>
+/// <summary>Contains the names of the connected agents and remote viewers, excluding the seed's own agent.</summary>
 internal sealed record ConnectedPeers(IReadOnlyList<string> Agents, IReadOnlyList<string> Viewers);

@@ -2,37 +2,39 @@ using Akka.Configuration;
 
 namespace ClusterMonitor.Seed.Fleet;
 
-/// <summary>Cuts a fleet that is too large for one message into parts, by the ids of its nodes. Pure.</summary>
+/// <summary>Splits a fleet frame that exceeds the message size limit into pages ordered by node ID.</summary>
 internal static class FleetParts
 {
-    /// <summary>Bytes of nodes in a part: half of a message, as the seed's own facts and members of the cluster come with them.</summary>
-    public static int MostBytes(Config config) => config.GetInt(LinkSettings.Section + ".maximum-frame-size", 4 << 20) / 2;
+    /// <summary>
+    /// Returns the maximum size of the nodes in one page. Half of the frame size is reserved for seed information and cluster members.
+    /// </summary>
+    public static int GetMaxPageBytes(Config config) => config.GetInt(LinkSettings.Section + ".maximum-frame-size", 4 << 20) / 2;
 
-    /// <summary>The part after a node; the whole frame, if it is small enough.</summary>
-    /// <param name="after">The id of the last node of the part before; empty: the first part.</param>
-    /// <param name="most">Bytes of nodes in a part. There is at least one node.</param>
-    public static FleetFrame Of(FleetFrame frame, string after, int most)
+    /// <summary>Returns the next page, or the whole frame if it fits.</summary>
+    /// <param name="afterNodeId">The ID of the last node on the previous page, or empty for the first page.</param>
+    /// <param name="maxBytes">The maximum size of the nodes in bytes. A page always contains at least one node.</param>
+    public static FleetFrame GetPage(FleetFrame frame, string afterNodeId, int maxBytes)
     {
-        if (after.Length == 0 && frame.CalculateSize() <= most)
+        if (afterNodeId.Length == 0 && frame.CalculateSize() <= maxBytes)
         {
             return frame;
         }
 
-        var part = WithoutNodes(frame);
-        if (after.Length == 0)
+        var page = CopyHeader(frame);
+        if (afterNodeId.Length == 0)
         {
-            part.Removed.Add(frame.Removed);
-            part.Members.Add(frame.Members);
+            page.Removed.Add(frame.Removed);
+            page.Members.Add(frame.Members);
         }
 
-        var (nodes, more) = Cut(frame.Nodes, after, most);
-        part.Nodes.Add(nodes);
-        part.More = more;
-        return part;
+        var (nodes, nextCursor) = Paginate(frame.Nodes, afterNodeId, maxBytes);
+        page.Nodes.Add(nodes);
+        page.More = nextCursor;
+        return page;
     }
 
-    /// <summary>Also without removed nodes and members.</summary>
-    public static FleetFrame WithoutNodes(FleetFrame frame) => new()
+    /// <summary>Copies a frame without its nodes, removed nodes and cluster members.</summary>
+    public static FleetFrame CopyHeader(FleetFrame frame) => new()
     {
         SeedIncarnation = frame.SeedIncarnation,
         Version = frame.Version,
@@ -41,24 +43,24 @@ internal static class FleetParts
         TimeMs = frame.TimeMs,
     };
 
-    /// <summary>The nodes of the part after a node, and the id to continue from; empty: this was the last part.</summary>
-    /// <param name="extra">Bytes that each node still gets.</param>
-    public static (IReadOnlyList<FleetNode> Nodes, string More) Cut(IEnumerable<FleetNode> nodes, string after, int most, int extra = 0)
+    /// <summary>Returns the nodes of the next page and the continuation ID, which is empty for the last page.</summary>
+    /// <param name="extraBytesPerNode">The number of bytes that will be added to each node later.</param>
+    public static (IReadOnlyList<FleetNode> Nodes, string More) Paginate(IEnumerable<FleetNode> nodes, string afterNodeId, int maxBytes, int extraBytesPerNode = 0)
     {
-        var part = new List<FleetNode>();
+        var page = new List<FleetNode>();
         var bytes = 0;
-        var left = nodes.Where(n => string.CompareOrdinal(n.NodeId, after) > 0);
-        foreach (var node in left.OrderBy(n => n.NodeId, StringComparer.Ordinal))
+        var remaining = nodes.Where(n => string.CompareOrdinal(n.NodeId, afterNodeId) > 0);
+        foreach (var node in remaining.OrderBy(n => n.NodeId, StringComparer.Ordinal))
         {
-            bytes += node.CalculateSize() + extra;
-            if (bytes > most && part.Count > 0)
+            bytes += node.CalculateSize() + extraBytesPerNode;
+            if (bytes > maxBytes && page.Count > 0)
             {
-                return (part, part[^1].NodeId);
+                return (page, page[^1].NodeId);
             }
 
-            part.Add(node);
+            page.Add(node);
         }
 
-        return (part, "");
+        return (page, "");
     }
 }

@@ -4,65 +4,67 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Fleet;
 
-/// <summary>The fleet as lists show it. Answers pulls with what changed, or holds them until something does.</summary>
+/// <summary>Maintains the read model for node lists and serves its changes through long polling.</summary>
 internal sealed class FleetProjection : ReceiveActor, IWithTimers
 {
-    /// <summary>Journals are read one after the other when a seed starts; the last minutes of many nodes are read together.</summary>
-    private static readonly TimeSpan GatherReadable = TimeSpan.FromMilliseconds(200);
+    /// <summary>Journals are recovered sequentially at startup, so this delay batches the CPU history reads of many nodes.</summary>
+    private static readonly TimeSpan TrailBatchDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly SeedIdentity _seed;
     private readonly ICanTell _membership;
     private readonly TimeProvider _clock;
     private readonly FleetTable _table = new();
-    private readonly LongPollSubscribers<FleetFrame> _viewers;
+    private readonly LongPollSubscribers<FleetFrame> _subscribers;
     private readonly SortedDictionary<string, string> _warnings = new(StringComparer.Ordinal);
-    private readonly ShedCount _shed = new();
-    private readonly TrailReader? _trails;
-    private readonly List<string> _withoutTrail = [];
+    private readonly DroppedSampleCounter _droppedSamples = new();
+    private readonly TrailReader? _trailReader;
+    private readonly List<string> _nodesPendingTrail = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Dictionary<IActorRef, FleetPull> _pulls = [];
-    private readonly Func<IEnumerable<ClusterMember>>? _members;
-    private readonly int _mostBytes;
-    private HistorySized _history = new(0, 0);
+    private readonly Dictionary<IActorRef, FleetPull> _pendingPulls = [];
+    private readonly Func<IEnumerable<ClusterMember>>? _getMembers;
+    private readonly int _maxPageBytes;
+    private HistorySizeReport _historySize = new(0, 0);
     private int _viewerCount;
 
-    /// <param name="history">Source for the last minute of CPU when the seed starts; null: trails start with the first samples.</param>
+    /// <param name="history">
+    /// The source of the last minute of CPU usage at startup, or null to start CPU trails with the first live sample.
+    /// </param>
     public FleetProjection(SeedIdentity seed, ICanTell membership, TimeProvider clock, INodeHistory? history)
         : this(seed, membership, clock, history, members: null)
     {
     }
 
-    /// <param name="members">Lists the cluster members of all seeds; null: this seed has them all.</param>
+    /// <param name="members">Lists the cluster members of all seeds, or null if all members are connected to this seed.</param>
     public FleetProjection(
         SeedIdentity seed, ICanTell membership, TimeProvider clock, INodeHistory? history, Func<IEnumerable<ClusterMember>>? members)
     {
-        _members = members;
-        _trails = history is null ? null : new TrailReader(history);
+        _getMembers = members;
+        _trailReader = history is null ? null : new TrailReader(history);
         _seed = seed;
         _membership = membership;
         _clock = clock;
-        _viewers = new LongPollSubscribers<FleetFrame>(seed.Incarnation, Frame, this, Fit);
-        _mostBytes = FleetParts.MostBytes(Context.System.Settings.Config);
+        _subscribers = new LongPollSubscribers<FleetFrame>(seed.Incarnation, CreateFrame, this, AdaptFrame);
+        _maxPageBytes = FleetParts.GetMaxPageBytes(Context.System.Settings.Config);
         Receive<NodeSampled>(sampled =>
         {
             _table.Apply(sampled);
-            _shed.Note(sampled.NodeId, sampled.Shed, NowMs);
-            Changed();
+            _droppedSamples.Record(sampled.NodeId, sampled.DroppedSamples, NowMs);
+            ScheduleFlush();
         });
         Receive<NodeStatusChanged>(s =>
         {
             _table.Apply(s);
-            Changed();
+            ScheduleFlush();
         });
         Receive<HistoryReadable>(readable =>
         {
-            _withoutTrail.Add(readable.NodeId);
-            if (_trails is not null && !Timers.IsTimerActive(nameof(ReadTrails)))
+            _nodesPendingTrail.Add(readable.NodeId);
+            if (_trailReader is not null && !Timers.IsTimerActive(nameof(ReadTrails)))
             {
-                Timers.StartSingleTimer(nameof(ReadTrails), default(ReadTrails), GatherReadable);
+                Timers.StartSingleTimer(nameof(ReadTrails), default(ReadTrails), TrailBatchDelay);
             }
         });
-        Receive<ReadTrails>(_ => BeginTrails());
+        Receive<ReadTrails>(_ => StartTrailRead());
         Receive<TrailsRead>(read =>
         {
             foreach (var (nodeId, trail) in read.Trails)
@@ -70,25 +72,25 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
                 _table.Apply(nodeId, trail);
             }
 
-            Changed();
+            ScheduleFlush();
         });
         Receive<Status.Failure>(failure => _log.Warning(
             "The last minute of CPU from before the seed's start is not shown: {Why}", failure.Cause.Message));
         Receive<NodeRemoved>(r =>
         {
             _table.Apply(r);
-            _shed.Forget(r.NodeId);
-            Changed();
+            _droppedSamples.RemoveNode(r.NodeId);
+            ScheduleFlush();
         });
-        Receive<FleetPull>(Pull);
-        Receive<FleetNodeQuery>(q => Sender.Tell((object?)_table.Find(q.NameOrId) ?? MembershipQueries.Unknown(q.NameOrId)));
-        Receive<NodeRequest>(PassOn);
+        Receive<FleetPull>(HandlePull);
+        Receive<FleetNodeQuery>(q => Sender.Tell((object?)_table.Find(q.NameOrId) ?? MembershipQueries.CreateUnknownNodeError(q.NameOrId)));
+        Receive<NodeRequest>(ForwardNodeRequest);
         Receive<GetConnectedPeers>(_ => Sender.Tell(new ConnectedPeers(_table.ConnectedNames, [])));
         Receive<ViewersCounted>(v => _viewerCount = v.Count);
-        Receive<WarningRaised>(Warn);
-        Receive<HistorySized>(sized => _history = sized);
-        Receive<Flush>(_ => _viewers.AnswerAll());
-        Receive<LongPollExpired>(ended => _viewers.Answer(ended.Viewer));
+        Receive<WarningRaised>(HandleWarning);
+        Receive<HistorySizeReport>(sized => _historySize = sized);
+        Receive<Flush>(_ => _subscribers.RespondToAll());
+        Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -101,70 +103,70 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
 
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 
-    private void Pull(FleetPull pull)
+    private void HandlePull(FleetPull pull)
     {
         var after = pull.SeedIncarnation == _seed.Incarnation ? pull.After : "";
         if (pull.Members || after.Length > 0)
         {
-            var frame = Frame(_viewers.KnownVersion(pull.SeedIncarnation, pull.KnownVersion));
+            var frame = CreateFrame(_subscribers.NormalizeVersion(pull.SeedIncarnation, pull.KnownVersion));
             if (pull.Members)
             {
-                frame.Members.Add(_members?.Invoke() ?? ClusterMembers.Of(AgentClusters.Of(Context.System)));
+                frame.Members.Add(_getMembers?.Invoke() ?? ClusterMembers.From(AgentClusters.Get(Context.System)));
             }
 
-            Sender.Tell(pull.Parts ? FleetParts.Of(frame, after, _mostBytes) : frame);
+            Sender.Tell(pull.Parts ? FleetParts.GetPage(frame, after, _maxPageBytes) : frame);
         }
         else
         {
-            _pulls[Sender] = pull;
+            _pendingPulls[Sender] = pull;
 
-            // In a large fleet something has always changed: a viewer that got it at once would draw many frames a second.
-            var known = _viewers.KnownVersion(pull.SeedIncarnation, pull.KnownVersion);
-            var gathers = pull.Sight is not null && FleetWindow.IsLarge(_table) && known > 0 && known < _table.Version;
-            _viewers.Pull(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, gathers ? known : _table.Version);
-            if (gathers)
+            // A large fleet changes constantly, so batch the changes to limit the viewer's frame rate.
+            var knownVersion = _subscribers.NormalizeVersion(pull.SeedIncarnation, pull.KnownVersion);
+            var shouldBatch = pull.Sight is not null && FleetWindow.IsLarge(_table) && knownVersion > 0 && knownVersion < _table.Version;
+            _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, shouldBatch ? knownVersion : _table.Version);
+            if (shouldBatch)
             {
-                Changed();
+                ScheduleFlush();
             }
         }
     }
 
-    private void PassOn(NodeRequest request)
+    private void ForwardNodeRequest(NodeRequest request)
     {
-        if (_table.IdOf(request.NameOrId) is { } id)
+        if (_table.FindId(request.NameOrId) is { } id)
         {
-            request.To.Tell(request.WithId(id), Sender);
+            request.Target.Tell(request.CreateRequest(id), Sender);
         }
-        else if (request.Elsewhere is { } elsewhere)
+        else if (request.Fallback is { } fallback)
         {
-            elsewhere.Tell(request.Original, Sender);
+            fallback.Tell(request.Original, Sender);
         }
         else
         {
-            Sender.Tell(MembershipQueries.Unknown(request.NameOrId));
+            Sender.Tell(MembershipQueries.CreateUnknownNodeError(request.NameOrId));
         }
     }
 
-    private FleetFrame Fit(IActorRef viewer, FleetFrame frame) => _pulls.Remove(viewer, out var pull) && pull.Parts
-        ? FleetParts.Of(FleetWindow.Of(frame, pull.Sight, _table), after: "", _mostBytes)
+    private FleetFrame AdaptFrame(IActorRef viewer, FleetFrame frame) => _pendingPulls.Remove(viewer, out var pull) && pull.Parts
+        ? FleetParts.GetPage(FleetWindow.Filter(frame, pull.Sight, _table), afterNodeId: "", _maxPageBytes)
         : frame;
 
-    private void BeginTrails()
+    private void StartTrailRead()
     {
-        string[] nodes = [.. _withoutTrail];
-        _withoutTrail.Clear();
-        _trails!.Read(nodes, NowMs).PipeTo(Self, Self, trails => new TrailsRead(trails), e => new Status.Failure(e));
+        string[] nodes = [.. _nodesPendingTrail];
+        _nodesPendingTrail.Clear();
+        _trailReader!.ReadAsync(nodes, NowMs).PipeTo(Self, Self, trails => new TrailsRead(trails), e => new Status.Failure(e));
     }
 
-    private void Changed()
+    private void ScheduleFlush()
     {
-        if (_viewers.Any && !Timers.IsTimerActive(Flush.Now))
+        if (_subscribers.HasSubscribers && !Timers.IsTimerActive(Flush.Instance))
         {
-            Timers.StartSingleTimer(Flush.Now, Flush.Now, FleetWindow.Gather(_table));
+            Timers.StartSingleTimer(Flush.Instance, Flush.Instance, FleetWindow.GetBatchDelay(_table));
         }
     }
 
-    private void Warn(WarningRaised warning)
+    private void HandleWarning(WarningRaised warning)
     {
         if (warning.Text.Length == 0)
         {
@@ -176,25 +178,25 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         }
     }
 
-    private FleetFrame Frame(long known)
+    private FleetFrame CreateFrame(long knownVersion)
     {
-        var frame = _table.FrameSince(known);
+        var frame = _table.CreateFrame(knownVersion);
         frame.SeedIncarnation = _seed.Incarnation;
         frame.TimeMs = _clock.GetUtcNow().ToUnixTimeMilliseconds();
         frame.Seed = _seed.ToInfo(_viewerCount);
-        frame.Seed.AgentsConnected = _table.Connected;
-        frame.Seed.Containers = _table.Containers;
-        frame.Seed.FramesShed = _shed.LastMinute(NowMs);
+        frame.Seed.AgentsConnected = _table.ConnectedCount;
+        frame.Seed.Containers = _table.ContainerCount;
+        frame.Seed.FramesShed = _droppedSamples.GetLastMinuteCount(NowMs);
         frame.Seed.Warning = string.Join("; ", _warnings.Values);
-        frame.Seed.Pages = _seed.Pages;
-        frame.Seed.HistoryBytes = _history.Bytes;
-        frame.Seed.HistoryExpectedBytes = _history.ExpectedBytes;
+        frame.Seed.Pages = _seed.WebUrl;
+        frame.Seed.HistoryBytes = _historySize.Bytes;
+        frame.Seed.HistoryExpectedBytes = _historySize.ExpectedBytes;
         return frame;
     }
 
     private sealed class Flush
     {
-        public static readonly Flush Now = new();
+        public static readonly Flush Instance = new();
     }
 
     private readonly record struct ReadTrails;

@@ -1,27 +1,26 @@
 namespace ClusterMonitor.Seed.Fleet;
 
 /// <summary>
-/// The lists' data of every node, each part with the version at which it last changed, so that a viewer gets exactly what
-/// changed since its last frame.
+/// Stores the list data for every node. Each field is versioned so that a viewer receives only the changes since its last frame.
 /// </summary>
 internal sealed class FleetTable
 {
     private const int MaxTombstones = 1_000;
 
     private readonly Dictionary<string, Row> _rows = new(StringComparer.Ordinal);
-    private readonly List<(long Version, string NodeId)> _removed = [];
+    private readonly List<(long Version, string NodeId)> _tombstones = [];
 
-    // Removals since a frame older than this are unknown.
-    private long _deltasFrom;
+    // Viewers with an older version may have missed removals and require a full frame.
+    private long _minDeltaVersion;
 
-    /// <summary>The version of the newest change; 1 when nothing has happened yet, as 0 means "no frame known".</summary>
+    /// <summary>The version of the latest change. Starts at 1 because clients use 0 to indicate that they have no frame.</summary>
     public long Version { get; private set; } = 1;
 
     public int Count => _rows.Count;
 
     public void Apply(NodeStatusChanged change)
     {
-        var row = RowOf(change.NodeId);
+        var row = GetOrAddRow(change.NodeId);
         Version++;
         if (change.Identity is not null)
         {
@@ -29,25 +28,25 @@ internal sealed class FleetTable
             row.IdentityVersion = Version;
         }
 
-        if (change.Standing is not null)
+        if (change.Status is not null)
         {
-            row.Standing = change.Standing;
-            row.StandingVersion = Version;
+            row.Status = change.Status;
+            row.StatusVersion = Version;
         }
 
-        row.NewestVersion = Version;
+        row.LatestVersion = Version;
     }
 
     public void Apply(NodeSampled change)
     {
-        var row = RowOf(change.NodeId);
+        var row = GetOrAddRow(change.NodeId);
         row.Vitals = change.Vitals;
         row.Trail.Add(change.Vitals.TimeMs, change.Vitals.Cpu);
-        row.VitalsVersion = row.NewestVersion = ++Version;
+        row.VitalsVersion = row.LatestVersion = ++Version;
     }
 
     /// <summary>
-    /// The last minute of CPU was read from a node's history, which is taken over. Viewers that have the node get it again.
+    /// Takes ownership of a CPU trail loaded from history and merges the live samples into it. The node is then resent to viewers.
     /// </summary>
     public void Apply(string nodeId, CpuTrail history)
     {
@@ -55,7 +54,7 @@ internal sealed class FleetTable
         {
             history.GoOnWith(row.Trail);
             row.Trail = history;
-            row.IdentityVersion = row.NewestVersion = ++Version;
+            row.IdentityVersion = row.LatestVersion = ++Version;
         }
     }
 
@@ -66,72 +65,74 @@ internal sealed class FleetTable
             return;
         }
 
-        _removed.Add((++Version, removed.NodeId));
-        if (_removed.Count > MaxTombstones)
+        _tombstones.Add((++Version, removed.NodeId));
+        if (_tombstones.Count > MaxTombstones)
         {
-            _deltasFrom = _removed[0].Version;
-            _removed.RemoveAt(0);
+            _minDeltaVersion = _tombstones[0].Version;
+            _tombstones.RemoveAt(0);
         }
     }
 
-    public int Containers => _rows.Values.Where(r => r.IsConnected).Sum(r => r.Vitals?.Containers ?? 0);
+    public int ContainerCount => _rows.Values.Where(r => r.IsConnected).Sum(r => r.Vitals?.Containers ?? 0);
 
-    public int Connected => _rows.Values.Count(r => r.IsConnected);
+    public int ConnectedCount => _rows.Values.Count(r => r.IsConnected);
 
     public IReadOnlyList<string> ConnectedNames =>
         [.. _rows.Values.Where(r => r.IsConnected).Select(r => r.Identity!.Name).Order(StringComparer.Ordinal)];
 
-    /// <summary>The id of the node of this id, else of this name, in whatever letter case; null if there is none.</summary>
-    public string? IdOf(string nameOrId) => Named(nameOrId)?.NodeId;
+    /// <summary>Resolves a node ID or case-insensitive name to a node ID. Returns null if the node is not found.</summary>
+    public string? FindId(string nameOrId) => FindRow(nameOrId)?.NodeId;
 
-    public FleetNode? Find(string nameOrId) => Named(nameOrId)?.ToNode(0, withTrail: true);
+    public FleetNode? Find(string nameOrId) => FindRow(nameOrId)?.ToNode(0, includeTrail: true);
 
-    public ByteString TrailOf(string nodeId) => UnsafeByteOperations.UnsafeWrap(_rows[nodeId].Trail.ToArray());
+    public ByteString GetTrail(string nodeId) => UnsafeByteOperations.UnsafeWrap(_rows[nodeId].Trail.ToArray());
 
-    /// <summary>Changes since <paramref name="knownVersion"/>; everything, with trails, when that is 0 or too old.</summary>
-    public FleetFrame FrameSince(long knownVersion)
+    /// <summary>
+    /// Returns the changes since <paramref name="knownVersion"/>, or a full frame with CPU trails if the version is 0 or too old.
+    /// </summary>
+    public FleetFrame CreateFrame(long knownVersion)
     {
-        var full = knownVersion <= 0 || knownVersion < _deltasFrom || knownVersion > Version;
-        var since = full ? 0 : knownVersion;
-        var frame = new FleetFrame { Version = Version, Full = full };
+        var isFullFrame = knownVersion <= 0 || knownVersion < _minDeltaVersion || knownVersion > Version;
+        var sinceVersion = isFullFrame ? 0 : knownVersion;
+        var frame = new FleetFrame { Version = Version, Full = isFullFrame };
         foreach (var row in _rows.Values)
         {
-            // Vitals may arrive before membership has identified their node; such a row is not shown yet.
-            if (row.NewestVersion > since && row.Identity is not null)
+            // Vitals can arrive before the node's identity, so skip rows that have no identity yet.
+            if (row.LatestVersion > sinceVersion && row.Identity is not null)
             {
-                frame.Nodes.Add(row.ToNode(since, withTrail: full || row.IdentityVersion > since));
+                frame.Nodes.Add(row.ToNode(sinceVersion, includeTrail: isFullFrame || row.IdentityVersion > sinceVersion));
             }
         }
 
-        if (!full)
+        if (!isFullFrame)
         {
-            frame.Removed.Add(_removed.Where(r => r.Version > since).Select(r => r.NodeId));
+            frame.Removed.Add(_tombstones.Where(r => r.Version > sinceVersion).Select(r => r.NodeId));
         }
 
         return frame;
     }
 
-    private Row? Named(string nameOrId)
+    private Row? FindRow(string nameOrId)
     {
         if (_rows.TryGetValue(nameOrId, out var row) && row.Identity is not null)
         {
             return row;
         }
 
-        var named = _rows.Values.Where(r => nameOrId.Equals(r.Identity?.Name, StringComparison.OrdinalIgnoreCase)).ToList();
-        return named.Find(r => r.Identity!.Name == nameOrId) ?? named.FirstOrDefault();
+        var matches = _rows.Values.Where(r => nameOrId.Equals(r.Identity?.Name, StringComparison.OrdinalIgnoreCase)).ToList();
+        return matches.Find(r => r.Identity!.Name == nameOrId) ?? matches.FirstOrDefault();
     }
 
-    private Row RowOf(string nodeId)
+    private Row GetOrAddRow(string nodeId)
     {
         if (!_rows.TryGetValue(nodeId, out var row))
         {
             row = new Row(nodeId);
             _rows.Add(nodeId, row);
-            if (_removed.RemoveAll(r => r.NodeId == nodeId) > 0)
+            if (_tombstones.RemoveAll(r => r.NodeId == nodeId) > 0)
             {
-                // A viewer that has the old row must not keep parts of it: the next frames are whole.
-                _deltasFrom = Version + 1;
+                // Force a full frame so that viewers discard stale data from the removed node.
+                _minDeltaVersion = Version + 1;
             }
         }
 
@@ -144,36 +145,36 @@ internal sealed class FleetTable
 
         public NodeIdentity? Identity { get; set; }
         public long IdentityVersion { get; set; }
-        public NodeStanding? Standing { get; set; }
-        public long StandingVersion { get; set; }
+        public NodeStanding? Status { get; set; }
+        public long StatusVersion { get; set; }
         public NodeVitals? Vitals { get; set; }
         public long VitalsVersion { get; set; }
-        public long NewestVersion { get; set; }
+        public long LatestVersion { get; set; }
         public CpuTrail Trail { get; set; } = new();
 
         public bool IsConnected => Identity is not null
-            && Standing?.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityJoining
+            && Status?.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityJoining
                 or AvailabilityState.AvailabilitySuspect;
 
-        public FleetNode ToNode(long since, bool withTrail)
+        public FleetNode ToNode(long sinceVersion, bool includeTrail)
         {
             var node = new FleetNode { NodeId = nodeId };
-            if (IdentityVersion > since)
+            if (IdentityVersion > sinceVersion)
             {
                 node.Identity = Identity;
             }
 
-            if (StandingVersion > since)
+            if (StatusVersion > sinceVersion)
             {
-                node.Standing = Standing;
+                node.Standing = Status;
             }
 
-            if (VitalsVersion > since)
+            if (VitalsVersion > sinceVersion)
             {
                 node.Vitals = Vitals;
             }
 
-            if (withTrail)
+            if (includeTrail)
             {
                 node.CpuTrail = ByteString.CopyFrom(Trail.ToArray());
             }

@@ -3,24 +3,24 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Fleet;
 
-/// <summary>Answers for the door which processes a machine has, or which were its busiest at a second of the past.</summary>
+/// <summary>Returns the current processes of a node, or its busiest processes at a past point in time.</summary>
 internal sealed class ProcessQueryHandler : ReceiveActor
 {
-    /// <summary>An agent that is asked for the first time looks twice, half a second apart.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
+    /// <summary>On the first request, the agent takes two samples 500 ms apart.</summary>
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(4);
 
     public ProcessQueryHandler(IActorRef nodes, INodeHistory? history) => Receive<ProcessesQuery>(query =>
     {
-        var answer = query.TimeMs == 0 ? LiveAsync(nodes, query.Node) : PastAsync(history, query);
-        answer.PipeTo(Sender, Self, failure: e => new QueryRefused { Text = $"the processes can't be read: {e.Message}" });
+        var response = query.TimeMs == 0 ? QueryAgentAsync(nodes, query.Node) : QueryHistoryAsync(history, query);
+        response.PipeTo(Sender, Self, failure: e => new QueryRefused { Text = $"the processes can't be read: {e.Message}" });
     });
 
-    private static async Task<IMessage> LiveAsync(IActorRef nodes, string nodeId)
+    private static async Task<IMessage> QueryAgentAsync(IActorRef nodes, string nodeId)
     {
         try
         {
-            var asked = new AgentRequest(nodeId, ask => new ProcessesWanted { Ask = ask });
-            return await nodes.Ask<IMessage>(asked, Patience).ConfigureAwait(false);
+            var request = new AgentRequest(nodeId, ask => new ProcessesWanted { Ask = ask });
+            return await nodes.Ask<IMessage>(request, RequestTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {
@@ -28,13 +28,13 @@ internal sealed class ProcessQueryHandler : ReceiveActor
         }
     }
 
-    private static async Task<IMessage> PastAsync(INodeHistory? history, ProcessesQuery query)
+    private static async Task<IMessage> QueryHistoryAsync(INodeHistory? history, ProcessesQuery query)
     {
-        var found = history is null
+        var results = history is null
             ? null
-            : await history.EachAsync(
-                [query.Node], query.TimeMs - InstantReader.FreshMs, query.TimeMs + 1,
-                past => past.ProcessesAt(query.TimeMs, CancellationToken.None)).ConfigureAwait(false);
-        return found?.Values.FirstOrDefault() as IMessage ?? new QueryRefused { Text = "of that second no processes are kept" };
+            : await history.ReadManyAsync(
+                [query.Node], query.TimeMs - InstantReader.MaxSampleAgeMs, query.TimeMs + 1,
+                reader => reader.GetProcessesAt(query.TimeMs, CancellationToken.None)).ConfigureAwait(false);
+        return results?.Values.FirstOrDefault() as IMessage ?? new QueryRefused { Text = "of that second no processes are kept" };
     }
 }

@@ -1,12 +1,12 @@
 namespace ClusterMonitor.Seed.Fleet;
 
-/// <summary>Size limits for requests from dashboards and the API, and for their responses.</summary>
+/// <summary>Enforces size limits on dashboard and API requests and their responses.</summary>
 internal static class RequestLimits
 {
-    /// <summary>Room for the envelope of Akka.Remote, which holds two actor paths.</summary>
+    /// <summary>The space reserved for the Akka.Remote envelope, which contains two actor paths.</summary>
     private const int EnvelopeBytes = 4096;
 
-    /// <summary>Truncates the text that is stored with a command. A long reason must not prevent an acknowledgement.</summary>
+    /// <summary>Truncates the text stored with a command, so that a long reason does not cause the command to fail.</summary>
     public static object Truncate(object request) => request switch
     {
         AckAlert r => new AckAlert(r) { Who = OperatorText.Truncate(r.Who), Why = OperatorText.Truncate(r.Why) },
@@ -24,8 +24,10 @@ internal static class RequestLimits
         _ => request,
     };
 
-    /// <summary>Replaces a response that exceeds a frame by an error. Akka.Remote would drop it, and the client would time out.</summary>
-    public static IMessage FitFrame(IMessage response, int maxFrameBytes) => response.CalculateSize() <= maxFrameBytes - EnvelopeBytes
+    /// <summary>
+    /// Replaces an oversized response with an error. Otherwise Akka.Remote would drop the response and the client would time out.
+    /// </summary>
+    public static IMessage EnforceFrameSize(IMessage response, int maxFrameBytes) => response.CalculateSize() <= maxFrameBytes - EnvelopeBytes
         ? response
         : new QueryRefused
         {

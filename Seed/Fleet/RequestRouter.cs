@@ -4,119 +4,117 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Fleet;
 
-/// <param name="OwnNode">Name of the seed's own node, which is not listed as connected when the seed stops.</param>
+/// <param name="LocalNodeName">The name of the seed's own node, which is excluded from the connected peers listed at shutdown.</param>
 internal sealed record RequestRouterDependencies(
     IActorRef Nodes,
     IActorRef Membership,
     IActorRef Fleet,
     SeedIdentity Seed,
-    string OwnNode,
+    string LocalNodeName,
     TimeProvider Clock)
 {
-    /// <summary>
-    /// History of all nodes, for what is more than one query of one node; null where there is none (tests of other matters).
-    /// </summary>
+    /// <summary>The history of all nodes, used for streaming and multi-node queries. Null in tests that do not need history.</summary>
     public INodeHistory? History { get; init; }
 
     public IActorRef Alerts { get; init; } = ActorRefs.Nobody;
 
-    /// <summary>Operators' settings; nobody in a simulation.</summary>
+    /// <summary>The actor that applies configuration changes from operators. Not set in simulations.</summary>
     public ICanTell Setup { get; init; } = ActorRefs.Nobody;
 
     public ICanTell Reports { get; init; } = ActorRefs.Nobody;
 
-    /// <summary>Checks of services; null: there are none (tests of other matters).</summary>
+    /// <summary>The checks actor. Null in tests that do not need checks.</summary>
     public ICanTell? Checks { get; init; }
 }
 
-/// <summary>The door for dashboards: takes every request of dashboard.proto, finds out which node is meant, and sends it on.</summary>
+/// <summary>Receives all requests defined in dashboard.proto, resolves the target node, and forwards each request to its handler.</summary>
 internal sealed class RequestRouter : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly RequestRouterDependencies _needs;
+    private readonly RequestRouterDependencies _dependencies;
     private readonly ViewerList _viewers = new();
     private SeedsKnown _seeds = new();
 
-    public RequestRouter(RequestRouterDependencies needs)
+    public RequestRouter(RequestRouterDependencies dependencies)
     {
-        _needs = needs;
-        var nodes = needs.Nodes;
-        var membership = needs.Membership;
-        var history = needs.History;
+        _dependencies = dependencies;
+        var nodes = dependencies.Nodes;
+        var membership = dependencies.Membership;
+        var history = dependencies.History;
         var processes = Context.ActorOf(Props.Create(() => new ProcessQueryHandler(nodes, history)), "processes");
-        var ownNode = needs.OwnNode;
-        var workloads = Context.ActorOf(Props.Create(() => new WorkloadQueryHandler(nodes, membership, ownNode, needs.Clock)), "workloads");
-        Receive<DashboardHello>(Welcome);
+        var localNodeName = dependencies.LocalNodeName;
+        var workloads = Context.ActorOf(Props.Create(() => new WorkloadQueryHandler(nodes, membership, localNodeName, dependencies.Clock)), "workloads");
+        Receive<DashboardHello>(HandleHello);
         Receive<SeedsKnown>(known => _seeds = known);
-        Receive<NodeQuery>(Detail);
-        Receive<EventsQuery>(q => q.Node.Length == 0, EventsOfAll);
-        PassOnById<EventsQuery>(q => q.Node, (q, id) => q.Node = id, membership, needs.Checks);
-        PassOnById<HistoryQuery>(q => q.Node, (q, id) => q.Node = id, nodes);
-        PassOnById<SetMaintenance>(q => q.Node, (q, id) => q.Node = id, membership, needs.Checks);
-        PassOnById<ForgetNode>(q => q.Node, (q, id) => q.Node = id, membership);
-        PassOnById<ProcessesQuery>(q => q.Node, (q, id) => q.Node = id, processes);
-        PassOn<WorkloadsQuery>(workloads);
-        PassOn<ReportJob>(workloads);
-        var actionNeeds = new ActionDependencies(nodes, needs.Fleet, needs.Alerts, needs.Clock);
-        var actions = Context.ActorOf(Props.Create(() => new ActionCoordinator(actionNeeds)), "actions");
-        PassOn<ActionsQuery>(actions);
-        PassOn<DoAction>(actions);
+        Receive<NodeQuery>(HandleNodeQuery);
+        Receive<EventsQuery>(q => q.Node.Length == 0, HandleAllEventsQuery);
+        RouteByNode<EventsQuery>(q => q.Node, (q, id) => q.Node = id, membership, dependencies.Checks);
+        RouteByNode<HistoryQuery>(q => q.Node, (q, id) => q.Node = id, nodes);
+        RouteByNode<SetMaintenance>(q => q.Node, (q, id) => q.Node = id, membership, dependencies.Checks);
+        RouteByNode<ForgetNode>(q => q.Node, (q, id) => q.Node = id, membership);
+        RouteByNode<ProcessesQuery>(q => q.Node, (q, id) => q.Node = id, processes);
+        Route<WorkloadsQuery>(workloads);
+        Route<ReportJob>(workloads);
+        var actionDependencies = new ActionDependencies(nodes, dependencies.Fleet, dependencies.Alerts, dependencies.Clock);
+        var actions = Context.ActorOf(Props.Create(() => new ActionCoordinator(actionDependencies)), "actions");
+        Route<ActionsQuery>(actions);
+        Route<DoAction>(actions);
         Receive<MachineAction>(actions.Forward);
         Receive<RemediationStarted>(actions.Forward);
-        Receive<WarningRaised>(warning => needs.Fleet.Tell(warning, Self));
+        Receive<WarningRaised>(warning => dependencies.Fleet.Tell(warning, Self));
         Receive<RefusedPeer>(refused => membership.Tell(new PeerRefused(refused.Name, refused.Who, refused.Reason)));
-        PassOn<ActionNext>(actions);
-        PassOn<ActionStop>(actions);
-        PassOn<FleetPull>(needs.Fleet);
-        PassOn<AlertsPull>(needs.Alerts);
+        Route<ActionNext>(actions);
+        Route<ActionStop>(actions);
+        Route<FleetPull>(dependencies.Fleet);
+        Route<AlertsPull>(dependencies.Alerts);
         Receive<AlertsQuery>(_ => Sender.Path.Address.HasGlobalScope, QueryAlertsForRemote);
-        PassOn<AlertsQuery>(needs.Alerts);
-        PassOn<AckAlert>(needs.Alerts);
-        PassOn<SetSilence>(needs.Alerts);
-        PassOn<EndSilence>(needs.Alerts);
-        PassOn<ChecksPull>(needs.Checks);
-        PassOn<TryCheck>(needs.Checks);
-        PassOn<MeshPull>(needs.Checks);
-        PassOn<ReportQuery>(needs.Reports);
-        PassOn<ServicesQuery>(needs.Reports);
-        PassOn<KeepRule>(needs.Setup);
-        PassOn<KeepReceiver>(needs.Setup);
-        PassOn<KeepMaintenance>(needs.Setup);
-        PassOn<MaintenanceQuery>(needs.Alerts);
-        PassOn<TestReceiver>(needs.Setup);
-        PassOn<MakeToken>(needs.Setup);
+        Route<AlertsQuery>(dependencies.Alerts);
+        Route<AckAlert>(dependencies.Alerts);
+        Route<SetSilence>(dependencies.Alerts);
+        Route<EndSilence>(dependencies.Alerts);
+        Route<ChecksPull>(dependencies.Checks);
+        Route<TryCheck>(dependencies.Checks);
+        Route<MeshPull>(dependencies.Checks);
+        Route<ReportQuery>(dependencies.Reports);
+        Route<ServicesQuery>(dependencies.Reports);
+        Route<KeepRule>(dependencies.Setup);
+        Route<KeepReceiver>(dependencies.Setup);
+        Route<KeepMaintenance>(dependencies.Setup);
+        Route<MaintenanceQuery>(dependencies.Alerts);
+        Route<TestReceiver>(dependencies.Setup);
+        Route<MakeToken>(dependencies.Setup);
         if (history is not null)
         {
-            var checks = needs.Checks ?? ActorRefs.Nobody;
-            var seed = needs.Seed;
-            var clock = needs.Clock;
-            var past = Context.ActorOf(Props.Create(() => new HistoryQueryHandler(membership, checks, history, seed, clock)), "past");
-            PassOnById<HistoryOpen>(o => o.Query?.Node ?? "", (o, id) => (o.Query ??= new HistoryQuery()).Node = id, past);
-            PassOn<FleetAtQuery>(past);
-            PassOn<TopQuery>(past);
-            PassOn<ReplayQuery>(past);
-            PassOn<HistoryNext>(past);
-            PassOn<HistoryStop>(past);
+            var checks = dependencies.Checks ?? ActorRefs.Nobody;
+            var seed = dependencies.Seed;
+            var clock = dependencies.Clock;
+            var historyQueries = Context.ActorOf(Props.Create(() => new HistoryQueryHandler(membership, checks, history, seed, clock)), "past");
+            RouteByNode<HistoryOpen>(o => o.Query?.Node ?? "", (o, id) => (o.Query ??= new HistoryQuery()).Node = id, historyQueries);
+            Route<FleetAtQuery>(historyQueries);
+            Route<TopQuery>(historyQueries);
+            Route<ReplayQuery>(historyQueries);
+            Route<HistoryNext>(historyQueries);
+            Route<HistoryStop>(historyQueries);
         }
 
-        Receive<GetConnectedPeers>(_ => Connected());
-        Receive<ReadyQuery>(needs.Nodes.Forward);
+        Receive<GetConnectedPeers>(_ => HandleGetConnectedPeers());
+        Receive<ReadyQuery>(dependencies.Nodes.Forward);
         Receive<DisassociatedEvent>(e =>
         {
-            _viewers.Gone(e.RemoteAddress);
-            Count();
+            _viewers.Remove(e.RemoteAddress);
+            PublishViewerCount();
         });
         Receive<Sweep>(_ =>
         {
-            _viewers.Sweep(MonoMs);
-            Count();
+            _viewers.RemoveIdle(MonoMs);
+            PublishViewerCount();
         });
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private long MonoMs => ClockReading.Of(_needs.Clock).MonoMs;
+    private long MonoMs => ClockReading.From(_dependencies.Clock).MonoMs;
 
     protected override void PreStart()
     {
@@ -126,29 +124,29 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
-    private void PassOn<T>(ICanTell? to) => Receive<T>(request =>
+    private void Route<T>(ICanTell? target) => Receive<T>(request =>
     {
-        Heard();
-        if (to is null)
+        RecordViewerActivity();
+        if (target is null)
         {
             Sender.Tell(new QueryRefused { Text = "this seed checks no services" });
         }
         else
         {
-            to.Tell(RequestLimits.Truncate(request!), Sender);
+            target.Tell(RequestLimits.Truncate(request!), Sender);
         }
     });
 
-    /// <summary>Sends requests about a node on by way of the fleet, which knows the id of each node by its name.</summary>
-    /// <param name="elsewhere">Gets the request if no node has this name; null: the asker hears that there is none.</param>
-    private void PassOnById<T>(Func<T, string> node, Action<T, string> setId, IActorRef to, ICanTell? elsewhere = null)
+    /// <summary>Routes node-specific requests through the fleet actor, which resolves node names to IDs.</summary>
+    /// <param name="fallback">Receives the request if the node is not found. If null, the sender receives a not-found error.</param>
+    private void RouteByNode<T>(Func<T, string> getNode, Action<T, string> setId, IActorRef target, ICanTell? fallback = null)
         where T : class, IDeepCloneable<T> => Receive<T>(original =>
     {
-        Heard();
+        RecordViewerActivity();
         var request = (T)RequestLimits.Truncate(original);
-        _needs.Fleet.Tell(new NodeRequest(node(request), WithId, to, request, elsewhere), Sender);
+        _dependencies.Fleet.Tell(new NodeRequest(getNode(request), WithId, target, request, fallback), Sender);
 
-        // Within the seed's own process the request is the asker's object.
+        // Clone the request because an in-process sender still owns the original.
         T WithId(string id)
         {
             var copy = request.Clone();
@@ -159,96 +157,96 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
 
     private void QueryAlertsForRemote(AlertsQuery query)
     {
-        Heard();
+        RecordViewerActivity();
         var maxFrameBytes = Context.System.Settings.Config.GetInt($"{Hosting.Links.LinkSettings.Section}.maximum-frame-size", int.MaxValue);
-        _needs.Alerts.Ask<IMessage>(query, Patience).PipeTo(
+        _dependencies.Alerts.Ask<IMessage>(query, RequestTimeout).PipeTo(
             Sender,
             Self,
-            response => RequestLimits.FitFrame(response, maxFrameBytes),
+            response => RequestLimits.EnforceFrameSize(response, maxFrameBytes),
             e => new QueryRefused { Text = $"the seed could not read the alerts: {e.Message}" });
     }
 
-    private void Welcome(DashboardHello hello)
+    private void HandleHello(DashboardHello hello)
     {
-        _viewers.Hello(Sender.Path.Address, hello.Who, MonoMs);
-        Count();
-        var welcome = new DashboardWelcome { SeedIncarnation = _needs.Seed.Incarnation, Seed = _needs.Seed.ToInfo(_viewers.Count) };
+        _viewers.Register(Sender.Path.Address, hello.Who, MonoMs);
+        PublishViewerCount();
+        var welcome = new DashboardWelcome { SeedIncarnation = _dependencies.Seed.Incarnation, Seed = _dependencies.Seed.ToInfo(_viewers.Count) };
         welcome.Others.Add(_seeds.Others);
         welcome.Gone.Add(_seeds.Gone);
         Sender.Tell(welcome);
     }
 
-    private void EventsOfAll(EventsQuery query)
+    private void HandleAllEventsQuery(EventsQuery query)
     {
-        Heard();
-        if (_needs.Checks is not { } services)
+        RecordViewerActivity();
+        if (_dependencies.Checks is not { } services)
         {
-            _needs.Membership.Forward(query);
+            _dependencies.Membership.Forward(query);
             return;
         }
 
-        AllAsync(query, _needs.Membership, services).PipeTo(
+        QueryAllEventsAsync(query, _dependencies.Membership, services).PipeTo(
             Sender, Self, failure: e => new QueryRefused { Text = $"the seed could not read the events: {e.Message}" });
 
-        static async Task<object> AllAsync(EventsQuery query, ICanTell membership, ICanTell checks)
+        static async Task<object> QueryAllEventsAsync(EventsQuery query, ICanTell membership, ICanTell checks)
         {
-            var ofServices = checks.Ask<object>(query, Patience);
-            var answer = await membership.Ask<object>(query, Patience).ConfigureAwait(false);
-            if (answer is EventsAnswer all && await ofServices.ConfigureAwait(false) is EventsAnswer services)
+            var checkEventsTask = checks.Ask<object>(query, RequestTimeout);
+            var response = await membership.Ask<object>(query, RequestTimeout).ConfigureAwait(false);
+            if (response is EventsAnswer events && await checkEventsTask.ConfigureAwait(false) is EventsAnswer services)
             {
-                all.Services.Add(services.Services);
+                events.Services.Add(services.Services);
             }
 
-            return answer;
+            return response;
         }
     }
 
-    private void Heard() => _viewers.Heard(Sender.Path.Address, MonoMs);
+    private void RecordViewerActivity() => _viewers.RecordActivity(Sender.Path.Address, MonoMs);
 
-    private void Count() => _needs.Fleet.Tell(new ViewersCounted(_viewers.Count));
+    private void PublishViewerCount() => _dependencies.Fleet.Tell(new ViewersCounted(_viewers.Count));
 
-    private void Connected()
+    private void HandleGetConnectedPeers()
     {
-        var viewers = _viewers.Remote;
-        var own = _needs.OwnNode;
-        _needs.Fleet.Ask<ConnectedPeers>(new GetConnectedPeers(), Patience).PipeTo(
+        var viewers = _viewers.RemoteUsers;
+        var localNodeName = _dependencies.LocalNodeName;
+        _dependencies.Fleet.Ask<ConnectedPeers>(new GetConnectedPeers(), RequestTimeout).PipeTo(
             Sender,
             Self,
-            peers => new ConnectedPeers([.. peers.Agents.Where(n => n != own)], viewers),
+            peers => new ConnectedPeers([.. peers.Agents.Where(n => n != localNodeName)], viewers),
             e => new Status.Failure(e));
     }
 
-    private void Detail(NodeQuery query)
+    private void HandleNodeQuery(NodeQuery query)
     {
-        Heard();
-        Assemble(query.Node, _needs).PipeTo(
+        RecordViewerActivity();
+        GetNodeDetailAsync(query.Node, _dependencies).PipeTo(
             Sender, Self, failure: e => new QueryRefused { Text = $"the seed could not read the data of {query.Node}: {e.Message}" });
     }
 
-    private static async Task<object> Assemble(string node, RequestRouterDependencies needs)
+    private static async Task<object> GetNodeDetailAsync(string node, RequestRouterDependencies dependencies)
     {
-        var found = await needs.Fleet.Ask<object>(new FleetNodeQuery(node), Patience).ConfigureAwait(false);
-        if (found is not FleetNode row)
+        var lookupResult = await dependencies.Fleet.Ask<object>(new FleetNodeQuery(node), RequestTimeout).ConfigureAwait(false);
+        if (lookupResult is not FleetNode row)
         {
-            return found;
+            return lookupResult;
         }
 
-        var ledger = needs.Membership.Ask<object>(new AvailabilityQuery(row.NodeId), Patience);
-        var aggregate = needs.Nodes.Ask<object>(new AggregateQuery(row.NodeId), Patience);
-        if (await ledger.ConfigureAwait(false) is not AvailabilityResponse answer)
+        var availabilityTask = dependencies.Membership.Ask<object>(new AvailabilityQuery(row.NodeId), RequestTimeout);
+        var aggregateTask = dependencies.Nodes.Ask<object>(new AggregateQuery(row.NodeId), RequestTimeout);
+        if (await availabilityTask.ConfigureAwait(false) is not AvailabilityResponse availability)
         {
-            return await ledger.ConfigureAwait(false);
+            return await availabilityTask.ConfigureAwait(false);
         }
 
-        // A node that has never sent a sample has standing and ledger, but no values.
-        var detail = await aggregate.ConfigureAwait(false) is NodeDetail values ? values.Clone() : new NodeDetail();
+        // A node that has never sent a sample has a status and availability history but no metric values.
+        var detail = await aggregateTask.ConfigureAwait(false) is NodeDetail values ? values.Clone() : new NodeDetail();
         detail.Node = row;
-        detail.Evidence = answer.Evidence;
-        detail.FirstSeenMs = answer.FirstSeenMs;
-        detail.TimeMs = needs.Clock.GetUtcNow().ToUnixTimeMilliseconds();
-        detail.Transitions.Add(answer.Transitions);
-        detail.Maintenance.Add(answer.Maintenance);
-        detail.Outages.Add(answer.Outages.Select(o => new OutageSpan { FromMs = o.FromMs, ToMs = o.ToMs, Reason = o.Reason }));
+        detail.Evidence = availability.Evidence;
+        detail.FirstSeenMs = availability.FirstSeenMs;
+        detail.TimeMs = dependencies.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+        detail.Transitions.Add(availability.Transitions);
+        detail.Maintenance.Add(availability.Maintenance);
+        detail.Outages.Add(availability.Outages.Select(o => new OutageSpan { FromMs = o.FromMs, ToMs = o.ToMs, Reason = o.Reason }));
         return detail;
     }
 

@@ -2,29 +2,29 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Fleet;
 
-/// <summary>Reads the last minute of CPU out of the history of many nodes, for a seed that starts.</summary>
+/// <summary>Loads the last minute of CPU usage for multiple nodes when the seed starts.</summary>
 internal sealed class TrailReader(INodeHistory history)
 {
     private const long SecondMs = 1000;
 
-    /// <summary>The minute up to now, by node id. Nodes without a sample in it are left out.</summary>
-    public Task<IReadOnlyDictionary<string, CpuTrail>> Read(IReadOnlyCollection<string> nodeIds, long nowMs)
+    /// <summary>Returns the CPU trails for the last minute, keyed by node ID. Nodes without samples in that minute are omitted.</summary>
+    public Task<IReadOnlyDictionary<string, CpuTrail>> ReadAsync(IReadOnlyCollection<string> nodeIds, long nowMs)
     {
         var to = (nowMs / SecondMs * SecondMs) + SecondMs;
         var from = to - (CpuTrail.Minute * SecondMs);
-        return history.EachAsync(nodeIds, from, to, past => Trail(past, from, to));
+        return history.ReadManyAsync(nodeIds, from, to, reader => ReadTrail(reader, from, to));
     }
 
-    private static CpuTrail? Trail(NodeHistoryReader past, long fromMs, long toMs)
+    private static CpuTrail? ReadTrail(NodeHistoryReader reader, long fromMs, long toMs)
     {
-        if (past.Schemas.SelectMany(s => s.Descriptors).FirstOrDefault(SummaryColumn.Cpu.Counts) is not { } metric)
+        if (reader.Schemas.SelectMany(s => s.Descriptors).FirstOrDefault(SummaryColumn.Cpu.Counts) is not { } metric)
         {
             return null;
         }
 
-        var wanted = new SeriesSelection(SummaryColumn.Cpu.ColumnsOf, metric);
+        var selection = new SeriesSelection(SummaryColumn.Cpu.ColumnsOf, metric);
         var trail = new CpuTrail();
-        foreach (var point in past.Read([wanted], fromMs, toMs, SecondMs, CancellationToken.None)[0])
+        foreach (var point in reader.Read([selection], fromMs, toMs, SecondMs, CancellationToken.None)[0])
         {
             trail.Add(point.TimeMs, point.Mean);
         }

@@ -1,50 +1,51 @@
 namespace ClusterMonitor.Seed.Fleet;
 
-/// <summary>The viewers of dashboards, recognised by their messages.</summary>
+/// <summary>Tracks connected dashboard viewers based on their requests.</summary>
 internal sealed class ViewerList
 {
     /// <summary>
-    /// A viewer that is silent for longer has gone: a dashboard pulls at least every 10 s, for no pull is held longer than that.
+    /// The idle time after which a viewer is considered disconnected. Long polls last at most 10 seconds, so active dashboards poll at
+    /// least that often.
     /// </summary>
-    public const long SilentMs = 25_000;
+    public const long IdleTimeoutMs = 25_000;
 
-    /// <summary>The most that are remembered; the rest is served, but not named.</summary>
+    /// <summary>The maximum number of tracked viewers. Additional viewers are served but not listed.</summary>
     public const int MaxViewers = 1_000;
 
     private readonly Dictionary<Address, Viewer> _viewers = [];
 
-    private sealed record Viewer(string Who, long HeardMono);
+    private sealed record Viewer(string User, long LastActivityMonoMs);
 
     public int Count => _viewers.Count;
 
-    /// <summary>Those that speak from another process, as <c>user@host</c>.</summary>
-    public IReadOnlyList<string> Remote =>
-        [.. _viewers.Where(v => v.Key.Host is not null).Select(v => v.Value.Who).Order(StringComparer.Ordinal)];
+    /// <summary>Gets the viewers connected from other processes, formatted as <c>user@host</c>.</summary>
+    public IReadOnlyList<string> RemoteUsers =>
+        [.. _viewers.Where(v => v.Key.Host is not null).Select(v => v.Value.User).Order(StringComparer.Ordinal)];
 
-    public void Hello(Address address, string who, long monoMs)
+    public void Register(Address address, string user, long monoMs)
     {
         if (_viewers.Count < MaxViewers || _viewers.ContainsKey(address))
         {
-            var clean = new string([.. who.Where(c => !char.IsControl(c)).Take(128)]);
-            _viewers[address] = new Viewer(clean.Length > 0 ? clean : address.ToString(), monoMs);
+            var sanitizedUser = new string([.. user.Where(c => !char.IsControl(c)).Take(128)]);
+            _viewers[address] = new Viewer(sanitizedUser.Length > 0 ? sanitizedUser : address.ToString(), monoMs);
         }
     }
 
-    public void Heard(Address address, long monoMs)
+    public void RecordActivity(Address address, long monoMs)
     {
         if (_viewers.TryGetValue(address, out var viewer))
         {
-            _viewers[address] = viewer with { HeardMono = monoMs };
+            _viewers[address] = viewer with { LastActivityMonoMs = monoMs };
         }
     }
 
-    public void Gone(Address address) => _viewers.Remove(address);
+    public void Remove(Address address) => _viewers.Remove(address);
 
-    public void Sweep(long monoMs)
+    public void RemoveIdle(long monoMs)
     {
         foreach (var (address, viewer) in _viewers)
         {
-            if (monoMs - viewer.HeardMono > SilentMs)
+            if (monoMs - viewer.LastActivityMonoMs > IdleTimeoutMs)
             {
                 _viewers.Remove(address);
             }

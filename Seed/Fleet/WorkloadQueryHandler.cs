@@ -2,80 +2,80 @@ using ClusterMonitor.Seed.Nodes;
 
 namespace ClusterMonitor.Seed.Fleet;
 
-/// <summary>Answers for the door what runs on a machine, or on all machines together: their agents look at that moment.</summary>
+/// <summary>Lists the workloads of one node or all nodes by querying their agents.</summary>
 internal sealed class WorkloadQueryHandler : ReceiveActor
 {
-    /// <summary>Some 1 MB: the failed and unhealthy ones, then the busiest.</summary>
-    private const int Most = 5000;
+    /// <summary>Limits the response to about 1 MB. Failed and unhealthy workloads are kept first, followed by the busiest.</summary>
+    private const int MaxWorkloads = 5000;
 
-    /// <summary>An agent that is asked for the first time looks twice, half a second apart.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
+    /// <summary>On the first request, the agent takes two samples 500 ms apart.</summary>
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(4);
 
     private readonly IActorRef _nodes;
     private readonly IActorRef _membership;
     private readonly TimeProvider _clock;
 
-    /// <param name="ownNode">Name of the seed's own node, for jobs that are reported without one.</param>
-    public WorkloadQueryHandler(IActorRef nodes, IActorRef membership, string ownNode, TimeProvider clock)
+    /// <param name="localNodeName">The name of the seed's own node, used for job reports that do not specify a node.</param>
+    public WorkloadQueryHandler(IActorRef nodes, IActorRef membership, string localNodeName, TimeProvider clock)
     {
         _nodes = nodes;
         _membership = membership;
         _clock = clock;
-        Receive<ReportJob>(report => ReportAsync(report, ownNode).PipeTo(
+        Receive<ReportJob>(report => ReportJobAsync(report, localNodeName).PipeTo(
             Sender, Self, failure: e => new QueryRefused { Text = $"the job can't be reported: {e.Message}" }));
-        Receive<WorkloadsQuery>(query => AnswerAsync(query).PipeTo(
+        Receive<WorkloadsQuery>(query => HandleQueryAsync(query).PipeTo(
             Sender, Self, failure: e => new QueryRefused { Text = $"this can't be listed: {e.Message}" }));
     }
 
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 
-    private static FleetNode? Find(IEnumerable<FleetNode> nodes, string nameOrId) =>
+    private static FleetNode? FindNode(IEnumerable<FleetNode> nodes, string nameOrId) =>
         nodes.FirstOrDefault(n => n.NodeId == nameOrId)
-            ?? nodes.FirstOrDefault(n => NameOf(n).Equals(nameOrId, StringComparison.OrdinalIgnoreCase));
+            ?? nodes.FirstOrDefault(n => GetNodeName(n).Equals(nameOrId, StringComparison.OrdinalIgnoreCase));
 
-    private static QueryRefused Unknown(string node) =>
+    private static QueryRefused CreateNodeNotFound(string node) =>
         new() { Reason = QueryRefusal.UnknownNode, Text = $"no node is called \"{node}\": `Tui status` lists them" };
 
-    private async Task<IReadOnlyList<FleetNode>> NodesAsync() =>
-        await _membership.Ask<object>(new FleetStatusQuery(NowMs), Patience).ConfigureAwait(false) is FleetStatus everybody
-            ? everybody.Nodes
+    private async Task<IReadOnlyList<FleetNode>> GetNodesAsync() =>
+        await _membership.Ask<object>(new FleetStatusQuery(NowMs), RequestTimeout).ConfigureAwait(false) is FleetStatus fleet
+            ? fleet.Nodes
             : throw new IOException("the list of nodes can't be read: the reason is in the seed's log");
 
-    private async Task<IMessage> ReportAsync(ReportJob report, string ownNode)
+    private async Task<IMessage> ReportJobAsync(ReportJob report, string localNodeName)
     {
-        var name = report.Node.Length > 0 ? report.Node : ownNode;
-        return Find(await NodesAsync().ConfigureAwait(false), name) is { } node
-            ? await AskAsync(node, ask => new JobReported { Ask = ask, Run = report }).ConfigureAwait(false)
-            : Unknown(name);
+        var name = report.Node.Length > 0 ? report.Node : localNodeName;
+        return FindNode(await GetNodesAsync().ConfigureAwait(false), name) is { } node
+            ? await SendToAgentAsync(node, ask => new JobReported { Ask = ask, Run = report }).ConfigureAwait(false)
+            : CreateNodeNotFound(name);
     }
 
-    private async Task<IMessage> AnswerAsync(WorkloadsQuery query)
+    private async Task<IMessage> HandleQueryAsync(WorkloadsQuery query)
     {
-        var everybody = await NodesAsync().ConfigureAwait(false);
+        var allNodes = await GetNodesAsync().ConfigureAwait(false);
         if (query.Node.Length == 0)
         {
-            var up = everybody
+            var availableNodes = allNodes
                 .Where(n => n.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect);
-            return Together(await Task.WhenAll(up.Select(n => OneAsync(n, query.Kind))).ConfigureAwait(false), query.Kind);
+            return MergeResponses(await Task.WhenAll(availableNodes.Select(n => QueryNodeAsync(n, query.Kind))).ConfigureAwait(false), query.Kind);
         }
 
-        return Find(everybody, query.Node) is { } node ? await OneAsync(node, query.Kind).ConfigureAwait(false) : Unknown(query.Node);
+        return FindNode(allNodes, query.Node) is { } node ? await QueryNodeAsync(node, query.Kind).ConfigureAwait(false) : CreateNodeNotFound(query.Node);
     }
 
-    private static string NameOf(FleetNode node) => node.Identity?.Name ?? node.NodeId;
+    private static string GetNodeName(FleetNode node) => node.Identity?.Name ?? node.NodeId;
 
-    private WorkloadList Together(IMessage[] answers, WorkloadKind kind)
+    private WorkloadList MergeResponses(IMessage[] responses, WorkloadKind kind)
     {
-        var lists = answers.OfType<WorkloadList>().ToList();
-        // Jobs are ordered by what people have to see; what runs, by what it uses.
-        var isJobs = kind == WorkloadKind.WorkloadJobs;
-        var all = lists.SelectMany(l => l.Workloads).ToList();
+        var lists = responses.OfType<WorkloadList>().ToList();
+        // Jobs are sorted with failures first. Other workloads are sorted by resource usage.
+        var isJobQuery = kind == WorkloadKind.WorkloadJobs;
+        var workloads = lists.SelectMany(l => l.Workloads).ToList();
         return new WorkloadList
         {
             TimeMs = NowMs,
-            Silent = answers.Length - lists.Count,
+            Silent = responses.Length - lists.Count,
             Total = lists.Sum(l => l.Total),
-            Workloads = { Sort(Sort(all, failedFirst: true).Take(Most), failedFirst: isJobs) },
+            Workloads = { Sort(Sort(workloads, failedFirst: true).Take(MaxWorkloads), failedFirst: isJobQuery) },
         };
 
         static IEnumerable<WorkloadLine> Sort(IEnumerable<WorkloadLine> lines, bool failedFirst) => lines
@@ -84,34 +84,34 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
             .ThenByDescending(w => w.MemoryBytes);
     }
 
-    private async Task<IMessage> OneAsync(FleetNode node, WorkloadKind kind)
+    private async Task<IMessage> QueryNodeAsync(FleetNode node, WorkloadKind kind)
     {
-        var answer = await AskAsync(node, ask => new WorkloadsWanted { Ask = ask, Kind = kind }).ConfigureAwait(false);
-        if (answer is not WorkloadList seen)
+        var response = await SendToAgentAsync(node, ask => new WorkloadsWanted { Ask = ask, Kind = kind }).ConfigureAwait(false);
+        if (response is not WorkloadList received)
         {
-            return answer;
+            return response;
         }
 
-        // An actor of the same process sends its own object.
-        var list = seen.Clone();
-        list.Total = Math.Max(list.Total, list.Workloads.Count); // older agents send no total
+        // Clone the response because an in-process sender still owns the original.
+        var list = received.Clone();
+        list.Total = Math.Max(list.Total, list.Workloads.Count); // Older agents omit the total.
         foreach (var workload in list.Workloads)
         {
-            workload.Node = NameOf(node);
+            workload.Node = GetNodeName(node);
 
-            // Older agents send the output of jobs unfiltered.
+            // Older agents do not redact credentials in job output.
             workload.Output = Hocon.HiddenLogin.In(workload.Output);
         }
 
         return list;
     }
 
-    private async Task<IMessage> AskAsync(FleetNode node, Func<ulong, IMessage> wanted)
+    private async Task<IMessage> SendToAgentAsync(FleetNode node, Func<ulong, IMessage> createRequest)
     {
         try
         {
             return await _nodes.Ask<IMessage>(
-                new AgentRequest(node.NodeId, wanted) { CanAnswer = AgentRequest.HasWorkloads }, Patience).ConfigureAwait(false);
+                new AgentRequest(node.NodeId, createRequest) { IsSupported = AgentRequest.SupportsWorkloads }, RequestTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {

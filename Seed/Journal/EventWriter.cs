@@ -1,64 +1,70 @@
 namespace ClusterMonitor.Seed.Journal;
 
-/// <summary>journal -> supervisor: everything that is written. The book belongs to the receiver.</summary>
-internal sealed record StateRecovered<TBook>(TBook Book, long SequenceNr, int SinceSnapshot);
+/// <summary>Delivers the recovered state to the supervisor, which takes ownership of the state object.</summary>
+internal sealed record StateRecovered<TState>(TState State, long SequenceNr, int EventsSinceSnapshot);
 
-/// <summary>journal -> supervisor: all up to this number is committed.</summary>
+/// <summary>Confirms that all events up to the given sequence number have been committed.</summary>
 internal sealed record EventsWritten(long SequenceNr);
 
-/// <summary>journal -> supervisor: a vital state is committed.</summary>
+/// <summary>Confirms that a required snapshot has been committed.</summary>
 internal sealed record StateWritten;
 
-/// <summary>journal -> supervisor: it could not keep or give what it should, and stops.</summary>
-internal sealed record JournalFailed(string Why);
-
-/// <summary>On the event stream: another seed writes this book, so this one's state is not the last.</summary>
-internal sealed record JournalWriteConflict(string PersistenceId);
-
-/// <summary>supervisor -> journal: write these.</summary>
-internal sealed record WriteEvents(long FirstSequenceNr, IReadOnlyList<IMessage> Events);
-
-/// <summary>supervisor -> journal: the state after everything that it was given before; the events before it are deleted then.</summary>
-/// <param name="Vital">It holds what no event does: the journal has failed if it can't be written.</param>
-internal sealed record WriteState(IMessage State, bool Vital);
+/// <summary>Indicates that persistence or recovery failed and the writer is stopping.</summary>
+internal sealed record JournalFailed(string Error);
 
 /// <summary>
-/// Writes the events of a book and nothing else. When the journal fails it stops, as every persistent actor does, while the
-/// <see cref="WriteBehindActor{TBook}"/> above it goes on, starts another one, and gives that what this one could not write.
+/// Published on the event stream when another seed has written to the same persistence ID, which means that the local state is stale.
 /// </summary>
-internal sealed class EventWriter<TBook> : ReceivePersistentActor
-    where TBook : class, IEventSourcedState, new()
+internal sealed record JournalWriteConflict(string PersistenceId);
+
+/// <summary>Requests that the events be persisted with consecutive sequence numbers.</summary>
+internal sealed record WriteEvents(long FirstSequenceNr, IReadOnlyList<IMessage> Events);
+
+/// <summary>
+/// Requests a snapshot that includes all previously submitted events. Those events are deleted after the snapshot is saved.
+/// </summary>
+/// <param name="IsRequired">
+/// True if the snapshot contains state that is not in any event. A failure to save such a snapshot is a journal failure.
+/// </param>
+internal sealed record WriteState(IMessage State, bool IsRequired);
+
+/// <summary>
+/// Persists events on behalf of a <see cref="WriteBehindActor{TBook}"/>. This actor stops on a journal failure. The parent keeps running,
+/// starts a new writer, and resubmits the unwritten events.
+/// </summary>
+internal sealed class EventWriter<TState> : ReceivePersistentActor
+    where TState : class, IEventSourcedState, new()
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private TBook? _book = new();
-    private int _replayed;
-    private bool _vital;
+    private TState? _state = new();
+    private int _replayedCount;
+    private bool _isRequiredSnapshotPending;
 
     public EventWriter(string persistenceId, TimeProvider clock)
     {
         PersistenceId = persistenceId;
-        Recover<SnapshotOffer>(offer => _book!.Load((IMessage)offer.Snapshot, ClockReading.Of(clock)));
+        Recover<SnapshotOffer>(offer => _state!.Load((IMessage)offer.Snapshot, ClockReading.From(clock)));
         Recover<IMessage>(e =>
         {
-            _book!.Apply(e, ClockReading.Of(clock));
-            _replayed++;
+            _state!.Apply(e, ClockReading.From(clock));
+            _replayedCount++;
         });
         Recover<RecoveryCompleted>(_ =>
         {
-            Context.Parent.Tell(new StateRecovered<TBook>(_book!, LastSequenceNr, _replayed), Self);
-            _book = null;
+            Context.Parent.Tell(new StateRecovered<TState>(_state!, LastSequenceNr, _replayedCount), Self);
+            _state = null;
         });
-        Command<WriteEvents>(Keep);
-        Command<WriteState>(keep =>
+        Command<WriteEvents>(HandleWriteEvents);
+        Command<WriteState>(request =>
         {
-            _vital |= keep.Vital;
-            SaveSnapshot(keep.State);
+            _isRequiredSnapshotPending |= request.IsRequired;
+            SaveSnapshot(request.State);
         });
         Command<SaveSnapshotSuccess>(saved =>
         {
-            if (_vital)
+            if (_isRequiredSnapshotPending)
             {
-                _vital = false;
+                _isRequiredSnapshotPending = false;
                 Context.Parent.Tell(new StateWritten(), Self);
             }
 
@@ -67,50 +73,50 @@ internal sealed class EventWriter<TBook> : ReceivePersistentActor
         });
         Command<SaveSnapshotFailure>(f =>
         {
-            if (_vital)
+            if (_isRequiredSnapshotPending)
             {
-                Fail(f.Cause);
+                ReportFailure(f.Cause);
                 Context.Stop(Self);
             }
             else
             {
-                _log.Warning("Could not save the state of {Book}, will try again: {Why}", PersistenceId, DatabaseErrors.Explain(f.Cause));
+                _log.Warning("Could not save the state of {Book}, will try again: {Why}", PersistenceId, DatabaseErrors.Describe(f.Cause));
             }
         });
         Command<DeleteMessagesFailure>(f => _log.Warning(
-            "Could not delete old events of {Book}: {Why}", PersistenceId, DatabaseErrors.Explain(f.Cause)));
+            "Could not delete old events of {Book}: {Why}", PersistenceId, DatabaseErrors.Describe(f.Cause)));
         Command<DeleteSnapshotsFailure>(f => _log.Warning(
-            "Could not delete old snapshots of {Book}: {Why}", PersistenceId, DatabaseErrors.Explain(f.Cause)));
+            "Could not delete old snapshots of {Book}: {Why}", PersistenceId, DatabaseErrors.Describe(f.Cause)));
         Command<DeleteMessagesSuccess>(_ => { });
         Command<DeleteSnapshotsSuccess>(_ => { });
     }
 
     public override string PersistenceId { get; }
 
-    protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) => Fail(cause);
+    protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) => ReportFailure(cause);
 
-    protected override void OnRecoveryFailure(Exception reason, object? message = null) => Fail(reason);
+    protected override void OnRecoveryFailure(Exception reason, object? message = null) => ReportFailure(reason);
 
-    private void Keep(WriteEvents keep)
+    private void HandleWriteEvents(WriteEvents request)
     {
-        var last = keep.FirstSequenceNr + keep.Events.Count - 1;
-        var next = keep.FirstSequenceNr;
-        PersistAllAsync(keep.Events, _ =>
+        var lastSequenceNr = request.FirstSequenceNr + request.Events.Count - 1;
+        var nextSequenceNr = request.FirstSequenceNr;
+        PersistAllAsync(request.Events, _ =>
         {
-            if (next++ == last)
+            if (nextSequenceNr++ == lastSequenceNr)
             {
-                Context.Parent.Tell(new EventsWritten(last), Self);
+                Context.Parent.Tell(new EventsWritten(lastSequenceNr), Self);
             }
         });
     }
 
-    private void Fail(Exception cause)
+    private void ReportFailure(Exception cause)
     {
-        if (DatabaseErrors.IsSecondWriter(cause))
+        if (DatabaseErrors.IsConcurrentWriter(cause))
         {
             Context.System.EventStream.Publish(new JournalWriteConflict(PersistenceId));
         }
 
-        Context.Parent.Tell(new JournalFailed(DatabaseErrors.Explain(cause)), Self);
+        Context.Parent.Tell(new JournalFailed(DatabaseErrors.Describe(cause)), Self);
     }
 }

@@ -1,9 +1,9 @@
 namespace ClusterMonitor.Seed.Journal;
 
-/// <summary>The state of one persistence id of the journal: the same events, live or replayed, make the same book.</summary>
+/// <summary>The event-sourced state for one persistence ID. Live and replayed events must produce the same state.</summary>
 internal interface IEventSourcedState
 {
-    /// <param name="now">When it is taken: after a restart, later than it happened.</param>
+    /// <param name="now">The time at which the event is applied. During replay, this is later than the time of the event.</param>
     void Apply(IMessage e, ClockReading now);
 
     void Load(IMessage snapshot, ClockReading now);

@@ -1,79 +1,79 @@
 namespace ClusterMonitor.Seed.Journal;
 
 /// <summary>
-/// The events that may be missing in the journal, in order, each with its sequence number there. A journal
-/// that failed may have written some of them: the number of its last event shows which. Pure.
+/// Buffers the events that have not been confirmed by the journal. A failed write may have stored some of them, so the journal's last
+/// sequence number determines which events remain.
 /// </summary>
-/// <param name="most">Limit of events that are remembered one by one; beyond it only the whole state can be written.</param>
-internal sealed class PendingEvents(int most)
+/// <param name="capacity">The maximum number of buffered events. Beyond this limit, a full snapshot must be written instead.</param>
+internal sealed class PendingEvents(int capacity)
 {
     private readonly List<IMessage> _events = [];
-    private readonly List<(long SequenceNr, Action Then)> _then = [];
-    private long _written;
+    private readonly List<(long SequenceNr, Action Then)> _callbacks = [];
+    private long _committedSequenceNr;
 
     /// <summary>
-    /// More events came than fit while nothing could be written: the journal and the events here no longer add up to the whole state.
+    /// Gets a value indicating whether events were dropped, so the state can no longer be rebuilt from the journal and this buffer.
     /// </summary>
-    public bool Overflowed { get; private set; }
+    public bool HasOverflowed { get; private set; }
 
     public bool IsEmpty => _events.Count == 0;
 
-    /// <summary>The number that the first of <see cref="All"/> gets.</summary>
-    public long FirstSequenceNr => _written + 1;
+    /// <summary>The sequence number of the first event in <see cref="All"/>.</summary>
+    public long FirstSequenceNr => _committedSequenceNr + 1;
 
     public IReadOnlyList<IMessage> All => [.. _events];
 
-    /// <param name="events">The oldest first.</param>
-    /// <param name="then">Called when they are committed; null = nobody waits.</param>
-    /// <returns>The number that the first of them gets.</returns>
-    public long Add(IReadOnlyList<IMessage> events, Action? then)
+    /// <param name="events">The events in chronological order.</param>
+    /// <param name="onCommitted">An optional callback that is invoked when the events have been committed.</param>
+    /// <returns>The sequence number of the first event.</returns>
+    public long Add(IReadOnlyList<IMessage> events, Action? onCommitted)
     {
-        var first = _written + _events.Count + 1;
-        if (Overflowed || _events.Count + events.Count > most)
+        var firstSequenceNr = _committedSequenceNr + _events.Count + 1;
+        if (HasOverflowed || _events.Count + events.Count > capacity)
         {
-            GiveUp();
-            return first;
+            MarkOverflowed();
+            return firstSequenceNr;
         }
 
         _events.AddRange(events);
-        if (then is not null)
+        if (onCommitted is not null)
         {
-            _then.Add((first + events.Count - 1, then));
+            _callbacks.Add((firstSequenceNr + events.Count - 1, onCommitted));
         }
 
-        return first;
+        return firstSequenceNr;
     }
 
-    public void Written(long sequenceNr)
+    public void MarkCommitted(long sequenceNr)
     {
-        var count = (int)Math.Clamp(sequenceNr - _written, 0, _events.Count);
+        var count = (int)Math.Clamp(sequenceNr - _committedSequenceNr, 0, _events.Count);
         _events.RemoveRange(0, count);
-        _written = Math.Max(_written, sequenceNr);
-        while (_then.Count > 0 && _then[0].SequenceNr <= _written)
+        _committedSequenceNr = Math.Max(_committedSequenceNr, sequenceNr);
+        while (_callbacks.Count > 0 && _callbacks[0].SequenceNr <= _committedSequenceNr)
         {
-            var then = _then[0].Then;
-            _then.RemoveAt(0);
-            then();
+            var onCommitted = _callbacks[0].Then;
+            _callbacks.RemoveAt(0);
+            onCommitted();
         }
     }
 
-    /// <summary>The state could not be written: the events alone don't make the whole.</summary>
-    public void GiveUp()
+    /// <summary>Discards the buffered events and callbacks. A full snapshot is required afterward.</summary>
+    public void MarkOverflowed()
     {
-        Overflowed = true;
+        HasOverflowed = true;
         _events.Clear();
-        _then.Clear();
+        _callbacks.Clear();
     }
 
     /// <summary>
-    /// The actor that added these events was restarted: no callback waits for them, and what overflowed is lost with its state.
+    /// Clears the callbacks and the overflow flag after the owning actor restarts. Any overflowed events were lost with the actor's state.
     /// </summary>
-    public void Restart()
+    public void ResetAfterRestart()
     {
-        Overflowed = false;
-        _then.Clear();
+        HasOverflowed = false;
+        _callbacks.Clear();
     }
 
-    /// <summary>The whole state is with the journal: what comes from now on goes behind it.</summary>
-    public void StartAnew() => Overflowed = false;
+    /// <summary>Resumes buffering after a full snapshot has been submitted to the journal.</summary>
+    public void ClearOverflow() => HasOverflowed = false;
 }

@@ -2,51 +2,52 @@ namespace ClusterMonitor.Seed.Journal;
 
 internal sealed record PersistenceOptions
 {
-    /// <summary>After this many events the state is saved and the events before it are deleted.</summary>
-    public int SnapshotEvery { get; init; } = 1_000;
+    /// <summary>The number of events after which a snapshot is saved and older events are deleted.</summary>
+    public int EventsPerSnapshot { get; init; } = 1_000;
 
     /// <summary>
-    /// So many events are remembered while the journal can't be written; beyond that, the whole state is written when it can be.
+    /// The maximum number of events buffered while the journal is unavailable. If the limit is exceeded, a full snapshot is written when
+    /// the journal recovers.
     /// </summary>
-    public int MostUnwritten { get; init; } = 100_000;
+    public int MaxPendingEvents { get; init; } = 100_000;
 
-    /// <summary>First pause before a journal that failed is tried again; it doubles.</summary>
-    public TimeSpan RetryFrom { get; init; } = TimeSpan.FromSeconds(0.5);
+    /// <summary>The initial delay before a failed journal is retried. The delay doubles after each failure.</summary>
+    public TimeSpan InitialRetryDelay { get; init; } = TimeSpan.FromSeconds(0.5);
 
-    public TimeSpan RetryTo { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan MaxRetryDelay { get; init; } = TimeSpan.FromSeconds(2);
 
-    public TimeSpan Pause(int failures) => new ExponentialBackoff(RetryFrom, RetryTo).After(failures);
+    public TimeSpan GetRetryDelay(int failures) => new ExponentialBackoff(InitialRetryDelay, MaxRetryDelay).GetDelay(failures);
 }
 
 /// <summary>
-/// Keeps a book that goes on while the journal can't be written. An event changes the book at once and a child writes it; the child may
-/// fail and is restarted, and the events that it could not write are kept until it can.
+/// A base class for actors that keep running while the journal is unavailable. Events are applied to the state immediately and persisted by
+/// a child actor. If the child fails, it is restarted and the unwritten events are resubmitted.
 /// </summary>
 /// <remarks>
-/// Akka.Persistence usually stores an event first. Here people must see a node go down while the disk is full. If the process ends
-/// meanwhile, the events that were not written are lost: the next start goes on from the last written state, and the time since then is
-/// unknown. An operator's command is confirmed only when it is written.
+/// Akka.Persistence normally stores an event before applying it, but node failures must remain visible when the disk is full. If the
+/// process exits during a journal outage, the unwritten events are lost, and the time since the last persisted state is recorded as
+/// unknown. Operator commands are confirmed only after they are persisted.
 /// <para>
-/// The blocks of nodes have another writer, <c>BlockJournal</c>: there the agent keeps a block until it is committed and offers it again,
-/// deletion follows the archive, and a damaged snapshot is skipped. Both only call Akka.Persistence; a common writer would need each of
-/// these rules as an option.
+/// Sample blocks use a separate writer, <c>BlockJournal</c>, because their requirements differ. Agents resend a block until it is
+/// committed, deletion depends on the archive, and corrupt snapshots are skipped. A shared writer would need an option for each of these
+/// behaviors.
 /// </para>
 /// </remarks>
-/// <param name="unwritten">
-/// Holds the events that are not written yet. If it outlives the actor, nothing is lost when the actor fails and restarts while the
-/// journal can't be written.
+/// <param name="pendingEvents">
+/// The buffer of unwritten events. Pass an instance that outlives the actor to avoid losing events if the actor restarts during a journal
+/// outage.
 /// </param>
-internal abstract class WriteBehindActor<TBook>(
-    string persistenceId, PersistenceOptions pace, TimeProvider clock, PendingEvents? unwritten =
+internal abstract class WriteBehindActor<TState>(
+    string persistenceId, PersistenceOptions options, TimeProvider clock, PendingEvents? pendingEvents =
         null) : ReceiveActor, IWithTimers, IWithUnboundedStash
-    where TBook : class, IEventSourcedState, new()
+    where TState : class, IEventSourcedState, new()
 {
-    private readonly PendingEvents _unwritten = unwritten ?? new PendingEvents(pace.MostUnwritten);
-    private IActorRef? _journal;
-    private bool _isTold;
+    private readonly PendingEvents _pendingEvents = pendingEvents ?? new PendingEvents(options.MaxPendingEvents);
+    private IActorRef? _writer;
+    private bool _hasReportedStatus;
     private int _failures;
-    private int _sinceSnapshot;
-    private bool _isStateDue;
+    private int _eventsSinceSnapshot;
+    private bool _isRequiredSnapshotPending;
 
     private enum Retry
     {
@@ -55,171 +56,175 @@ internal abstract class WriteBehindActor<TBook>(
 
     public ITimerScheduler Timers { get; set; } = null!;
     public IStash Stash { get; set; } = null!;
-    protected TBook Book { get; private set; } = new();
+    protected TState State { get; private set; } = new();
 
-    /// <summary>Why nothing can be written now; null: it can, or it was not tried yet.</summary>
-    protected string? Trouble { get; private set; }
+    /// <summary>The current journal error, or null if the journal is writable or has not been used yet.</summary>
+    protected string? JournalError { get; private set; }
 
-    /// <summary>Whether a writer is there to be given events; with <see cref="Trouble"/> it still has to prove itself.</summary>
-    protected bool HasWriter => _journal is not null;
+    /// <summary>
+    /// Gets a value indicating whether a writer is available. While <see cref="JournalError"/> is set, the writer has not yet completed a write.
+    /// </summary>
+    protected bool HasWriter => _writer is not null;
 
-    protected ClockReading Now => ClockReading.Of(clock);
+    protected ClockReading Now => ClockReading.From(clock);
 
     protected override void PreStart()
     {
-        _unwritten.Restart();
-        StartJournal();
+        _pendingEvents.ResetAfterRestart();
+        StartWriter();
     }
 
-    /// <summary>Called once, when the journal has been read into <see cref="Book"/>.</summary>
-    protected abstract void Begin();
+    /// <summary>Called once after <see cref="State"/> has been recovered from the journal.</summary>
+    protected abstract void OnRecovered();
 
-    /// <summary>Whether it can be written has changed, or is known for the first time.</summary>
-    /// <param name="trouble">Null: it can.</param>
-    protected abstract void Told(string? trouble);
+    /// <summary>Called when the journal status is first determined and whenever it changes.</summary>
+    /// <param name="error">The error, or null if the journal is writable.</param>
+    protected abstract void OnJournalStatusChanged(string? error);
 
-    /// <summary>A journal that had failed is there again, and has been given what it lacks.</summary>
-    protected virtual void CaughtUp()
+    /// <summary>Called after a failed writer has been replaced and the pending events have been resubmitted.</summary>
+    protected virtual void OnWriterRestarted()
     {
     }
 
-    /// <summary>Waits for the journal: before it is read, nothing can be judged.</summary>
-    protected void Await(Action<object> meanwhile)
+    /// <summary>Registers the handlers that are active until the state has been recovered from the journal.</summary>
+    protected void AwaitRecovery(Action<object> handleDuringRecovery)
     {
-        Keeping(recovered =>
+        RegisterJournalHandlers(recovered =>
         {
-            Book = recovered.Book;
-            foreach (var e in _unwritten.All)
+            State = recovered.State;
+            foreach (var e in _pendingEvents.All)
             {
-                Book.Apply(e, Now);
+                State.Apply(e, Now);
             }
 
-            WriteAgain();
-            Begin();
+            ResubmitPendingEvents();
+            OnRecovered();
             Stash.UnstashAll();
             Context.System.EventStream.Publish(new JournalLoaded(persistenceId));
         });
-        ReceiveAny(meanwhile);
+        ReceiveAny(handleDuringRecovery);
     }
 
-    /// <summary>Handles the writer's results. Each behaviour after <see cref="Begin"/> must call it.</summary>
-    protected void Keeping() => Keeping(_ =>
+    /// <summary>
+    /// Registers the handlers for writer messages. Every behavior that is active after <see cref="OnRecovered"/> must call this method.
+    /// </summary>
+    protected void RegisterJournalHandlers() => RegisterJournalHandlers(_ =>
     {
-        if (_unwritten.Overflowed)
+        if (_pendingEvents.HasOverflowed)
         {
             Context.GetLogger().Warning(
                 "The journal of {Book} was unavailable for too long: the current state is written, without the steps in between",
                 persistenceId);
-            _unwritten.StartAnew();
-            _isStateDue = true;
-            _journal!.Tell(new WriteState(Book.ToSnapshot(Now), Vital: true), Self);
+            _pendingEvents.ClearOverflow();
+            _isRequiredSnapshotPending = true;
+            _writer!.Tell(new WriteState(State.ToSnapshot(Now), IsRequired: true), Self);
         }
 
-        WriteAgain();
-        CaughtUp();
+        ResubmitPendingEvents();
+        OnWriterRestarted();
     });
 
-    /// <summary>Writes what is in the book already.</summary>
-    protected void Commit(IReadOnlyList<IMessage> events, Action? then = null)
+    /// <summary>Persists events that have already been applied to the state.</summary>
+    protected void Commit(IReadOnlyList<IMessage> events, Action? onCommitted = null)
     {
         if (events.Count == 0)
         {
-            then?.Invoke();
+            onCommitted?.Invoke();
             return;
         }
 
-        var first = _unwritten.Add(events, then);
-        _sinceSnapshot += events.Count;
-        if (!_unwritten.Overflowed)
+        var firstSequenceNr = _pendingEvents.Add(events, onCommitted);
+        _eventsSinceSnapshot += events.Count;
+        if (!_pendingEvents.HasOverflowed)
         {
-            _journal?.Tell(new WriteEvents(first, events), Self);
+            _writer?.Tell(new WriteEvents(firstSequenceNr, events), Self);
         }
-        else if (_journal is { } slow)
+        else if (_writer is { } stalledWriter)
         {
-            // The next writer starts with a snapshot of the whole state.
-            Say($"{pace.MostUnwritten} events wait to be written");
-            Context.Stop(slow);
+            // Stop the writer so that its replacement starts with a full snapshot.
+            ReportJournalStatus($"{options.MaxPendingEvents} events wait to be written");
+            Context.Stop(stalledWriter);
         }
     }
 
-    /// <summary>Goes on with another book, which is written whole as soon as nothing else is under way.</summary>
-    protected void Replace(TBook book)
+    /// <summary>Replaces the state. A snapshot is written as soon as no events are pending.</summary>
+    protected void ReplaceState(TState state)
     {
-        Book = book;
-        _sinceSnapshot = pace.SnapshotEvery;
-        SaveStateNowAndThen();
+        State = state;
+        _eventsSinceSnapshot = options.EventsPerSnapshot;
+        SaveSnapshotIfDue();
     }
 
-    /// <summary>A new writer gets what the one before it did not write.</summary>
-    private void WriteAgain()
+    /// <summary>Sends the unconfirmed events to the new writer.</summary>
+    private void ResubmitPendingEvents()
     {
-        if (!_unwritten.IsEmpty)
+        if (!_pendingEvents.IsEmpty)
         {
-            _journal!.Tell(new WriteEvents(_unwritten.FirstSequenceNr, _unwritten.All), Self);
+            _writer!.Tell(new WriteEvents(_pendingEvents.FirstSequenceNr, _pendingEvents.All), Self);
         }
     }
 
-    private void StartJournal()
+    private void StartWriter()
     {
         var id = persistenceId;
         var time = clock;
-        Context.Watch(Context.ActorOf(Props.Create(() => new EventWriter<TBook>(id, time)), "journal"));
+        Context.Watch(Context.ActorOf(Props.Create(() => new EventWriter<TState>(id, time)), "journal"));
     }
 
-    private void Keeping(Action<StateRecovered<TBook>> recovered)
+    private void RegisterJournalHandlers(Action<StateRecovered<TState>> onRecovered)
     {
-        Receive<StateRecovered<TBook>>(r =>
+        Receive<StateRecovered<TState>>(r =>
         {
-            _journal = Sender;
-            _unwritten.Written(r.SequenceNr);
-            _sinceSnapshot = r.SinceSnapshot;
-            recovered(r);
+            _writer = Sender;
+            _pendingEvents.MarkCommitted(r.SequenceNr);
+            _eventsSinceSnapshot = r.EventsSinceSnapshot;
+            onRecovered(r);
         });
-        Receive<EventsWritten>(kept =>
+        Receive<EventsWritten>(written =>
         {
-            _unwritten.Written(kept.SequenceNr);
+            _pendingEvents.MarkCommitted(written.SequenceNr);
             _failures = 0;
-            Say(null);
-            SaveStateNowAndThen();
+            ReportJournalStatus(null);
+            SaveSnapshotIfDue();
         });
-        Receive<StateWritten>(_ => _isStateDue = false);
-        Receive<JournalFailed>(failed => Say(failed.Why));
+        Receive<StateWritten>(_ => _isRequiredSnapshotPending = false);
+        Receive<JournalFailed>(failed => ReportJournalStatus(failed.Error));
         Receive<Terminated>(_ =>
         {
-            if (_isStateDue)
+            if (_isRequiredSnapshotPending)
             {
-                _unwritten.GiveUp();
+                _pendingEvents.MarkOverflowed();
             }
 
-            Say(Trouble ?? "its writer ended");
-            Timers.StartSingleTimer(Retry.Instance, Retry.Instance, pace.Pause(++_failures));
+            ReportJournalStatus(JournalError ?? "its writer ended");
+            Timers.StartSingleTimer(Retry.Instance, Retry.Instance, options.GetRetryDelay(++_failures));
         });
-        Receive<Retry>(_ => StartJournal());
+        Receive<Retry>(_ => StartWriter());
     }
 
-    /// <summary>Told once, however often it is tried.</summary>
-    private void Say(string? trouble)
+    /// <summary>Reports only status changes, so that retries do not repeat the same error.</summary>
+    private void ReportJournalStatus(string? error)
     {
-        if (trouble is not null)
+        if (error is not null)
         {
-            _journal = null;
+            _writer = null;
         }
 
-        if (!_isTold || Trouble != trouble)
+        if (!_hasReportedStatus || JournalError != error)
         {
-            _isTold = true;
-            Trouble = trouble;
-            Told(trouble);
+            _hasReportedStatus = true;
+            JournalError = error;
+            OnJournalStatusChanged(error);
         }
     }
 
-    private void SaveStateNowAndThen()
+    private void SaveSnapshotIfDue()
     {
-        // The book is ahead of the journal while something is under way; a snapshot must not be.
-        if (_journal is { } journal && _unwritten.IsEmpty && _sinceSnapshot >= pace.SnapshotEvery)
+        // The state is ahead of the journal while events are pending, and a snapshot must not include uncommitted events.
+        if (_writer is { } journal && _pendingEvents.IsEmpty && _eventsSinceSnapshot >= options.EventsPerSnapshot)
         {
-            _sinceSnapshot = 0;
-            journal.Tell(new WriteState(Book.ToSnapshot(Now), Vital: false), Self);
+            _eventsSinceSnapshot = 0;
+            journal.Tell(new WriteState(State.ToSnapshot(Now), IsRequired: false), Self);
         }
     }
 }

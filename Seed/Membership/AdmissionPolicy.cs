@@ -1,58 +1,57 @@
 namespace ClusterMonitor.Seed.Membership;
 
-/// <summary>A node as far as claims to its id and name go.</summary>
-/// <param name="NodeId">The id that the node keeps for life.</param>
-/// <param name="Address">Where it speaks from, for the refused one to read.</param>
-/// <param name="Incarnation">The process that speaks for it; 0 = none.</param>
-/// <param name="StartedMs">When that process started, by its own clock.</param>
-/// <param name="Holds">It speaks, or it is still awaited after the seed's own absence.</param>
-/// <param name="Replaced">Incarnations that newer ones took the place of.</param>
+/// <summary>The node information used to resolve ID and name conflicts.</summary>
+/// <param name="NodeId">The permanent node ID.</param>
+/// <param name="Address">The node's address, included in rejection messages.</param>
+/// <param name="Incarnation">The current agent process, or 0 if there is none.</param>
+/// <param name="StartedMs">The start time of that process according to the node's clock.</param>
+/// <param name="HoldsName">True if the node is connected or is expected to reconnect after a seed outage.</param>
+/// <param name="ReplacedIncarnations">The incarnations that have been superseded.</param>
 internal sealed record NodeRegistration(
     string NodeId,
     string Address,
     ulong Incarnation,
     long StartedMs,
-    bool Speaks,
-    bool Holds,
-    IReadOnlyCollection<ulong> Replaced);
+    bool IsConnected,
+    bool HoldsName,
+    IReadOnlyCollection<ulong> ReplacedIncarnations);
 
-/// <summary>Decides which agent may stream as which node.</summary>
+/// <summary>Decides whether an agent may connect with a given node ID and name.</summary>
 internal static class AdmissionPolicy
 {
-    private const int LongestId = 128;
+    private const int MaxNodeIdLength = 128;
 
     /// <summary>
-    /// Null: admit. The same id with a newer incarnation replaces the old one at once; a different id gets the name
-    /// of another only when that one's link is not alive.
+    /// Returns a rejection, or null to admit the agent. A newer incarnation with the same ID replaces the old one immediately. A different
+    /// ID can take over a name only if the current owner is disconnected.
     /// </summary>
-    /// <param name="hello">The agent's hello.</param>
-    /// <param name="known">The node of this id, if there is one.</param>
-    /// <param name="owner">The node of this name, if there is one; may be the same.</param>
-    public static HelloRefused? Refusal(NodeHello hello, NodeRegistration? known, NodeRegistration? owner)
+    /// <param name="existing">The node with the same ID, if any.</param>
+    /// <param name="nameOwner">The node with the same name, if any. This can be the same node.</param>
+    public static HelloRefused? Evaluate(NodeHello hello, NodeRegistration? existing, NodeRegistration? nameOwner)
     {
-        if (Malformed(hello) is { } text)
+        if (ValidateHello(hello) is { } error)
         {
-            return new HelloRefused { Reason = HelloRefusal.Invalid, Text = text };
+            return new HelloRefused { Reason = HelloRefusal.Invalid, Text = error };
         }
 
-        if (known is not null && known.Incarnation != hello.Incarnation && IsStale(hello, known))
+        if (existing is not null && existing.Incarnation != hello.Incarnation && IsStale(hello, existing))
         {
             return new HelloRefused
             {
                 Reason = HelloRefusal.StaleIncarnation,
-                Text = $"node \"{hello.Name}\" has been taken over by a newer process of the same node id, at {known.Address}: "
+                Text = $"node \"{hello.Name}\" has been taken over by a newer process of the same node id, at {existing.Address}: "
                     + "stop one of the two; if they are two machines, one runs on a copy of the other's data folder: delete its node id "
                     + "there",
             };
         }
 
-        if (owner is not null && owner.NodeId != hello.NodeId && owner.Holds)
+        if (nameOwner is not null && nameOwner.NodeId != hello.NodeId && nameOwner.HoldsName)
         {
             return new HelloRefused
             {
                 Reason = HelloRefusal.NameTaken,
                 Text =
-                    $"the name \"{hello.Name}\" belongs to another node, at {owner.Address}: start this agent with another --name, or stop "
+                    $"the name \"{hello.Name}\" belongs to another node, at {nameOwner.Address}: start this agent with another --name, or stop "
                         + "that one first",
             };
         }
@@ -61,19 +60,17 @@ internal static class AdmissionPolicy
     }
 
     /// <summary>
-    /// Refuses a process that claims a node from another machine while the node's link is alive: one of the two has a copy of the other's
-    /// key.
-    /// Null: nothing to refuse.
+    /// Rejects an agent that connects from another host while the node is still connected, which indicates a copied key. Returns null if
+    /// there is no conflict.
     /// </summary>
-    /// <param name="hello">The agent's hello.</param>
-    /// <param name="incarnation">The process that speaks for the node.</param>
-    /// <param name="claims">Where the claim comes from.</param>
-    public static HelloRefused? CopiedKey(NodeHello hello, ulong incarnation, Address? speaks, Address claims) =>
-        hello.Incarnation != incarnation && speaks?.Host is { } there && claims.Host is { } here && there != here
+    /// <param name="incarnation">The incarnation that is currently connected.</param>
+    /// <param name="requestAddress">The address of the connecting agent.</param>
+    public static HelloRefused? DetectCopiedKey(NodeHello hello, ulong incarnation, Address? connectedAddress, Address requestAddress) =>
+        hello.Incarnation != incarnation && connectedAddress?.Host is { } connectedHost && requestAddress.Host is { } requestHost && connectedHost != requestHost
             ? new HelloRefused
             {
                 Reason = HelloRefusal.NotAuthorized,
-                Text = $"node \"{hello.Name}\" is connected from {speaks.Host}:{speaks.Port}, and {here} claims to be it as well: one of "
+                Text = $"node \"{hello.Name}\" is connected from {connectedAddress.Host}:{connectedAddress.Port}, and {requestHost} claims to be it as well: one of "
                     + "the two has a copy of its key. "
                     + $"If it was stolen: Seed cert revoke {hello.Name}, and join the right machine again. If the machine moved, its old "
                     + "link ends in a few seconds",
@@ -81,15 +78,15 @@ internal static class AdmissionPolicy
             : null;
 
     /// <summary>
-    /// Incarnations have no order of their own. One that was replaced is stale; an unknown one is stale only if the
-    /// current one speaks and started later: the clock of a machine may have been stepped back between two starts.
+    /// Incarnations are unordered, and a host's clock can move backward between starts. An incarnation is therefore stale only if it has
+    /// been replaced, or if the current incarnation is connected and started later.
     /// </summary>
-    private static bool IsStale(NodeHello hello, NodeRegistration known) =>
-        known.Replaced.Contains(hello.Incarnation) || (known.Speaks && known.Incarnation != 0 && hello.StartedMs < known.StartedMs);
+    private static bool IsStale(NodeHello hello, NodeRegistration existing) =>
+        existing.ReplacedIncarnations.Contains(hello.Incarnation) || (existing.IsConnected && existing.Incarnation != 0 && hello.StartedMs < existing.StartedMs);
 
-    private static string? Malformed(NodeHello hello)
+    private static string? ValidateHello(NodeHello hello)
     {
-        if (hello.NodeId.Length is 0 or > LongestId || hello.NodeId.Any(char.IsControl) || hello.NodeId != hello.NodeId.Trim())
+        if (hello.NodeId.Length is 0 or > MaxNodeIdLength || hello.NodeId.Any(char.IsControl) || hello.NodeId != hello.NodeId.Trim())
         {
             return "the node id is empty, longer than 128 characters, or has control characters: delete it in the agent's data folder";
         }
@@ -104,6 +101,6 @@ internal static class AdmissionPolicy
             return "the hello names no incarnation: the agent's version does not fit this seed's";
         }
 
-        return Labels.Problem(hello.Labels);
+        return Labels.Validate(hello.Labels);
     }
 }

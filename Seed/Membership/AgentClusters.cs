@@ -1,75 +1,77 @@
 namespace ClusterMonitor.Seed.Membership;
 
 /// <summary>
-/// The Akka clusters that a seed leads. Each member is told of every other one, which costs N² messages: so a cluster has few agents. The
-/// first cluster is that of the seed's own actor system; each further one has an actor system that shares its links.
+/// Manages the Akka clusters led by a seed. Membership gossip costs O(N²) messages, so agents are partitioned into small clusters. The
+/// first cluster uses the seed's actor system, and each additional cluster has its own actor system that shares the seed's links.
 /// </summary>
 internal sealed class AgentClusters : IExtension
 {
-    private readonly ActorSystem _own;
-    private ImmutableArray<AgentCluster> _all;
+    private readonly ActorSystem _seedSystem;
+    private ImmutableArray<AgentCluster> _clusters;
     private Config _config;
 
-    private AgentClusters(ActorSystem own)
+    private AgentClusters(ActorSystem seedSystem)
     {
-        _own = own;
-        _config = own.Settings.Config;
-        _all = [new AgentCluster(Cluster.Get(own), [])];
+        _seedSystem = seedSystem;
+        _config = seedSystem.Settings.Config;
+        _clusters = [new AgentCluster(Cluster.Get(seedSystem), [])];
     }
 
-    /// <summary>Agents of a cluster at most.</summary>
-    public int Size { get; set; } = 100;
+    public int MaxAgentsPerCluster { get; set; } = 100;
 
-    /// <summary>Keeps agents out of the cluster of the seed's own actor system, in which only seeds are then.</summary>
-    /// <param name="agents">The configuration from which those of agents are made.</param>
-    public void KeepOwnForSeeds(Config agents)
+    /// <summary>Reserves the cluster of the seed's actor system for seeds, so that agents join separate clusters.</summary>
+    /// <param name="agentConfig">The base configuration for agent clusters.</param>
+    public void ReservePrimaryClusterForSeeds(Config agentConfig)
     {
-        _all = [];
-        _config = agents;
+        _clusters = [];
+        _config = agentConfig;
     }
 
-    /// <summary>All, the seed's own first.</summary>
-    public IEnumerable<Cluster> All => _all.Select(c => c.Cluster);
+    /// <summary>Gets all clusters, starting with the seed's own cluster.</summary>
+    public IEnumerable<Cluster> All => _clusters.Select(c => c.Cluster);
 
-    /// <summary>The clusters of a seed's actor system.</summary>
-    public static AgentClusters Of(ActorSystem seed) => new Id().Apply(seed);
+    /// <summary>Returns the extension instance for the seed's actor system.</summary>
+    public static AgentClusters Get(ActorSystem seed) => new Provider().Apply(seed);
 
-    /// <summary>The cluster that an agent joins; null: all are full. One actor calls this and <see cref="Add"/>.</summary>
-    public Cluster? Place(Address agent)
+    /// <summary>
+    /// Returns the cluster that an agent should join, or null if all clusters are full. This method and <see cref="Add"/> must be called
+    /// from the same actor.
+    /// </summary>
+    public Cluster? AssignCluster(Address agent)
     {
-        var place = _all.FirstOrDefault(c => c.Agents.Contains(agent)) ?? WithRoom();
-        if (place is null)
+        var target = _clusters.FirstOrDefault(c => c.Agents.Contains(agent)) ?? FindClusterWithCapacity();
+        if (target is null)
         {
-            var links = PeerLinks.Of(_own);
-            foreach (var (cluster, agents) in _all)
+            var links = PeerLinks.Get(_seedSystem);
+            foreach (var (cluster, agents) in _clusters)
             {
                 var members = cluster.State.Members.Select(m => m.Address).ToHashSet();
-                agents.RemoveWhere(a => !members.Contains(a) && links.Who(a) is null);
+                agents.RemoveWhere(a => !members.Contains(a) && links.GetPeer(a) is null);
             }
 
-            place = WithRoom();
+            target = FindClusterWithCapacity();
         }
 
-        place?.Agents.Add(agent);
-        return place?.Cluster;
+        target?.Agents.Add(agent);
+        return target?.Cluster;
     }
 
-    /// <summary>Founds another cluster, for <see cref="Add"/>.</summary>
-    public async Task<Cluster> OpenAsync()
+    /// <summary>Creates a new cluster. Pass the result to <see cref="Add"/> to make it available to agents.</summary>
+    public async Task<Cluster> CreateClusterAsync()
     {
-        // Akka waits for actors of its own while it starts: on a thread of the pool it would take from them what they need.
-        var system = await DedicatedThread.Run(() => MonitorSystem.Start(AkkaConfig.ForAgentCluster(_config), null, PeerLinks.Of(_own)))
+        // Actor system startup blocks on its own actors, so use a dedicated thread to avoid thread pool starvation.
+        var system = await DedicatedThread.Run(() => MonitorSystem.Start(AkkaConfig.ForAgentCluster(_config), null, PeerLinks.Get(_seedSystem)))
             .ConfigureAwait(false);
-        _own.RegisterOnTermination(() => _ = system.Terminate());
+        _seedSystem.RegisterOnTermination(() => _ = system.Terminate());
         var cluster = Cluster.Get(system);
         cluster.Join(cluster.SelfAddress);
         return cluster;
     }
 
-    /// <summary>Has agents join a cluster from now on.</summary>
-    public void Add(Cluster cluster) => _all = _all.Add(new AgentCluster(cluster, []));
+    /// <summary>Makes a cluster available for agent assignment.</summary>
+    public void Add(Cluster cluster) => _clusters = _clusters.Add(new AgentCluster(cluster, []));
 
-    /// <summary>Removes a member from its cluster. False: it is in none.</summary>
+    /// <summary>Marks a member as down. Returns false if the address is not a member of any cluster.</summary>
     public bool Down(Address member)
     {
         var clusters = All.Where(c => c.State.Members.Any(m => m.Address.Equals(member))).ToList();
@@ -77,12 +79,12 @@ internal sealed class AgentClusters : IExtension
         return clusters.Count > 0;
     }
 
-    private AgentCluster? WithRoom() => _all.FirstOrDefault(c => c.Agents.Count < Size);
+    private AgentCluster? FindClusterWithCapacity() => _clusters.FirstOrDefault(c => c.Agents.Count < MaxAgentsPerCluster);
 
-    /// <param name="Agents">Who was sent there, and has not gone.</param>
+    /// <param name="Agents">The agents that are currently assigned to the cluster.</param>
     private sealed record AgentCluster(Cluster Cluster, HashSet<Address> Agents);
 
-    private sealed class Id : ExtensionIdProvider<AgentClusters>
+    private sealed class Provider : ExtensionIdProvider<AgentClusters>
     {
         public override AgentClusters CreateExtension(ExtendedActorSystem system) => new(system);
     }

@@ -1,37 +1,39 @@
 namespace ClusterMonitor.Seed.Membership;
 
-/// <summary>Milliseconds of a window, by what they count as.</summary>
-/// <param name="Available">Up or suspect.</param>
-/// <param name="Missing">Neither available nor excused: the outages.</param>
-/// <param name="Excused">Left, expected-off or unknown: not counted.</param>
-internal readonly record struct UptimeTotals(long Available, long Missing, long Excused)
+/// <summary>The time in milliseconds that a node spent in each uptime category during a window.</summary>
+/// <param name="Available">The time spent up or suspect.</param>
+/// <param name="Unavailable">The time spent in outages.</param>
+/// <param name="Excluded">The time spent left, expected-off or unknown, which does not count toward availability.</param>
+internal readonly record struct UptimeTotals(long Available, long Unavailable, long Excluded)
 {
-    /// <summary>0..1; NaN when nothing in the window counts.</summary>
-    public double Availability => Available + Missing == 0 ? double.NaN : (double)Available / (Available + Missing);
+    /// <summary>The availability from 0 to 1, or NaN if all time in the window is excluded.</summary>
+    public double Availability => Available + Unavailable == 0 ? double.NaN : (double)Available / (Available + Unavailable);
 }
 
 /// <summary>
-/// The transitions of one node in order of time, with the percentages and outages that follow from them. Availability counts from the
-/// first state after joining: before that there was nothing to be available.
+/// Stores the state transitions of a node in chronological order and computes availability and outages from them. Availability is measured
+/// from the first state after joining.
 /// </summary>
 internal sealed class AvailabilityHistory
 {
     /// <summary>
-    /// Older transitions are dropped, except the one that gives the state at that time. On any day it reaches back to the beginning of
-    /// the last two whole months, for reports.
+    /// How long transitions are retained. The transition in effect at the cutoff is also kept. This period always covers the last two full
+    /// months, as required for reports.
     /// </summary>
-    public const long KeptMs = 100L * 24 * 3_600_000;
+    public const long RetentionMs = 100L * 24 * 3_600_000;
 
-    /// <summary>Older transitions are kept without their evidence, which is most of their size.</summary>
-    private const long EvidenceKeptMs = 31L * 24 * 3_600_000;
+    /// <summary>How long evidence is retained. Evidence accounts for most of a transition's size.</summary>
+    private const long EvidenceRetentionMs = 31L * 24 * 3_600_000;
 
-    /// <summary>Limits the memory for a node that flaps for weeks; its availability then counts from the oldest transition kept.</summary>
+    /// <summary>
+    /// Limits memory usage for a node that flaps for weeks. Availability is then measured from the oldest retained transition.
+    /// </summary>
     public const int MaxTransitions = 20_000;
 
-    /// <summary>The windows that are shown, in the order of <see cref="NodeStanding"/>.</summary>
+    /// <summary>The availability windows, in the same order as the fields of <see cref="NodeStanding"/>.</summary>
     public static readonly long[] WindowsMs = [3_600_000, 24L * 3_600_000, 7L * 24 * 3_600_000, 30L * 24 * 3_600_000];
 
-    private const int DefaultEvents = 10_000;
+    private const int DefaultEventLimit = 10_000;
 
     private readonly List<StateChanged> _transitions = [];
 
@@ -39,15 +41,18 @@ internal sealed class AvailabilityHistory
 
     public AvailabilityState State => _transitions.Count == 0 ? AvailabilityState.AvailabilityUnspecified : _transitions[^1].To;
 
-    /// <summary>Announced maintenance, oldest first.</summary>
+    /// <summary>The announced maintenance windows, ordered from oldest to newest.</summary>
     public List<MaintenanceSet> Maintenance { get; } = [];
 
-    /// <summary>The maintenance that lasts, or null.</summary>
-    public MaintenanceSet? MaintenanceAt(long nowMs) =>
+    /// <summary>Returns the active maintenance window, or null if there is none.</summary>
+    public MaintenanceSet? GetMaintenanceAt(long nowMs) =>
         Maintenance is [.., var last] && nowMs >= last.FromMs && nowMs < last.ToMs ? last : null;
 
-    /// <summary>When the node left, if it has not been back since; otherwise null. 0: before the oldest transition.</summary>
-    public long? LeftAtMs()
+    /// <summary>
+    /// Returns the time at which the node left, or null if it has not left or has since returned. Returns 0 if the node left before the
+    /// oldest retained transition.
+    /// </summary>
+    public long? GetLeftAtMs()
     {
         long? leftAtMs = null;
         for (var i = _transitions.Count - 1; i >= 0; i--)
@@ -67,18 +72,20 @@ internal sealed class AvailabilityHistory
             && _transitions[0].From is AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityExpectedOff ? 0 : leftAtMs;
     }
 
-    /// <summary>The transitions that a query asks for, oldest first; if there are more than it wants, the newest.</summary>
-    public static IEnumerable<StateChanged> Find(EventsQuery query, IEnumerable<AvailabilityHistory> ledgers)
+    /// <summary>
+    /// Returns the transitions that match a query, oldest first. If the limit is exceeded, only the newest transitions are returned.
+    /// </summary>
+    public static IEnumerable<StateChanged> Find(EventsQuery query, IEnumerable<AvailabilityHistory> histories)
     {
-        var found = ledgers
+        var matches = histories
             .SelectMany(l => l.Transitions)
             .Where(t => t.TimeMs >= query.FromMs && t.TimeMs < query.ToMs)
             .OrderBy(t => t.TimeMs)
             .ToList();
-        return found.Skip(found.Count - (query.Limit > 0 ? query.Limit : DefaultEvents));
+        return matches.Skip(matches.Count - (query.Limit > 0 ? query.Limit : DefaultEventLimit));
     }
 
-    /// <summary>Takes the next transition in.</summary>
+    /// <summary>Appends a transition. Transitions must be added in chronological order.</summary>
     public void Add(StateChanged change)
     {
         if (_transitions.Count > 0 && change.TimeMs < _transitions[^1].TimeMs)
@@ -89,72 +96,76 @@ internal sealed class AvailabilityHistory
         _transitions.Add(change);
     }
 
-    /// <summary>Drops what no window can reach.</summary>
+    /// <summary>Removes data that is older than the retention period.</summary>
     public void Compact(long nowMs)
     {
-        var keepFrom = _transitions.FindIndex(t => t.TimeMs > nowMs - KeptMs);
-        var drop = (keepFrom < 0 ? _transitions.Count : keepFrom) - 1;
-        drop = Math.Max(drop, _transitions.Count - MaxTransitions);
-        if (drop > 0)
+        var keepFrom = _transitions.FindIndex(t => t.TimeMs > nowMs - RetentionMs);
+        var dropCount = (keepFrom < 0 ? _transitions.Count : keepFrom) - 1;
+        dropCount = Math.Max(dropCount, _transitions.Count - MaxTransitions);
+        if (dropCount > 0)
         {
-            _transitions.RemoveRange(0, drop);
+            _transitions.RemoveRange(0, dropCount);
         }
 
-        for (var i = 0; i < _transitions.Count - 1 && _transitions[i].TimeMs <= nowMs - EvidenceKeptMs; i++)
+        for (var i = 0; i < _transitions.Count - 1 && _transitions[i].TimeMs <= nowMs - EvidenceRetentionMs; i++)
         {
             if (_transitions[i].Evidence is not null)
             {
-                // Others may read the old object.
+                // Clone the transition because other threads may still read the original.
                 _transitions[i] = _transitions[i].Clone();
                 _transitions[i].Evidence = null;
             }
         }
 
-        // The last word always stays: the end of a maintenance is one of no length, and without it the one before would hold.
+        // Always keep the last entry. A cancellation is stored as a zero-length window, and removing it would reactivate the previous
+        // window.
         var last = Maintenance.LastOrDefault();
-        Maintenance.RemoveAll(m => m.ToMs < nowMs - KeptMs && !ReferenceEquals(m, last));
+        Maintenance.RemoveAll(m => m.ToMs < nowMs - RetentionMs && !ReferenceEquals(m, last));
     }
 
-    /// <summary>Sums up the time from <paramref name="nowMs"/> − <paramref name="windowMs"/> to <paramref name="nowMs"/>.</summary>
-    public UptimeTotals AccountOf(long windowMs, long nowMs)
+    /// <summary>Returns the uptime totals for the <paramref name="windowMs"/> milliseconds before <paramref name="nowMs"/>.</summary>
+    public UptimeTotals GetTotals(long windowMs, long nowMs)
     {
-        long available = 0, missing = 0, excused = 0;
-        foreach (var (state, from, to, _) in Spans(nowMs - windowMs, nowMs))
+        long available = 0, unavailable = 0, excluded = 0;
+        foreach (var (state, from, to, _) in GetIntervals(nowMs - windowMs, nowMs))
         {
-            switch (Weigh(state))
+            switch (Categorize(state))
             {
-                case Weight.Available:
+                case UptimeCategory.Available:
                     available += to - from;
                     break;
-                case Weight.Missing:
-                    missing += to - from;
+                case UptimeCategory.Unavailable:
+                    unavailable += to - from;
                     break;
                 default:
-                    excused += to - from;
+                    excluded += to - from;
                     break;
             }
         }
 
-        return new UptimeTotals(available, missing, excused);
+        return new UptimeTotals(available, unavailable, excluded);
     }
 
-    /// <summary>Availability in one of the <see cref="WindowsMs"/>. Five decimals: a second of a day can be seen.</summary>
-    public double Availability(int window, long nowMs) => Math.Round(AccountOf(WindowsMs[window], nowMs).Availability, 5);
+    /// <summary>
+    /// Returns the availability for one of the <see cref="WindowsMs"/>. The result is rounded to five decimal places, which resolves one
+    /// second per day.
+    /// </summary>
+    public double GetAvailability(int windowIndex, long nowMs) => Math.Round(GetTotals(WindowsMs[windowIndex], nowMs).Availability, 5);
 
-    /// <summary>The transition whose state held at a time, or null: it was before the oldest that is kept.</summary>
-    public StateChanged? At(long timeMs)
+    /// <summary>Returns the transition in effect at the given time, or null if the time precedes the oldest retained transition.</summary>
+    public StateChanged? GetTransitionAt(long timeMs)
     {
-        var found = _transitions.Count == 0 ? null : _transitions[FirstWithin(0, timeMs)];
-        return found?.TimeMs <= timeMs ? found : null;
+        var transition = _transitions.Count == 0 ? null : _transitions[FindTransitionIndex(0, timeMs)];
+        return transition?.TimeMs <= timeMs ? transition : null;
     }
 
-    /// <summary>The outages within the window, oldest first; what follows on one without a break is one.</summary>
-    public IReadOnlyList<Outage> Outages(long windowMs, long nowMs)
+    /// <summary>Returns the outages in the window, oldest first. Contiguous outages are merged.</summary>
+    public IReadOnlyList<Outage> GetOutages(long windowMs, long nowMs)
     {
         var outages = new List<Outage>();
-        foreach (var (state, from, to, reason) in Spans(nowMs - windowMs, nowMs))
+        foreach (var (state, from, to, reason) in GetIntervals(nowMs - windowMs, nowMs))
         {
-            if (Weigh(state) != Weight.Missing || to == from)
+            if (Categorize(state) != UptimeCategory.Unavailable || to == from)
             {
                 continue;
             }
@@ -172,8 +183,8 @@ internal sealed class AvailabilityHistory
         return outages;
     }
 
-    /// <summary>Its states from the first one after joining; each ends where the next one starts.</summary>
-    public IEnumerable<StateInterval> Spans(long fromMs, long toMs)
+    /// <summary>Returns contiguous state intervals, starting from the first state after joining.</summary>
+    public IEnumerable<StateInterval> GetIntervals(long fromMs, long toMs)
     {
         var first = _transitions.FindIndex(t => t.To != AvailabilityState.AvailabilityJoining);
         if (first < 0)
@@ -181,7 +192,7 @@ internal sealed class AvailabilityHistory
             yield break;
         }
 
-        for (var i = FirstWithin(first, fromMs); i < _transitions.Count; i++)
+        for (var i = FindTransitionIndex(first, fromMs); i < _transitions.Count; i++)
         {
             var from = Math.Max(fromMs, _transitions[i].TimeMs);
             var to = i + 1 < _transitions.Count ? Math.Min(toMs, _transitions[i + 1].TimeMs) : toMs;
@@ -192,36 +203,40 @@ internal sealed class AvailabilityHistory
         }
     }
 
-    /// <summary>The same for a report, with the time of which transitions were dropped as unknown.</summary>
-    /// <param name="seenMs">When it was first seen; 0 = not known.</param>
-    public IEnumerable<StateInterval> KnownSpans(long seenMs, long fromMs, long toMs)
+    /// <summary>
+    /// Returns the state intervals for a report. Time for which transitions are no longer retained is reported as unknown.
+    /// </summary>
+    /// <param name="firstSeenMs">The time at which the node was first seen, or 0 if unknown.</param>
+    public IEnumerable<StateInterval> GetReportIntervals(long firstSeenMs, long fromMs, long toMs)
     {
-        var begin = Math.Max(fromMs, seenMs);
+        var begin = Math.Max(fromMs, firstSeenMs);
         var end = _transitions.Count == 0 ? 0 : Math.Min(toMs, _transitions[0].TimeMs);
-        var isCut = _transitions is [{ From: not AvailabilityState.AvailabilityUnspecified }, ..];
-        return isCut && begin < end
-            ? Spans(fromMs, toMs).Prepend(
+        var isTruncated = _transitions is [{ From: not AvailabilityState.AvailabilityUnspecified }, ..];
+        return isTruncated && begin < end
+            ? GetIntervals(fromMs, toMs).Prepend(
                 new StateInterval(AvailabilityState.AvailabilityUnknown, begin, end, "longer ago than the ledger goes"))
-            : Spans(fromMs, toMs);
+            : GetIntervals(fromMs, toMs);
     }
 
-    private enum Weight
+    private enum UptimeCategory
     {
         Available,
-        Missing,
-        Excused,
+        Unavailable,
+        Excluded,
     }
 
-    private static Weight Weigh(AvailabilityState state) => state switch
+    private static UptimeCategory Categorize(AvailabilityState state) => state switch
     {
-        AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect => Weight.Available,
+        AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect => UptimeCategory.Available,
         AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityExpectedOff
-            or AvailabilityState.AvailabilityUnknown => Weight.Excused,
-        _ => Weight.Missing,
+            or AvailabilityState.AvailabilityUnknown => UptimeCategory.Excluded,
+        _ => UptimeCategory.Unavailable,
     };
 
-    /// <summary>The transition whose state holds at <paramref name="timeMs"/>, but not before <paramref name="first"/>.</summary>
-    private int FirstWithin(int first, long timeMs)
+    /// <summary>
+    /// Returns the index of the transition in effect at <paramref name="timeMs"/>, with <paramref name="first"/> as the lower bound.
+    /// </summary>
+    private int FindTransitionIndex(int first, long timeMs)
     {
         int low = first, high = _transitions.Count - 1;
         while (low < high)

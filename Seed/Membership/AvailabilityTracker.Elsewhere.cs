@@ -1,145 +1,146 @@
 namespace ClusterMonitor.Seed.Membership;
 
-// Evidence of other seeds, and operators' commands given there. First-hand evidence wins, whichever seed has it; of commands the newest.
+// Handles observations and operator commands from peer seeds. A direct observation by any seed takes precedence, and the newest command
+// wins.
 internal sealed partial class AvailabilityTracker
 {
-    private readonly SortedDictionary<string, Dictionary<string, (NodeSight Sight, ulong Incarnation)>> _elsewhere = new(
+    private readonly SortedDictionary<string, Dictionary<string, (NodeSight Sight, ulong Incarnation)>> _peerObservations = new(
         StringComparer.Ordinal);
-    private readonly Dictionary<string, NodeSight> _told = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, NodeSight> _publishedObservations = new(StringComparer.Ordinal);
 
-    /// <summary>Takes the evidence of another seed. A node that only that seed has heard of is known here from this moment.</summary>
-    public MembershipEffects Elsewhere(string seed, NodesSeen seen, ClockReading now)
+    /// <summary>Applies the observations of a peer seed. Live nodes that are known only to that seed are registered locally.</summary>
+    public MembershipEffects ApplyPeerObservations(string seed, NodesSeen report, ClockReading now)
     {
-        var effects = Enter(now);
-        if (!_elsewhere.TryGetValue(seed, out var sights) || seen.All)
+        var effects = BeginUpdate(now);
+        if (!_peerObservations.TryGetValue(seed, out var observations) || report.All)
         {
-            var before = sights?.Keys.Except(seen.Nodes.Select(n => n.Hello.NodeId)).ToList() ?? [];
-            _elsewhere[seed] = sights = new(StringComparer.Ordinal);
-            before.ForEach(id => FeedElsewhere(id, 0, now, effects));
+            var droppedNodeIds = observations?.Keys.Except(report.Nodes.Select(n => n.Hello.NodeId)).ToList() ?? [];
+            _peerObservations[seed] = observations = new(StringComparer.Ordinal);
+            droppedNodeIds.ForEach(id => UpdateFromPeers(id, 0, now, effects));
         }
 
-        foreach (var node in seen.Nodes.Where(n => n.Hello is { NodeId.Length: > 0 }))
+        foreach (var node in report.Nodes.Where(n => n.Hello is { NodeId.Length: > 0 }))
         {
             var hello = node.Hello;
-            sights[hello.NodeId] = (node.Sight, hello.Incarnation);
-            if (node.Sight == NodeSight.Alive && book.Find(hello.NodeId) is null
-                && AdmissionPolicy.Refusal(hello, null, Claimant(book.FindByName(hello.Name), null, now)) is null)
+            observations[hello.NodeId] = (node.Sight, hello.Incarnation);
+            if (node.Sight == NodeSight.Alive && state.Find(hello.NodeId) is null
+                && AdmissionPolicy.Evaluate(hello, null, CreateRegistration(state.FindByName(hello.Name), null, now)) is null)
             {
-                Registered(hello, null, null, now, effects);
+                RegisterNode(hello, null, null, now, effects);
             }
 
-            FeedElsewhere(hello.NodeId, hello.Incarnation, now, effects);
+            UpdateFromPeers(hello.NodeId, hello.Incarnation, now, effects);
         }
 
         return effects;
     }
 
-    /// <summary>Another seed is gone, and with it all it saw.</summary>
-    public MembershipEffects Lost(string seed, ClockReading now)
+    /// <summary>Discards the observations of a disconnected peer seed.</summary>
+    public MembershipEffects HandlePeerLost(string seed, ClockReading now)
     {
-        var effects = Enter(now);
-        if (_elsewhere.Remove(seed, out var sights))
+        var effects = BeginUpdate(now);
+        if (_peerObservations.Remove(seed, out var observations))
         {
-            foreach (var id in sights.Keys)
+            foreach (var id in observations.Keys)
             {
-                FeedElsewhere(id, 0, now, effects);
+                UpdateFromPeers(id, 0, now, effects);
             }
         }
 
         return effects;
     }
 
-    /// <summary>Takes the commands that operators gave to another seed.</summary>
-    /// <param name="said">Maintenance that was set, and nodes that were forgotten.</param>
-    /// <param name="now">The time by both clocks.</param>
-    /// <param name="forgotten">Ids of the nodes that were removed.</param>
-    public MembershipEffects Said(OperatorsSaid said, ClockReading now, out IReadOnlyList<string> forgotten)
+    /// <summary>Applies operator commands that were issued on a peer seed.</summary>
+    /// <param name="commands">The maintenance windows and node removals.</param>
+    /// <param name="forgotten">The IDs of the nodes that were removed.</param>
+    public MembershipEffects ApplyPeerCommands(OperatorsSaid commands, ClockReading now, out IReadOnlyList<string> forgotten)
     {
-        var effects = Enter(now);
-        foreach (var set in said.Maintenance)
+        var effects = BeginUpdate(now);
+        foreach (var maintenance in commands.Maintenance)
         {
-            if (book.Find(set.NodeId) is { } node && (node.Ledger.Maintenance is not [.., var last] || last.FromMs < set.FromMs))
+            if (state.Find(maintenance.NodeId) is { } node && (node.History.Maintenance is not [.., var last] || last.FromMs < maintenance.FromMs))
             {
-                Announce(node, set, now, effects);
+                ApplyMaintenance(node, maintenance, now, effects);
             }
         }
 
-        var gone = new List<string>();
-        foreach (var word in said.Forgotten)
+        var removedNodeIds = new List<string>();
+        foreach (var removal in commands.Forgotten)
         {
-            // One that was heard of since then is another story.
-            if (book.Find(word.NodeId) is { } node && !IsAlive(node, now) && node.Facts.SeenBy is null && node.Facts.HeardMs < word.TimeMs
-                && node.FirstSeenMs < word.TimeMs)
+            // Ignore the removal if the node has been seen since the command was issued.
+            if (state.Find(removal.NodeId) is { } node && !IsAlive(node, now) && node.Observations.ObservingSeed is null && node.Observations.LastContactMs < removal.TimeMs
+                && node.FirstSeenMs < removal.TimeMs)
             {
-                Forget(word, effects);
-                gone.Add(word.NodeId);
+                RemoveNode(removal, effects);
+                removedNodeIds.Add(removal.NodeId);
             }
         }
 
-        forgotten = gone;
+        forgotten = removedNodeIds;
         return effects;
     }
 
-    /// <summary>All commands that operators gave here, for a seed that was away.</summary>
-    public OperatorsSaid AllSaid()
+    /// <summary>Returns all recorded operator commands, used to synchronize a seed that was offline.</summary>
+    public OperatorsSaid GetOperatorCommands()
     {
-        var said = new OperatorsSaid();
-        said.Maintenance.Add(book.Nodes.Values.Select(n => n.Ledger.Maintenance.LastOrDefault()).OfType<MaintenanceSet>());
-        said.Forgotten.Add(book.Forgotten);
-        return said;
+        var commands = new OperatorsSaid();
+        commands.Maintenance.Add(state.Nodes.Values.Select(n => n.History.Maintenance.LastOrDefault()).OfType<MaintenanceSet>());
+        commands.Forgotten.Add(state.RemovedNodes);
+        return commands;
     }
 
-    /// <summary>The first-hand evidence of this seed, for the others.</summary>
-    /// <param name="all">True: all nodes, for a seed that knows nothing. False: nodes that changed since the last call with false.</param>
-    /// <param name="now">The time by both clocks.</param>
-    public NodesSeen Seen(bool all, ClockReading now)
+    /// <summary>Returns this seed's direct observations for publication to its peers.</summary>
+    /// <param name="includeAll">
+    /// True to include all nodes for a newly connected peer; false to include only the changes since the last incremental call.
+    /// </param>
+    public NodesSeen GetLocalObservations(bool includeAll, ClockReading now)
     {
-        var seen = new NodesSeen { All = all };
-        foreach (var (id, node) in book.Nodes)
+        var report = new NodesSeen { All = includeAll };
+        foreach (var (id, node) in state.Nodes)
         {
-            var sight = node.Facts.Goodbye ? NodeSight.Left : node.Facts.Confirmed && IsAlive(node, now) ? NodeSight.Alive : NodeSight.None;
-            if (all ? sight != NodeSight.None : _told.GetValueOrDefault(id) != sight)
+            var observation = node.Observations.HasLeft ? NodeSight.Left : node.Observations.IsConfirmed && IsAlive(node, now) ? NodeSight.Alive : NodeSight.None;
+            if (includeAll ? observation != NodeSight.None : _publishedObservations.GetValueOrDefault(id) != observation)
             {
-                seen.Nodes.Add(new NodeSeen { Hello = node.Hello, Sight = sight });
+                report.Nodes.Add(new NodeSeen { Hello = node.Hello, Sight = observation });
             }
 
-            if (!all)
+            if (!includeAll)
             {
-                _told[id] = sight;
+                _publishedObservations[id] = observation;
             }
         }
 
-        return seen;
+        return report;
     }
 
-    private void FeedElsewhere(string nodeId, ulong incarnation, ClockReading now, MembershipEffects effects)
+    private void UpdateFromPeers(string nodeId, ulong incarnation, ClockReading now, MembershipEffects effects)
     {
-        if (book.Find(nodeId) is { } node)
+        if (state.Find(nodeId) is { } node)
         {
-            var by = _elsewhere.FirstOrDefault(s => s.Value.GetValueOrDefault(nodeId).Sight == NodeSight.Alive).Key;
+            var observingSeed = _peerObservations.FirstOrDefault(s => s.Value.GetValueOrDefault(nodeId).Sight == NodeSight.Alive).Key;
 
-            // The goodbye of an earlier process proves nothing about the current one.
-            var life = node.Facts.Incarnation;
-            var left = _elsewhere.Values.Any(s => s.TryGetValue(nodeId, out var seen) && seen.Sight == NodeSight.Left
-                && (life == 0 || seen.Incarnation == life));
-            if (by != node.Facts.SeenBy || left)
+            // Ignore shutdowns of earlier incarnations because they do not apply to the current agent process.
+            var currentIncarnation = node.Observations.Incarnation;
+            var hasLeft = _peerObservations.Values.Any(s => s.TryGetValue(nodeId, out var report) && report.Sight == NodeSight.Left
+                && (currentIncarnation == 0 || report.Incarnation == currentIncarnation));
+            if (observingSeed != node.Observations.ObservingSeed || hasLeft)
             {
-                Feed(node, new NodeInput.Elsewhere(by, left, incarnation), now, effects);
+                ApplyInput(node, new NodeInput.PeerObservation(observingSeed, hasLeft, incarnation), now, effects);
             }
         }
     }
 
-    private void Announce(NodeRecord node, MaintenanceSet announced, ClockReading now, MembershipEffects effects)
+    private void ApplyMaintenance(NodeRecord node, MaintenanceSet maintenance, ClockReading now, MembershipEffects effects)
     {
-        Write(announced, effects);
-        Feed(node, new NodeInput.Maintenance(announced.FromMs, announced.ToMs, announced.Why), now, effects);
-        effects.IdentityChanged(node.Hello.NodeId);
+        RaiseEvent(maintenance, effects);
+        ApplyInput(node, new NodeInput.Maintenance(maintenance.FromMs, maintenance.ToMs, maintenance.Why), now, effects);
+        effects.MarkIdentityChanged(node.Hello.NodeId);
     }
 
-    private void Forget(NodeForgotten word, MembershipEffects effects)
+    private void RemoveNode(NodeForgotten removal, MembershipEffects effects)
     {
-        _members.Unbind(word.NodeId);
-        _told.Remove(word.NodeId);
-        Write(word, effects);
+        _members.Unbind(removal.NodeId);
+        _publishedObservations.Remove(removal.NodeId);
+        RaiseEvent(removal, effects);
     }
 }

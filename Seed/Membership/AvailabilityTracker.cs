@@ -1,372 +1,382 @@
 namespace ClusterMonitor.Seed.Membership;
 
 /// <summary>
-/// Assigns the inputs of agents and links to their node, and collects the effects.
-/// Pure except for its own state: the actor around it has the clock, the journal and the cluster.
+/// Routes agent and link events to the state machine of each node and collects the resulting effects. The owning actor provides the clock,
+/// the journal and cluster access.
 /// </summary>
-/// <param name="book">Nodes and ledgers.</param>
-/// <param name="machine">Computes a node's state from its facts.</param>
-internal sealed partial class AvailabilityTracker(MembershipState book, NodeStateMachine machine)
+/// <param name="state">The nodes and their availability history.</param>
+/// <param name="stateMachine">Computes a node's state from its observations.</param>
+internal sealed partial class AvailabilityTracker(MembershipState state, NodeStateMachine stateMachine)
 {
-    /// <summary>When nothing at all was done for this long, the seed itself was held up.</summary>
-    private const long HeldUpMs = 1_500;
+    /// <summary>A gap between updates longer than this indicates that the seed process stalled.</summary>
+    private const long StallThresholdMs = 1_500;
 
-    /// <summary>A seed that was held up for longer than this was not watching.</summary>
-    private const long BlindMs = 10_000;
+    /// <summary>A stall longer than this is recorded as a seed outage.</summary>
+    private const long SeedOutageThresholdMs = 10_000;
 
-    /// <summary>The same refusal is written down again only after this.</summary>
-    private const long RefusalAgainMs = 600_000;
+    /// <summary>The minimum interval between records of the same rejection.</summary>
+    private const long RejectionLogIntervalMs = 600_000;
 
-    /// <summary>Outages in a longer time without a judge could go unnoticed.</summary>
-    private const long LongestMoveMs = 120_000;
+    /// <summary>The maximum failover duration. Node outages could go undetected during a longer period without a leader.</summary>
+    private const long MaxFailoverMs = 120_000;
 
     private readonly MemberTable _members = new();
-    private readonly Dictionary<(string Id, string Name, string Reason), long> _refusedMono = [];
-    private ClockReading _last;
-    private long _arrivalMono = NodeObservations.Never;
+    private readonly Dictionary<(string Id, string Name, string Reason), long> _lastRejectionMonoMs = [];
+    private ClockReading _lastActivity;
+    private long _lastReconnectMonoMs = NodeObservations.Never;
 
-    /// <summary>Nodes and ledgers.</summary>
-    public MembershipState Book => book;
+    public MembershipState State => state;
 
-    /// <summary>After recovery: the time since a seed last watched is unknown.</summary>
-    /// <param name="watchesSinceMs">Since when this seed is one of several that watch, wall clock; null: it is alone.</param>
-    public MembershipEffects Start(ClockReading now, long? watchesSinceMs = null)
+    /// <summary>
+    /// Called after recovery. Marks the time since a seed was last active as unknown, unless this seed is taking over from a peer.
+    /// </summary>
+    /// <param name="activeSinceMs">
+    /// The wall-clock time since which this seed has been active alongside other seeds, or null for a standalone seed.
+    /// </param>
+    public MembershipEffects Start(ClockReading now, long? activeSinceMs = null)
     {
-        var takesOver = watchesSinceMs <= book.LastWatchedMs && now.WallMs - book.LastWatchedMs < LongestMoveMs;
-        NodeInput input = takesOver
-            ? new NodeInput.TakenOver()
-            : new NodeInput.SeedAbsent(book.LastWatchedMs, Math.Max(now.WallMs, book.LastWatchedMs));
-        _last = now;
+        var isTakeover = activeSinceMs <= state.LastObservedMs && now.WallMs - state.LastObservedMs < MaxFailoverMs;
+        NodeInput input = isTakeover
+            ? new NodeInput.OwnershipTransferred()
+            : new NodeInput.SeedOffline(state.LastObservedMs, Math.Max(now.WallMs, state.LastObservedMs));
+        _lastActivity = now;
         var effects = new MembershipEffects();
-        foreach (var node in book.Nodes.Values)
+        foreach (var node in state.Nodes.Values)
         {
-            node.Recall();
+            node.RestoreObservations();
             if (node.Address is { } address)
             {
                 _members.Bind(address, node.Hello.NodeId);
             }
 
-            Feed(node, input, now, effects);
-            effects.IdentityChanged(node.Hello.NodeId);
+            ApplyInput(node, input, now, effects);
+            effects.MarkIdentityChanged(node.Hello.NodeId);
         }
 
         return effects;
     }
 
-    /// <summary>Handles an agent's hello from <paramref name="address"/>.</summary>
-    /// <returns>Null in <paramref name="refusal"/> if the agent may stream.</returns>
-    public MembershipEffects Hello(NodeHello hello, Address address, ClockReading now, out HelloRefused? refusal)
+    /// <summary>
+    /// Handles an agent's hello message from <paramref name="address"/>. <paramref name="rejection"/> is null if the agent is admitted.
+    /// </summary>
+    public MembershipEffects HandleHello(NodeHello hello, Address address, ClockReading now, out HelloRefused? rejection)
     {
-        var effects = Enter(now);
-        var known = book.Find(hello.NodeId);
-        refusal = AdmissionPolicy.Refusal(hello, Claimant(known, address, now), Claimant(book.FindByName(hello.Name), address, now))
-            ?? (known is not null && (IsAlive(known, now) || known.Facts.SeenBy is not null)
-                ? AdmissionPolicy.CopiedKey(hello, known.Facts.Incarnation, known.Address, address)
+        var effects = BeginUpdate(now);
+        var existing = state.Find(hello.NodeId);
+        rejection = AdmissionPolicy.Evaluate(hello, CreateRegistration(existing, address, now), CreateRegistration(state.FindByName(hello.Name), address, now))
+            ?? (existing is not null && (IsAlive(existing, now) || existing.Observations.ObservingSeed is not null)
+                ? AdmissionPolicy.DetectCopiedKey(hello, existing.Observations.Incarnation, existing.Address, address)
                 : null);
-        if (refusal is not null)
+        if (rejection is not null)
         {
-            Refuse(hello, address, refusal, now, effects);
+            RecordRejection(hello, address, rejection, now, effects);
             return effects;
         }
 
-        if (known is { Facts.Awaited: true })
+        if (existing is { Observations.IsAwaitingContact: true })
         {
-            _arrivalMono = now.MonoMs;
+            _lastReconnectMonoMs = now.MonoMs;
         }
 
-        var before = known?.Hello;
-        var from = known?.Address;
-        var kept = Stripped(hello, address);
-        if (before is null || !before.Equals(kept))
+        var previousHello = existing?.Hello;
+        var previousAddress = existing?.Address;
+        var normalized = NormalizeHello(hello, address);
+        if (previousHello is null || !previousHello.Equals(normalized))
         {
-            Registered(kept, before, from, now, effects);
+            RegisterNode(normalized, previousHello, previousAddress, now, effects);
         }
 
-        var node = book.Find(hello.NodeId)!;
+        var node = state.Find(hello.NodeId)!;
         _members.Bind(address, hello.NodeId);
-        Feed(node, new NodeInput.Hello(hello.Incarnation), now, effects);
+        ApplyInput(node, new NodeInput.Hello(hello.Incarnation), now, effects);
         return effects;
     }
 
-    /// <summary>Whether this process has introduced itself as that node.</summary>
-    public bool Knows(string nodeId, ulong incarnation) => book.Find(nodeId)?.Facts.Incarnation == incarnation;
+    /// <summary>Returns true if the given incarnation is the node's currently registered agent process.</summary>
+    public bool IsRegistered(string nodeId, ulong incarnation) => state.Find(nodeId)?.Observations.Incarnation == incarnation;
 
-    /// <summary>A live sample arrived.</summary>
-    public MembershipEffects Sample(NodeSampled sample, ClockReading now)
+    public MembershipEffects HandleSample(NodeSampled sample, ClockReading now)
     {
-        var effects = Enter(now);
-        if (book.Find(sample.NodeId) is { } node)
+        var effects = BeginUpdate(now);
+        if (state.Find(sample.NodeId) is { } node)
         {
-            node.SkewMs = sample.SkewMs;
-            Feed(node, new NodeInput.Sample(sample.Incarnation), now, effects);
+            node.ClockSkewMs = sample.SkewMs;
+            ApplyInput(node, new NodeInput.Sample(sample.Incarnation), now, effects);
         }
 
         return effects;
     }
 
-    /// <summary>The members of the seed's clusters.</summary>
+    /// <summary>Gets the members of all clusters led by this seed.</summary>
     public MemberTable Members => _members;
 
-    /// <summary>A link to an address was opened.</summary>
-    public MembershipEffects LinkOpened(Address address, ClockReading now) => About(address, new NodeInput.LinkOpened(), now);
+    public MembershipEffects HandleLinkOpened(Address address, ClockReading now) => ApplyInputByAddress(address, new NodeInput.LinkOpened(), now);
 
-    /// <summary>The link to an address broke.</summary>
-    public MembershipEffects LinkClosed(Address address, string detail, ClockReading now) =>
-        About(address, new NodeInput.LinkClosed(detail), now);
+    public MembershipEffects HandleLinkClosed(Address address, string detail, ClockReading now) =>
+        ApplyInputByAddress(address, new NodeInput.LinkClosed(detail), now);
 
-    /// <summary>The agent at an address ends, and said so.</summary>
-    public MembershipEffects Goodbye(Address address, ClockReading now) => About(address, new NodeInput.Goodbye(), now);
+    /// <summary>Handles the graceful shutdown of the agent at the given address.</summary>
+    public MembershipEffects HandleGoodbye(Address address, ClockReading now) => ApplyInputByAddress(address, new NodeInput.Goodbye(), now);
 
-    /// <summary>At the last tick all nodes were up and had just sampled: none can be overdue within half of that limit.</summary>
-    public bool IsCalm { get; private set; }
+    /// <summary>
+    /// True if all nodes were up with a recent sample at the last tick. In that case, no node can become suspect within half of the suspect
+    /// timeout.
+    /// </summary>
+    public bool AreAllNodesHealthy { get; private set; }
 
-    /// <summary>Time passed. <paramref name="evidence"/> has the time of the last frame on each link.</summary>
+    /// <summary>
+    /// Evaluates the timeouts of all nodes. <paramref name="evidence"/> provides the time of the last frame on each link.
+    /// </summary>
     public MembershipEffects Tick(IPeerEvidence evidence, ClockReading now)
     {
-        var effects = Enter(now);
+        var effects = BeginUpdate(now);
         if (evidence.AgentsAreDelayed)
         {
-            _arrivalMono = now.MonoMs;
+            _lastReconnectMonoMs = now.MonoMs;
         }
 
-        IsCalm = true;
-        foreach (var node in book.Nodes.Values)
+        AreAllNodesHealthy = true;
+        foreach (var node in state.Nodes.Values)
         {
-            // A node that sampled a moment ago needs no other witness.
-            var sampled = now.MonoMs - node.Facts.SampleMono <= machine.Timing.OverdueMs / 2;
-            if (sampled && node.Facts is { State: AvailabilityState.AvailabilityUp, SameProcess: true })
+            // A recent sample proves liveness, so the link does not need to be checked.
+            var hasRecentSample = now.MonoMs - node.Observations.LastSampleMonoMs <= stateMachine.Timing.SuspectAfterMs / 2;
+            if (hasRecentSample && node.Observations is { State: AvailabilityState.AvailabilityUp, IsSameProcess: true })
             {
                 continue;
             }
 
-            IsCalm = false;
-            if (node.Facts is { Awaited: true, Judged: AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityUnknown }
-                && AvailabilityTiming.StillArriving(now.MonoMs - node.Facts.WatchedSinceMono, now.MonoMs - _arrivalMono))
+            AreAllNodesHealthy = false;
+            if (node.Observations is { IsAwaitingContact: true, EvaluatedState: AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityUnknown }
+                && AvailabilityTiming.AreAgentsReconnecting(now.MonoMs - node.Observations.MonitoredSinceMonoMs, now.MonoMs - _lastReconnectMonoMs))
             {
                 continue;
             }
 
-            if (!sampled
+            if (!hasRecentSample
                 && node.Address is { } address
-                && evidence.SilentMs(address) is { } silent)
+                && evidence.GetIdleMs(address) is { } idleMs)
             {
-                Feed(node, new NodeInput.Heard(now.MonoMs - silent), now, effects);
+                ApplyInput(node, new NodeInput.FrameReceived(now.MonoMs - idleMs), now, effects);
             }
             else
             {
-                Feed(node, NodeInput.Tick.Now, now, effects);
+                ApplyInput(node, NodeInput.Tick.Instance, now, effects);
             }
 
-            // Another agent may have got the address of one that is gone.
-            if (node.Address is { } last && _members.NodeOf(last) == node.Hello.NodeId)
+            // The address may have been reused by another agent.
+            if (node.Address is { } nodeAddress && _members.GetNodeId(nodeAddress) == node.Hello.NodeId)
             {
-                RemoveDead(last, node.Facts, now, effects);
+                RemoveMemberIfDead(nodeAddress, node.Observations, now, effects);
             }
         }
 
-        foreach (var stranger in _members.Strangers())
+        foreach (var unknownMember in _members.GetUnboundUnreachableMembers())
         {
-            RemoveDead(stranger, null, now, effects);
+            RemoveMemberIfDead(unknownMember, null, now, effects);
         }
 
         return effects;
     }
 
-    /// <summary>An operator announces an absence; 0 ends it.</summary>
-    public MembershipEffects Maintenance(NodeRecord node, SetMaintenance set, ClockReading now)
+    /// <summary>Starts maintenance on an operator's request. A duration of 0 ends the current maintenance.</summary>
+    public MembershipEffects HandleMaintenance(NodeRecord node, SetMaintenance request, ClockReading now)
     {
-        var effects = Enter(now);
-        var announced = new MaintenanceSet
+        var effects = BeginUpdate(now);
+        var maintenance = new MaintenanceSet
         {
             NodeId = node.Hello.NodeId,
             FromMs = now.WallMs,
-            ToMs = set.ForMs == 0 ? 0 : now.WallMs + set.ForMs,
-            Why = set.Why,
-            Who = set.Who,
+            ToMs = request.ForMs == 0 ? 0 : now.WallMs + request.ForMs,
+            Why = request.Why,
+            Who = request.Who,
         };
-        Announce(node, announced, now, effects);
+        ApplyMaintenance(node, maintenance, now, effects);
         return effects;
     }
 
-    /// <summary>The calendar announces an absence.</summary>
-    public MembershipEffects Maintenance(MaintenanceDue due, ClockReading now)
+    /// <summary>Applies a scheduled maintenance window to the matching nodes.</summary>
+    public MembershipEffects HandleMaintenance(MaintenanceDue due, ClockReading now)
     {
-        var effects = Enter(now);
-        foreach (var node in book.Nodes.Values)
+        var effects = BeginUpdate(now);
+        foreach (var node in state.Nodes.Values)
         {
-            if (due.Fits(node.Hello.Name, node.Hello.Labels.AsReadOnly()) && due.IsNews(node.Ledger.Maintenance.LastOrDefault()))
+            if (due.Matches(node.Hello.Name, node.Hello.Labels.AsReadOnly()) && due.ShouldApply(node.History.Maintenance.LastOrDefault()))
             {
-                Announce(node, due.For(node.Hello.NodeId, now.WallMs), now, effects);
+                ApplyMaintenance(node, due.CreateEvent(node.Hello.NodeId, now.WallMs), now, effects);
             }
         }
 
         return effects;
     }
 
-    /// <summary>An operator removes a node and all that is known of it.</summary>
-    public MembershipEffects Forget(NodeRecord node, string who, ClockReading now)
+    /// <summary>Removes a node and all of its data on an operator's request.</summary>
+    public MembershipEffects RemoveNode(NodeRecord node, string user, ClockReading now)
     {
-        var effects = Enter(now);
-        Forget(new NodeForgotten { NodeId = node.Hello.NodeId, TimeMs = now.WallMs, Who = who }, effects);
+        var effects = BeginUpdate(now);
+        RemoveNode(new NodeForgotten { NodeId = node.Hello.NodeId, TimeMs = now.WallMs, Who = user }, effects);
         return effects;
     }
 
-    /// <summary>Is its link alive?</summary>
-    public bool IsAlive(NodeRecord node, ClockReading now) => node.Facts.IsAlive(now.MonoMs, machine.Timing);
+    /// <summary>Returns true if the node's link is alive.</summary>
+    public bool IsAlive(NodeRecord node, ClockReading now) => node.Observations.IsAlive(now.MonoMs, stateMachine.Timing);
 
-    /// <summary>The current evidence about a node.</summary>
-    public Evidence EvidenceOf(NodeRecord node, ClockReading now)
+    /// <summary>Returns the current liveness evidence for a node, including its cluster member status.</summary>
+    public Evidence GetEvidence(NodeRecord node, ClockReading now)
     {
-        var evidence = machine.EvidenceOf(node.Facts, now.MonoMs);
-        evidence.MemberStatus = _members.StatusOf(node.Address);
+        var evidence = stateMachine.GetEvidence(node.Observations, now.MonoMs);
+        evidence.MemberStatus = _members.GetStatus(node.Address);
         return evidence;
     }
 
-    /// <summary>The schema stays with the aggregate; the rest that changes with every hello is no news.</summary>
-    private static NodeHello Stripped(NodeHello hello, Address address)
+    /// <summary>
+    /// Removes the schema, which the aggregate stores, and the fields that change with every hello message, so that hello messages can be
+    /// compared.
+    /// </summary>
+    private static NodeHello NormalizeHello(NodeHello hello, Address address)
     {
-        var kept = hello.Clone();
-        kept.Schema = null;
-        kept.ClockMs = 0;
-        kept.OldestUnackedSequence = 0;
-        kept.Address = address.ToString();
-        return kept;
+        var normalized = hello.Clone();
+        normalized.Schema = null;
+        normalized.ClockMs = 0;
+        normalized.OldestUnackedSequence = 0;
+        normalized.Address = address.ToString();
+        return normalized;
     }
 
-    private MembershipEffects Enter(ClockReading now)
+    private MembershipEffects BeginUpdate(ClockReading now)
     {
         var effects = new MembershipEffects();
-        var heldUp = now.MonoMs - _last.MonoMs;
-        if (heldUp > HeldUpMs)
+        var elapsedMs = now.MonoMs - _lastActivity.MonoMs;
+        if (elapsedMs > StallThresholdMs)
         {
-            NodeInput input = heldUp > BlindMs
-                ? new NodeInput.SeedAbsent(_last.WallMs, Math.Max(_last.WallMs, now.WallMs))
-                : new NodeInput.WatchResumed(heldUp);
-            foreach (var node in book.Nodes.Values)
+            NodeInput input = elapsedMs > SeedOutageThresholdMs
+                ? new NodeInput.SeedOffline(_lastActivity.WallMs, Math.Max(_lastActivity.WallMs, now.WallMs))
+                : new NodeInput.MonitoringResumed(elapsedMs);
+            foreach (var node in state.Nodes.Values)
             {
-                Feed(node, input, now, effects);
+                ApplyInput(node, input, now, effects);
             }
         }
 
-        _last = now;
+        _lastActivity = now;
         return effects;
     }
 
-    private MembershipEffects About(Address address, NodeInput input, ClockReading now)
+    private MembershipEffects ApplyInputByAddress(Address address, NodeInput input, ClockReading now)
     {
-        var effects = Enter(now);
-        if (_members.NodeOf(address) is { } id && book.Find(id) is { } node)
+        var effects = BeginUpdate(now);
+        if (_members.GetNodeId(address) is { } id && state.Find(id) is { } node)
         {
-            Feed(node, input, now, effects);
+            ApplyInput(node, input, now, effects);
         }
 
         return effects;
     }
 
-    private void Feed(NodeRecord node, NodeInput input, ClockReading now, MembershipEffects effects)
+    private void ApplyInput(NodeRecord node, NodeInput input, ClockReading now, MembershipEffects effects)
     {
-        var step = machine.NodeTransition(node.Facts, input, now);
-        node.Facts = step.Facts;
+        var step = stateMachine.Apply(node.Observations, input, now);
+        node.Observations = step.Observations;
         if (step.Change is { } change)
         {
-            change.Evidence.MemberStatus = _members.StatusOf(node.Address);
-            Write(change, effects);
+            change.Evidence.MemberStatus = _members.GetStatus(node.Address);
+            RaiseEvent(change, effects);
             if (change.To is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft)
             {
-                effects.AgentGone(change.NodeId, node.Facts.Incarnation);
+                effects.AddTerminatedAgent(change.NodeId, node.Observations.Incarnation);
             }
             else if (change.To is AvailabilityState.AvailabilitySuspect)
             {
-                effects.AgentCutOff(change.NodeId, node.Facts.Incarnation);
+                effects.AddDisconnectedAgent(change.NodeId, node.Observations.Incarnation);
 
-                // It may be worse than that already.
-                Feed(node, NodeInput.Tick.Now, now, effects);
+                // Evaluate again because the next timeout may already have expired.
+                ApplyInput(node, NodeInput.Tick.Instance, now, effects);
             }
         }
     }
 
-    private void RemoveDead(Address address, NodeObservations? node, ClockReading now, MembershipEffects effects)
+    private void RemoveMemberIfDead(Address address, NodeObservations? node, ClockReading now, MembershipEffects effects)
     {
-        if (_members.IsDead(address, node, now.MonoMs, machine.Timing))
+        if (_members.ShouldRequestRemoval(address, node, now.MonoMs, stateMachine.Timing))
         {
-            effects.Down(address);
+            effects.DownMember(address);
         }
     }
 
-    private void Registered(NodeHello hello, NodeHello? before, Address? from, ClockReading now, MembershipEffects effects)
+    private void RegisterNode(NodeHello hello, NodeHello? previousHello, Address? previousAddress, ClockReading now, MembershipEffects effects)
     {
-        var loser = book.FindByName(hello.Name) is { } owner && owner.Hello.NodeId != hello.NodeId ? owner : null;
-        Write(new NodeRegistered { Hello = hello, TimeMs = now.WallMs }, effects);
-        effects.IdentityChanged(hello.NodeId);
-        if (loser is not null)
+        var previousNameOwner = state.FindByName(hello.Name) is { } owner && owner.Hello.NodeId != hello.NodeId ? owner : null;
+        RaiseEvent(new NodeRegistered { Hello = hello, TimeMs = now.WallMs }, effects);
+        effects.MarkIdentityChanged(hello.NodeId);
+        if (previousNameOwner is not null)
         {
-            effects.IdentityChanged(loser.Hello.NodeId);
+            effects.MarkIdentityChanged(previousNameOwner.Hello.NodeId);
         }
 
-        if (before is null || before.Incarnation == hello.Incarnation)
+        if (previousHello is null || previousHello.Incarnation == hello.Incarnation)
         {
             return;
         }
 
-        effects.AgentGone(before.NodeId, before.Incarnation);
-        if (before.Address != hello.Address && from is { } old && _members.IsAgent(old) && _members.NodeOf(old) == hello.NodeId)
+        effects.AddTerminatedAgent(previousHello.NodeId, previousHello.Incarnation);
+        if (previousHello.Address != hello.Address && previousAddress is { } oldAddress && _members.IsAgent(oldAddress) && _members.GetNodeId(oldAddress) == hello.NodeId)
         {
-            // The old process will not be heard of again; its member would block the cluster until it is removed.
-            effects.Down(old);
+            // The old process will not reconnect, and its member would block the cluster until it is removed.
+            effects.DownMember(oldAddress);
         }
     }
 
-    /// <summary>A peer was refused for what its certificate does not let it do.</summary>
-    public MembershipEffects Refused(PeerRefused refused, ClockReading now)
+    /// <summary>Records that a peer was rejected because its certificate does not permit the operation.</summary>
+    public MembershipEffects HandlePeerRefused(PeerRefused refused, ClockReading now)
     {
-        var effects = Enter(now);
-        Refuse((refused.Who, refused.Name, refused.Reason), refused.Who, now, effects);
+        var effects = BeginUpdate(now);
+        RecordRejection((refused.Peer, refused.Name, refused.Reason), refused.Peer, now, effects);
         return effects;
     }
 
-    private void Refuse(NodeHello hello, Address address, HelloRefused refusal, ClockReading now, MembershipEffects effects) =>
-        Refuse((hello.NodeId, hello.Name, refusal.Text), $"{hello.NodeId} at {address}", now, effects);
+    private void RecordRejection(NodeHello hello, Address address, HelloRefused rejection, ClockReading now, MembershipEffects effects) =>
+        RecordRejection((hello.NodeId, hello.Name, rejection.Text), $"{hello.NodeId} at {address}", now, effects);
 
-    private void Refuse((string Id, string Name, string Text) key, string claimedBy, ClockReading now, MembershipEffects effects)
+    private void RecordRejection((string Id, string Name, string Text) key, string requester, ClockReading now, MembershipEffects effects)
     {
-        if (now.MonoMs - _refusedMono.GetValueOrDefault(key, NodeObservations.Never) < RefusalAgainMs)
+        if (now.MonoMs - _lastRejectionMonoMs.GetValueOrDefault(key, NodeObservations.Never) < RejectionLogIntervalMs)
         {
             return;
         }
 
-        // Claims come from anybody with a certificate: what is remembered of them stays bounded.
-        if (_refusedMono.Count >= MembershipState.MaxRefusals)
+        // Any peer with a certificate can trigger a rejection, so bound the size of this cache.
+        if (_lastRejectionMonoMs.Count >= MembershipState.MaxRejections)
         {
-            _refusedMono.Clear();
+            _lastRejectionMonoMs.Clear();
         }
 
-        _refusedMono[key] = now.MonoMs;
-        Write(
-            new ClaimRefused { TimeMs = now.WallMs, Name = key.Name, ClaimedBy = claimedBy, Reason = key.Text },
+        _lastRejectionMonoMs[key] = now.MonoMs;
+        RaiseEvent(
+            new ClaimRefused { TimeMs = now.WallMs, Name = key.Name, ClaimedBy = requester, Reason = key.Text },
             effects);
     }
 
-    /// <param name="node">Who has the id or the name.</param>
-    /// <param name="claims">Where the claim comes from: two processes can't have one port, so whoever spoke from there before speaks no
-    /// more. Null: it comes from another seed.</param>
-    /// <param name="now">The time by both clocks.</param>
-    private NodeRegistration? Claimant(NodeRecord? node, Address? claims, ClockReading now)
+    /// <param name="node">The node that currently has the ID or name.</param>
+    /// <param name="requestAddress">
+    /// The address of the connecting agent, or null if the request came from another seed. Two processes cannot share a port, so a previous
+    /// agent at the same address is treated as disconnected.
+    /// </param>
+    private NodeRegistration? CreateRegistration(NodeRecord? node, Address? requestAddress, ClockReading now)
     {
         if (node is null)
         {
             return null;
         }
 
-        var speaks = IsAlive(node, now) && (claims?.Host is null || !claims.Equals(node.Address));
-        var holds = speaks || node.Facts.SeenBy is not null
-            || (node.Facts.Awaited && node.Facts.Judged is AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityUp);
+        var isConnected = IsAlive(node, now) && (requestAddress?.Host is null || !requestAddress.Equals(node.Address));
+        var holdsName = isConnected || node.Observations.ObservingSeed is not null
+            || (node.Observations.IsAwaitingContact && node.Observations.EvaluatedState is AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityUp);
         return new NodeRegistration(
-            node.Hello.NodeId, node.Hello.Address, node.Facts.Incarnation, node.Hello.StartedMs, speaks, holds, node.Replaced);
+            node.Hello.NodeId, node.Hello.Address, node.Observations.Incarnation, node.Hello.StartedMs, isConnected, holdsName, node.ReplacedIncarnations);
     }
 
-    private void Write(IMessage e, MembershipEffects effects)
+    private void RaiseEvent(IMessage e, MembershipEffects effects)
     {
-        book.Apply(e);
+        state.Apply(e);
         effects.Persist(e);
     }
 }

@@ -3,26 +3,24 @@ using ClusterMonitor.Hosting.AkkaInternals;
 namespace ClusterMonitor.Seed.Membership;
 
 /// <summary>
-/// Translates events of clusters and links into membership's own messages, and sends them to its parent. Tells agents which cluster to
-/// join.
+/// Translates cluster and link events into membership messages for the parent actor, and assigns joining agents to a cluster.
 /// </summary>
 internal sealed class ClusterListener : ReceiveActor
 {
-    private readonly AgentClusters _clusters = AgentClusters.Of(Context.System);
-    private readonly List<IActorRef> _waiting = [];
+    private readonly AgentClusters _clusters = AgentClusters.Get(Context.System);
+    private readonly List<IActorRef> _pendingAgents = [];
     private readonly string _seedRole;
 
-    /// <summary>Makes the listener.</summary>
-    /// <param name="seedRole">Members of this role are seeds.</param>
+    /// <param name="seedRole">The cluster role that identifies seeds.</param>
     public ClusterListener(string seedRole)
     {
         _seedRole = seedRole;
-        Receive<JoinRequested>(_ => Place(Sender));
-        Receive<Cluster>(Opened);
+        Receive<JoinRequested>(_ => AssignCluster(Sender));
+        Receive<Cluster>(OnClusterCreated);
         Receive<Status.Failure>(failure =>
         {
-            // Agents ask again every two seconds.
-            _waiting.Clear();
+            // The pending requests can be dropped because agents retry every two seconds.
+            _pendingAgents.Clear();
             Context.GetLogger().Error(failure.Cause, "No further cluster of agents could be made: {Why}", failure.Cause.Message);
         });
         Receive<ClusterEvent.MemberRemoved>(e =>
@@ -32,18 +30,18 @@ internal sealed class ClusterListener : ReceiveActor
                 AkkaCluster.Quarantine(Context.System, e.Member.UniqueAddress);
             }
 
-            Hear(e.Member);
+            Observe(e.Member);
         });
-        Receive<ClusterEvent.IMemberEvent>(e => Hear(e.Member));
-        Receive<ClusterEvent.UnreachableMember>(e => Tell(new ReachabilityChanged(e.Member.Address, IsReachable: false)));
-        Receive<ClusterEvent.ReachableMember>(e => Tell(new ReachabilityChanged(e.Member.Address, IsReachable: true)));
-        Receive<LinkEstablished>(e => Tell(new LinkStateChanged(e.Address, Open: true, "")));
-        Receive<LinkEnded>(e => Tell(
-            new LinkStateChanged(e.Address, Open: false, e.End.Why, Left: e is { End.Left: true, Peer.Role: PeerRoles.Agent })
+        Receive<ClusterEvent.IMemberEvent>(e => Observe(e.Member));
+        Receive<ClusterEvent.UnreachableMember>(e => NotifyParent(new ReachabilityChanged(e.Member.Address, IsReachable: false)));
+        Receive<ClusterEvent.ReachableMember>(e => NotifyParent(new ReachabilityChanged(e.Member.Address, IsReachable: true)));
+        Receive<LinkEstablished>(e => NotifyParent(new LinkStateChanged(e.Address, IsOpen: true, "")));
+        Receive<LinkEnded>(e => NotifyParent(
+            new LinkStateChanged(e.Address, IsOpen: false, e.End.Reason, IsGraceful: e is { End.HasLeft: true, Peer.Role: PeerRoles.Agent })
             {
-                StartsAnew = e.End.StartsAnew,
+                WillReconnect = e.End.IsRestarting,
             }));
-        Receive<QuarantinedEvent>(e => Tell(new LinkStateChanged(e.Address, Open: false, "quarantined: system messages were lost")));
+        Receive<QuarantinedEvent>(e => NotifyParent(new LinkStateChanged(e.Address, IsOpen: false, "quarantined: system messages were lost")));
         Receive<LogEvent>(Context.System.EventStream.Publish);
     }
 
@@ -52,10 +50,10 @@ internal sealed class ClusterListener : ReceiveActor
     {
         foreach (var cluster in _clusters.All)
         {
-            Hear(cluster);
+            Observe(cluster);
         }
 
-        PeerLinks.Of(Context.System).Joins = Self;
+        PeerLinks.Get(Context.System).JoinHandler = Self;
         Context.System.EventStream.Subscribe(Self, typeof(LinkEstablished));
         Context.System.EventStream.Subscribe(Self, typeof(LinkEnded));
         Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
@@ -73,7 +71,7 @@ internal sealed class ClusterListener : ReceiveActor
         Context.System.EventStream.Unsubscribe(Self);
     }
 
-    private void Hear(Cluster cluster)
+    private void Observe(Cluster cluster)
     {
         cluster.Subscribe(
             Self,
@@ -86,31 +84,31 @@ internal sealed class ClusterListener : ReceiveActor
         }
     }
 
-    private void Hear(Member member) => Tell(new MemberStatusChanged(member.Address, member.Status, member.HasRole(_seedRole)));
+    private void Observe(Member member) => NotifyParent(new MemberStatusChanged(member.Address, member.Status, member.HasRole(_seedRole)));
 
-    private void Place(IActorRef agent)
+    private void AssignCluster(IActorRef agent)
     {
-        if (_waiting.Count == 0 && _clusters.Place(agent.Path.Address) is { } cluster)
+        if (_pendingAgents.Count == 0 && _clusters.AssignCluster(agent.Path.Address) is { } cluster)
         {
-            AkkaCluster.Invite(cluster, agent);
+            AkkaCluster.ForwardInitJoin(cluster, agent);
             return;
         }
 
-        _waiting.Add(agent);
-        if (_waiting.Count == 1)
+        _pendingAgents.Add(agent);
+        if (_pendingAgents.Count == 1)
         {
-            _clusters.OpenAsync().PipeTo(Self);
+            _clusters.CreateClusterAsync().PipeTo(Self);
         }
     }
 
-    private void Opened(Cluster cluster)
+    private void OnClusterCreated(Cluster cluster)
     {
         _clusters.Add(cluster);
-        Hear(cluster);
-        var waiting = _waiting.ToList();
-        _waiting.Clear();
-        waiting.ForEach(Place);
+        Observe(cluster);
+        var pendingAgents = _pendingAgents.ToList();
+        _pendingAgents.Clear();
+        pendingAgents.ForEach(AssignCluster);
     }
 
-    private static void Tell(object news) => Context.Parent.Tell(news);
+    private static void NotifyParent(object message) => Context.Parent.Tell(message);
 }

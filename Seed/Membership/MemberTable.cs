@@ -1,32 +1,32 @@
 namespace ClusterMonitor.Seed.Membership;
 
 /// <summary>
-/// The members of the seed's clusters by address, and the node that speaks from each. It decides which members are dead and have to be
-/// removed, as a cluster admits nobody while it waits for one. It has no say in the states of nodes.
+/// Tracks cluster members by address and the node bound to each address. Detects dead members, which must be removed because a cluster does
+/// not admit new members while one is unreachable. This table does not affect node states.
 /// </summary>
 internal sealed class MemberTable
 {
     private readonly Dictionary<Address, Member> _members = [];
-    private readonly Dictionary<Address, string> _nodeOf = [];
-    private readonly Dictionary<string, Address> _addressOf = new(StringComparer.Ordinal);
+    private readonly Dictionary<Address, string> _nodeIdByAddress = [];
+    private readonly Dictionary<string, Address> _addressByNodeId = new(StringComparer.Ordinal);
 
-    /// <param name="IsSeed">A seed is never removed by another.</param>
-    /// <param name="UnreachableMono">Since when its failure detector reports it, steady clock; null: reachable.</param>
-    /// <param name="AskedMono">Time of the last request to remove it.</param>
-    private sealed record Member(MemberStatus Status, bool IsSeed, long? UnreachableMono = null, long AskedMono = NodeObservations.Never);
+    /// <param name="IsSeed">Whether the member is a seed. Seeds never remove each other.</param>
+    /// <param name="UnreachableSinceMonoMs">
+    /// The monotonic time at which the failure detector reported the member unreachable, or null if the member is reachable.
+    /// </param>
+    /// <param name="RemovalRequestedMonoMs">The monotonic time of the last removal request.</param>
+    private sealed record Member(MemberStatus Status, bool IsSeed, long? UnreachableSinceMonoMs = null, long RemovalRequestedMonoMs = NodeObservations.Never);
 
-    /// <summary>The node that speaks from this address, or null.</summary>
-    public string? NodeOf(Address address) => _nodeOf.GetValueOrDefault(address);
+    /// <summary>Returns the ID of the node bound to the address, or null if there is none.</summary>
+    public string? GetNodeId(Address address) => _nodeIdByAddress.GetValueOrDefault(address);
 
-    /// <summary>The member's status as the ledger and dashboards name it; empty: no member.</summary>
-    public string StatusOf(Address? address) =>
+    /// <summary>Returns the member status as display text, or an empty string if the address is not a member.</summary>
+    public string GetStatus(Address? address) =>
         address is not null && _members.TryGetValue(address, out var member) ? member.Status.ToString() : "";
 
-    /// <summary>Is there a member at this address that is no seed?</summary>
     public bool IsAgent(Address address) => _members.TryGetValue(address, out var member) && !member.IsSeed;
 
-    /// <summary>A member's status changed.</summary>
-    public void Set(Address address, MemberStatus status, bool isSeed)
+    public void SetStatus(Address address, MemberStatus status, bool isSeed)
     {
         if (status == MemberStatus.Removed)
         {
@@ -42,60 +42,61 @@ internal sealed class MemberTable
         }
     }
 
-    /// <summary>The failure detector reports a member unreachable since <paramref name="sinceMono"/>, or reachable again (null).</summary>
-    public void Reach(Address address, long? sinceMono)
+    /// <summary>Marks a member as unreachable since <paramref name="unreachableSinceMonoMs"/>, or as reachable if the value is null.</summary>
+    public void SetReachability(Address address, long? unreachableSinceMonoMs)
     {
         if (_members.TryGetValue(address, out var member))
         {
-            _members[address] = member with { UnreachableMono = sinceMono };
+            _members[address] = member with { UnreachableSinceMonoMs = unreachableSinceMonoMs };
         }
     }
 
-    /// <summary>From now on this node speaks from this address, and from no other.</summary>
+    /// <summary>Binds a node to an address, replacing any previous binding of that node.</summary>
     public void Bind(Address address, string nodeId)
     {
         Unbind(nodeId);
-        _nodeOf[address] = nodeId;
-        _addressOf[nodeId] = address;
+        _nodeIdByAddress[address] = nodeId;
+        _addressByNodeId[nodeId] = address;
     }
 
-    /// <summary>This node speaks from nowhere.</summary>
     public void Unbind(string nodeId)
     {
-        if (_addressOf.Remove(nodeId, out var address) && NodeOf(address) == nodeId)
+        if (_addressByNodeId.Remove(nodeId, out var address) && GetNodeId(address) == nodeId)
         {
-            _nodeOf.Remove(address);
+            _nodeIdByAddress.Remove(address);
         }
     }
 
-    /// <summary>Whether to ask the cluster to remove the member at an address. True again only after a while.</summary>
-    /// <param name="node">The node that speaks from there, or null.</param>
-    public bool IsDead(Address address, NodeObservations? node, long monoMs, AvailabilityTiming timing)
+    /// <summary>
+    /// Determines whether the member should be removed from the cluster. Repeated requests for the same member are rate limited.
+    /// </summary>
+    /// <param name="node">The node bound to the address, or null if there is none.</param>
+    public bool ShouldRequestRemoval(Address address, NodeObservations? node, long monoMs, AvailabilityTiming timing)
     {
-        // One that is down stays a member until all others have heard of it, which takes minutes.
+        // A downed member remains in the cluster until gossip converges, which can take minutes.
         if (!_members.TryGetValue(address, out var member) || member.IsSeed || member.Status == MemberStatus.Down
-            || monoMs - member.AskedMono < timing.DownAgainMs)
+            || monoMs - member.RemovalRequestedMonoMs < timing.DownRetryIntervalMs)
         {
             return false;
         }
 
-        var isDead = node?.Judged switch
+        var isDead = node?.EvaluatedState switch
         {
-            AvailabilityState.AvailabilityDown => !node.IsReturning(monoMs, timing),
+            AvailabilityState.AvailabilityDown => !node.IsReconnecting(monoMs, timing),
 
-            // It closed its link after its goodbye: there is nothing to wait for.
-            AvailabilityState.AvailabilityLeft when node.BrokenMono != NodeObservations.Never => monoMs - node.JudgedMono >= timing.BrokenAfterMs,
-            _ => monoMs - member.UnreachableMono >= timing.DownAfterMs && node?.IsAlive(monoMs, timing) != true,
+            // The agent closed its link after a graceful shutdown, so there is no need to wait for the failure detector.
+            AvailabilityState.AvailabilityLeft when node.DisconnectedMonoMs != NodeObservations.Never => monoMs - node.EvaluatedSinceMonoMs >= timing.ReconnectTimeoutMs,
+            _ => monoMs - member.UnreachableSinceMonoMs >= timing.DownAfterMs && node?.IsAlive(monoMs, timing) != true,
         };
         if (isDead)
         {
-            _members[address] = member with { AskedMono = monoMs };
+            _members[address] = member with { RemovalRequestedMonoMs = monoMs };
         }
 
         return isDead;
     }
 
-    /// <summary>Unreachable members whose agent never sent a hello.</summary>
-    public IReadOnlyList<Address> Strangers() =>
-        [.. _members.Where(m => m.Value.UnreachableMono is not null && !_nodeOf.ContainsKey(m.Key)).Select(m => m.Key)];
+    /// <summary>Returns the addresses of unreachable members whose agent never completed the handshake.</summary>
+    public IReadOnlyList<Address> GetUnboundUnreachableMembers() =>
+        [.. _members.Where(m => m.Value.UnreachableSinceMonoMs is not null && !_nodeIdByAddress.ContainsKey(m.Key)).Select(m => m.Key)];
 }

@@ -1,56 +1,55 @@
 namespace ClusterMonitor.Seed.Membership;
 
-// How it goes with writing, and when a seed was watching.
 internal sealed partial class MembershipActor
 {
-    private bool _wasTroubled;
+    private bool _hadWriteError;
 
-    private static QueryRefused NotNow() =>
+    private static QueryRefused CreateUnavailableError() =>
         new() { Text = "the journal of availability is not available: the reason is in the seed's log, and the seed retries" };
 
-    private void Ready(ReadyQuery query) => Sender.Tell(new JournalWritable(Trouble is null && HasWriter), Self);
+    private void HandleReadyQuery(ReadyQuery query) => Sender.Tell(new JournalWritable(JournalError is null && HasWriter), Self);
 
     /// <inheritdoc/>
-    protected override void CaughtUp() => Watched(started: false, then: null);
+    protected override void OnWriterRestarted() => RecordSeedHeartbeat(isStartup: false, onCommitted: null);
 
     /// <inheritdoc/>
-    protected override void Told(string? trouble)
+    protected override void OnJournalStatusChanged(string? error)
     {
-        if (trouble is not null)
+        if (error is not null)
         {
-            _log.Error("Availability is not written down: {Trouble}", trouble);
+            _log.Error("Availability is not written down: {Trouble}", error);
         }
-        else if (_wasTroubled)
+        else if (_hadWriteError)
         {
             _log.Info("Availability is written down again");
         }
 
-        if (trouble is not null || _wasTroubled)
+        if (error is not null || _hadWriteError)
         {
-            _needs.Nodes.Tell(new JournalWritable(trouble is null), Self);
+            _dependencies.Nodes.Tell(new JournalWritable(error is null), Self);
         }
 
-        _wasTroubled = trouble is not null;
-        _needs.Fleet.Tell(
-            new WarningRaised(SeedPaths.Membership, trouble is null ? "" : "availability is not written down: " + trouble), Self);
-        _outcome(trouble);
+        _hadWriteError = error is not null;
+        _dependencies.Fleet.Tell(
+            new WarningRaised(SeedPaths.Membership, error is null ? "" : "availability is not written down: " + error), Self);
+        _onWriteStatusChanged(error);
     }
 
-    private void Watched(bool started, Action? then)
+    private void RecordSeedHeartbeat(bool isStartup, Action? onCommitted)
     {
-        var watched = new SeedWatched
+        var heartbeat = new SeedWatched
         {
             TimeMs = Now.WallMs,
             SeedIncarnation = _settings.SeedIncarnation,
-            Started = started,
-            DepartureCutoffMs = Book.DepartureCutoffMs(Now.WallMs),
+            Started = isStartup,
+            DepartureCutoffMs = State.GetDepartureCutoffMs(Now.WallMs),
         };
-        Book.Apply(watched);
+        State.Apply(heartbeat);
 
-        // While nothing can be written, one waiting event is as good as many.
+        // Skip the event while the journal is unavailable, so that redundant heartbeats do not accumulate.
         if (HasWriter)
         {
-            Commit([watched], then);
+            Commit([heartbeat], onCommitted);
         }
     }
 }

@@ -1,35 +1,35 @@
 namespace ClusterMonitor.Seed.Membership;
 
-// Exchange with other seeds. A single seed does nothing of this.
+// Synchronizes membership with peer seeds. Not used in single-seed deployments.
 internal sealed partial class MembershipActor
 {
     private readonly HashSet<string> _peers = new(StringComparer.Ordinal);
 
-    private void Peering()
+    private void RegisterPeerHandlers()
     {
         Receive<PeerAppeared>(peer =>
         {
             _peers.Add(peer.Name);
-            _needs.Peers.Tell(new ToPeers(_watch.Seen(all: true, Now), peer.Name), Self);
-            _needs.Peers.Tell(new ToPeers(_watch.AllSaid(), peer.Name), Self);
+            _dependencies.Peers.Tell(new ToPeers(_tracker.GetLocalObservations(includeAll: true, Now), peer.Name), Self);
+            _dependencies.Peers.Tell(new ToPeers(_tracker.GetOperatorCommands(), peer.Name), Self);
         });
         Receive<PeerLost>(peer =>
         {
             _peers.Remove(peer.Name);
-            Do(_watch.Lost(peer.Name, Now));
+            ApplyEffects(_tracker.HandlePeerLost(peer.Name, Now));
         });
-        Receive<PeerMessage>(said =>
+        Receive<PeerMessage>(message =>
         {
-            switch (said.Message)
+            switch (message.Message)
             {
-                case NodesSeen seen:
-                    Do(_watch.Elsewhere(said.Name, seen, Now), known: true);
+                case NodesSeen observations:
+                    ApplyEffects(_tracker.ApplyPeerObservations(message.Name, observations, Now), announceNodes: true);
                     break;
-                case OperatorsSaid words:
-                    Do(_watch.Said(words, Now, out var forgotten));
-                    foreach (var id in forgotten)
+                case OperatorsSaid operatorChanges:
+                    ApplyEffects(_tracker.ApplyPeerCommands(operatorChanges, Now, out var removedNodeIds));
+                    foreach (var id in removedNodeIds)
                     {
-                        Forgotten(id);
+                        OnNodeRemoved(id);
                     }
 
                     break;
@@ -37,23 +37,23 @@ internal sealed partial class MembershipActor
         });
     }
 
-    private void TellPeers()
+    private void PublishToPeers()
     {
-        if (_peers.Count > 0 && _watch.Seen(all: false, Now) is { Nodes.Count: > 0 } seen)
+        if (_peers.Count > 0 && _tracker.GetLocalObservations(includeAll: false, Now) is { Nodes.Count: > 0 } observations)
         {
-            _needs.Peers.Tell(new ToPeers(seen), Self);
+            _dependencies.Peers.Tell(new ToPeers(observations), Self);
         }
     }
 
-    /// <summary>An operator's word holds on all seeds; those that are away hear it when they are back.</summary>
-    private void TellPeers(MembershipEffects effects)
+    /// <summary>Replicates operator changes to all connected seeds. Disconnected seeds receive the changes when they reconnect.</summary>
+    private void PublishToPeers(MembershipEffects effects)
     {
         if (_peers.Count > 0)
         {
-            var said = new OperatorsSaid();
-            said.Maintenance.Add(effects.Events.OfType<MaintenanceSet>());
-            said.Forgotten.Add(effects.Events.OfType<NodeForgotten>());
-            _needs.Peers.Tell(new ToPeers(said), Self);
+            var message = new OperatorsSaid();
+            message.Maintenance.Add(effects.Events.OfType<MaintenanceSet>());
+            message.Forgotten.Add(effects.Events.OfType<NodeForgotten>());
+            _dependencies.Peers.Tell(new ToPeers(message), Self);
         }
     }
 }

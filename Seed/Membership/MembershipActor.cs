@@ -2,64 +2,63 @@ using ClusterMonitor.Seed.Journal;
 
 namespace ClusterMonitor.Seed.Membership;
 
-/// <summary>The observer and its time limits.</summary>
-/// <param name="SeedName">The observer's name in evidence.</param>
-/// <param name="SeedIncarnation">This process of the seed.</param>
-/// <param name="Timing">Time limits of the states.</param>
+/// <summary>Configures availability tracking on a seed.</summary>
+/// <param name="SeedName">The observer name recorded in evidence.</param>
+/// <param name="SeedIncarnation">The ID of the current seed process.</param>
+/// <param name="Timing">The timeouts for state transitions.</param>
 internal sealed record MembershipSettings(string SeedName, ulong SeedIncarnation, AvailabilityTiming Timing)
 {
-    /// <summary>Interval of the search for overdue nodes; five times as long while all are well.</summary>
-    public TimeSpan TickEvery { get; init; } = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>How often it is written down that a seed watches: the most by which an absence can be misjudged.</summary>
-    public TimeSpan WatchedEvery { get; init; } = TimeSpan.FromSeconds(5);
-
-    /// <summary>Interval of new percentages.</summary>
-    public TimeSpan RefreshEvery { get; init; } = TimeSpan.FromSeconds(10);
+    /// <summary>The interval between checks for overdue nodes. The interval is five times longer while all nodes are healthy.</summary>
+    public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Since when this seed is one of several with one database, wall clock; null: it has its own. With several, agents speak through
-    /// proxies, and only their hello has their address.
+    /// The interval at which the seed records that it is running. This bounds the error in the recorded duration of a seed outage.
     /// </summary>
-    public long? SharesSinceMs { get; init; }
+    public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How the ledger is written.</summary>
-    public PersistenceOptions Pace { get; init; } = new();
+    /// <summary>The interval at which availability percentages are recalculated.</summary>
+    public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// The Unix time in milliseconds since which this seed has shared a database with other seeds, or null if the database is not shared.
+    /// With a shared database, agents communicate through proxies, so the agent address is only available from the handshake.
+    /// </summary>
+    public long? SharedDatabaseSinceMs { get; init; }
+
+    public PersistenceOptions Persistence { get; init; } = new();
 }
 
 /// <summary>
-/// Availability: hears cluster, transport, agents and operators, keeps the ledger, and is the only one that takes a
-/// node out of the cluster. A change is shown at once, and handed to the journal; it judges on while that can't write.
+/// Tracks node availability from cluster, transport, agent and operator events, and is the only actor that removes nodes from the cluster.
+/// Changes are published before they are persisted, so evaluation continues while the journal is not writable.
 /// </summary>
 internal sealed partial class MembershipActor : WriteBehindActor<MembershipState>
 {
     private readonly MembershipSettings _settings;
-    private readonly MembershipDependencies _needs;
-    private readonly Action<string?> _outcome;
-    private readonly Dictionary<string, NodeStanding> _shown = new(StringComparer.Ordinal);
+    private readonly MembershipDependencies _dependencies;
+    private readonly Action<string?> _onWriteStatusChanged;
+    private readonly Dictionary<string, NodeStanding> _publishedStatuses = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private AvailabilityTracker _watch;
+    private AvailabilityTracker _tracker;
     private MembershipQueries _queries;
-    private bool _isCalm;
+    private bool _isIdle;
 
-    /// <summary>Makes the supervisor.</summary>
-    /// <param name="needs">The actors and functions that it uses.</param>
-    /// <param name="outcome">Called when writing fails or works again: with the reason, or null.</param>
-    public MembershipActor(MembershipSettings settings, MembershipDependencies needs, Action<string?> outcome)
-        : base(SeedPaths.Membership, settings.Pace, needs.Clock)
+    /// <param name="onWriteStatusChanged">Invoked with the error message when writes start failing, and with null when they recover.</param>
+    public MembershipActor(MembershipSettings settings, MembershipDependencies dependencies, Action<string?> onWriteStatusChanged)
+        : base(SeedPaths.Membership, settings.Persistence, dependencies.Clock)
     {
         _settings = settings;
-        _needs = needs;
-        _outcome = outcome;
-        (_watch, _queries) = Watch(Book);
-        Receive<ReadyQuery>(Ready);
-        Await(message =>
+        _dependencies = dependencies;
+        _onWriteStatusChanged = onWriteStatusChanged;
+        (_tracker, _queries) = CreateTracker(State);
+        Receive<ReadyQuery>(HandleReadyQuery);
+        AwaitRecovery(message =>
         {
-            if (Trouble is not null
+            if (JournalError is not null
                 && message is AvailabilityQuery or EventsQuery or FleetStatusQuery or StateTimelinesQuery or SetMaintenance or ForgetNode
                     or SeedStopping)
             {
-                Sender.Tell(NotNow());
+                Sender.Tell(CreateUnavailableError());
             }
             else
             {
@@ -68,289 +67,290 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         });
     }
 
-    private enum Time
+    private enum TimerKey
     {
         Tick,
-        Watched,
+        Heartbeat,
         Refresh,
     }
 
-    private (AvailabilityTracker Watch, MembershipQueries Queries) Watch(MembershipState book)
+    private (AvailabilityTracker Watch, MembershipQueries Queries) CreateTracker(MembershipState state)
     {
-        var watch = new AvailabilityTracker(book, new NodeStateMachine(_settings.SeedName, _settings.Timing));
-        return (watch, new MembershipQueries(watch));
+        var tracker = new AvailabilityTracker(state, new NodeStateMachine(_settings.SeedName, _settings.Timing));
+        return (tracker, new MembershipQueries(tracker));
     }
 
     /// <inheritdoc/>
-    protected override void Begin()
+    protected override void OnRecovered()
     {
-        (_watch, _queries) = Watch(Book);
+        (_tracker, _queries) = CreateTracker(State);
         Become(() =>
         {
-            Keeping();
-            Watching();
-            Operating();
-            Peering();
+            RegisterJournalHandlers();
+            RegisterMonitoringHandlers();
+            RegisterOperatorHandlers();
+            RegisterPeerHandlers();
         });
-        if (_needs.Listener is { } listener)
+        if (_dependencies.Listener is { } listener)
         {
             Context.ActorOf(listener, "cluster");
         }
 
-        // The seed's absence is written first, and membership is healthy only when that has succeeded: a full disk can still be
-        // read.
-        var effects = _watch.Start(Now, _settings.SharesSinceMs);
-        _needs.Nodes.Tell(new NodesKnown([.. Book.Nodes.Values.Select(n => n.Hello)]), Self);
-        Do(effects);
-        RefreshStandings(Now.WallMs);
+        // Membership reports healthy only after the seed downtime has been persisted. A successful read is not enough, because a full disk
+        // is still readable.
+        var effects = _tracker.Start(Now, _settings.SharedDatabaseSinceMs);
+        _dependencies.Nodes.Tell(new NodesKnown([.. State.Nodes.Values.Select(n => n.Hello)]), Self);
+        ApplyEffects(effects);
+        RefreshStatuses(Now.WallMs);
 
-        Watched(started: true, then: null);
-        StartTicks(isCalm: false);
-        Timers.StartPeriodicTimer(Time.Watched, Time.Watched, _settings.WatchedEvery);
-        Timers.StartPeriodicTimer(Time.Refresh, Time.Refresh, _settings.RefreshEvery);
+        RecordSeedHeartbeat(isStartup: true, onCommitted: null);
+        StartTickTimer(isIdle: false);
+        Timers.StartPeriodicTimer(TimerKey.Heartbeat, TimerKey.Heartbeat, _settings.HeartbeatInterval);
+        Timers.StartPeriodicTimer(TimerKey.Refresh, TimerKey.Refresh, _settings.RefreshInterval);
     }
 
-    private void StartTicks(bool isCalm)
+    private void StartTickTimer(bool isIdle)
     {
-        _isCalm = isCalm;
-        Timers.StartPeriodicTimer(Time.Tick, Time.Tick, _settings.TickEvery * (isCalm ? 5 : 1));
+        _isIdle = isIdle;
+        Timers.StartPeriodicTimer(TimerKey.Tick, TimerKey.Tick, _settings.TickInterval * (isIdle ? 5 : 1));
     }
 
-    private void Tick()
+    private void OnTick()
     {
-        Do(_watch.Tick(_needs.Evidence, Now));
-        TellPeers();
+        ApplyEffects(_tracker.Tick(_dependencies.Evidence, Now));
+        PublishToPeers();
 
-        // Seeds with databases of their own wait for this one's evidence, which is sent with a tick.
-        if (_isCalm != (_watch.IsCalm && _peers.Count == 0))
+        // Peer seeds with separate databases depend on the evidence sent with each tick, so keep the short interval while peers are
+        // connected.
+        if (_isIdle != (_tracker.AreAllNodesHealthy && _peers.Count == 0))
         {
-            StartTicks(!_isCalm);
+            StartTickTimer(!_isIdle);
         }
     }
 
-    private void Watching()
+    private void RegisterMonitoringHandlers()
     {
         Receive<NodeSampled>(sample =>
         {
-            if (!_watch.Knows(sample.NodeId, sample.Incarnation))
+            if (!_tracker.IsRegistered(sample.NodeId, sample.Incarnation))
             {
-                // This actor was restarted and the journal lacks the hello; the agent has no reason to send another one.
-                _needs.Nodes.Tell(new ResendClaim(sample.NodeId, sample.Incarnation), Self);
+                // This actor restarted before the handshake was persisted, and the agent will not repeat the handshake unprompted.
+                _dependencies.Nodes.Tell(new ResendAdmission(sample.NodeId, sample.Incarnation), Self);
             }
 
-            Do(_watch.Sample(sample, Now));
-            ShowSkew(sample);
+            ApplyEffects(_tracker.HandleSample(sample, Now));
+            PublishClockSkew(sample);
         });
-        Receive<AdmitAgent>(Claim);
-        Receive<ReadyQuery>(Ready);
-        Receive<PeerRefused>(r => Do(_watch.Refused(r, Now)));
-        Receive<MemberStatusChanged>(n => _watch.Members.Set(n.Address, n.Status, n.IsSeed));
-        Receive<ReachabilityChanged>(n => _watch.Members.Reach(n.Address, n.IsReachable ? null : Now.MonoMs));
-        Receive<LinkStateChanged>(Linked);
-        Receive<Time>(time =>
+        Receive<AdmitAgent>(HandleAdmission);
+        Receive<ReadyQuery>(HandleReadyQuery);
+        Receive<PeerRefused>(r => ApplyEffects(_tracker.HandlePeerRefused(r, Now)));
+        Receive<MemberStatusChanged>(n => _tracker.Members.SetStatus(n.Address, n.Status, n.IsSeed));
+        Receive<ReachabilityChanged>(n => _tracker.Members.SetReachability(n.Address, n.IsReachable ? null : Now.MonoMs));
+        Receive<LinkStateChanged>(OnLinkStateChanged);
+        Receive<TimerKey>(timerKey =>
         {
-            switch (time)
+            switch (timerKey)
             {
-                case Time.Tick:
-                    Tick();
+                case TimerKey.Tick:
+                    OnTick();
                     break;
-                case Time.Watched:
-                    Watched(started: false, then: null);
+                case TimerKey.Heartbeat:
+                    RecordSeedHeartbeat(isStartup: false, onCommitted: null);
                     break;
                 default:
-                    RefreshStandings(Now.WallMs);
+                    RefreshStatuses(Now.WallMs);
                     break;
             }
         });
     }
 
-    private void Linked(LinkStateChanged news)
+    private void OnLinkStateChanged(LinkStateChanged change)
     {
-        if (news.Left)
+        if (change.IsGraceful)
         {
-            Do(_watch.Goodbye(news.Address, Now));
+            ApplyEffects(_tracker.HandleGoodbye(change.Address, Now));
         }
 
-        Do(news.Open ? _watch.LinkOpened(news.Address, Now) : _watch.LinkClosed(news.Address, news.Detail, Now));
+        ApplyEffects(change.IsOpen ? _tracker.HandleLinkOpened(change.Address, Now) : _tracker.HandleLinkClosed(change.Address, change.Detail, Now));
     }
 
-    private void Operating()
+    private void RegisterOperatorHandlers()
     {
-        Receive<AvailabilityQuery>(q => Sender.Tell(_queries.Ledger(q, Now)));
-        Receive<EventsQuery>(q => Sender.Tell(_queries.Events(q)));
-        Receive<FleetStatusQuery>(q => Sender.Tell(_queries.At(q)));
-        Receive<StateTimelinesQuery>(q => Sender.Tell(_watch.Book.Lives(q)));
-        Receive<SetMaintenance>(set => Operate(set.Node, _ => MembershipQueries.Refusal(set), node =>
+        Receive<AvailabilityQuery>(q => Sender.Tell(_queries.GetAvailability(q, Now)));
+        Receive<EventsQuery>(q => Sender.Tell(_queries.GetEvents(q)));
+        Receive<FleetStatusQuery>(q => Sender.Tell(_queries.GetFleetStatus(q)));
+        Receive<StateTimelinesQuery>(q => Sender.Tell(_tracker.State.GetTimelines(q)));
+        Receive<SetMaintenance>(command => ExecuteNodeCommand(command.Node, _ => MembershipQueries.Validate(command), node =>
         {
-            var effects = _watch.Maintenance(node, set, Now);
-            Do(effects, Answer(MembershipQueries.Announced(node.Hello.Name, set, Now.WallMs)));
-            TellPeers(effects);
+            var effects = _tracker.HandleMaintenance(node, command, Now);
+            ApplyEffects(effects, CreateReplyCallback(MembershipQueries.FormatMaintenanceResult(node.Hello.Name, command, Now.WallMs)));
+            PublishToPeers(effects);
         }));
         Receive<MaintenanceDue>(due =>
         {
-            var effects = _watch.Maintenance(due, Now);
-            Do(effects);
+            var effects = _tracker.HandleMaintenance(due, Now);
+            ApplyEffects(effects);
             if (!effects.IsEmpty)
             {
-                TellPeers(effects);
+                PublishToPeers(effects);
             }
         });
-        Receive<ForgetNode>(forget => Operate(forget.Node, node => _queries.Refusal(node, Now), node =>
+        Receive<ForgetNode>(command => ExecuteNodeCommand(command.Node, node => _queries.Validate(node, Now), node =>
         {
-            var effects = _watch.Forget(node, forget.Who, Now);
-            Do(effects, Answer($"{node.Hello.Name} is forgotten"));
-            TellPeers(effects);
-            Forgotten(node.Hello.NodeId);
+            var effects = _tracker.RemoveNode(node, command.Who, Now);
+            ApplyEffects(effects, CreateReplyCallback($"{node.Hello.Name} is forgotten"));
+            PublishToPeers(effects);
+            OnNodeRemoved(node.Hello.NodeId);
         }));
         Receive<RepublishState>(_ =>
         {
-            foreach (var node in Book.Nodes.Values)
+            foreach (var node in State.Nodes.Values)
             {
-                Show(node, node.ToStanding(Now.WallMs), node.ToIdentity());
+                Publish(node, node.GetStatus(Now.WallMs), node.ToIdentity());
             }
         });
         Receive<SeedStopping>(_ =>
         {
-            if (Trouble is null && HasWriter)
+            if (JournalError is null && HasWriter)
             {
-                Watched(started: false, Answer(Done.Instance));
+                RecordSeedHeartbeat(isStartup: false, CreateReplyCallback(Done.Instance));
             }
             else
             {
-                Sender.Tell(NotNow());
+                Sender.Tell(CreateUnavailableError());
             }
         });
     }
 
-    private void Claim(AdmitAgent claim)
+    private void HandleAdmission(AdmitAgent request)
     {
-        var effects = _watch.Hello(claim.Hello, AddressOf(claim), Now, out var refusal);
-        if (refusal is not null && effects.Events.Count > 0)
+        var effects = _tracker.HandleHello(request.Hello, GetAgentAddress(request), Now, out var rejection);
+        if (rejection is not null && effects.Events.Count > 0)
         {
-            _log.Warning("Refused {Node} at {Address}: {Why}", claim.Hello.Name, claim.Agent.Path.Address, refusal.Text);
+            _log.Warning("Refused {Node} at {Address}: {Why}", request.Hello.Name, request.Agent.Path.Address, rejection.Text);
         }
 
-        // No need to wait for the journal: after a crash the agent sends its hello again, and the node's own events are written after this
-        // one.
-        Do(effects, known: true);
-        Sender.Tell(refusal is null ? new AgentAdmitted(claim.Hello, claim.Agent) : new AgentRefused(refusal, claim.Agent));
+        // There is no need to wait for the commit: the agent repeats the handshake after a crash, and the node's events are written after
+        // this event.
+        ApplyEffects(effects, announceNodes: true);
+        Sender.Tell(rejection is null ? new AgentAdmitted(request.Hello, request.Agent) : new AgentRefused(rejection, request.Agent));
     }
 
-    /// <summary>The sender's address. An agent within this process has none: then its claimed address counts.</summary>
-    private Address AddressOf(AdmitAgent claim)
+    /// <summary>Returns the sender's address, or the address from the handshake if the agent is in-process or behind a proxy.</summary>
+    private Address GetAgentAddress(AdmitAgent request)
     {
-        var address = claim.Agent.Path.Address;
-        return address.Host is not null && _settings.SharesSinceMs is null ? address
-            : claim.Hello.Address.Length > 0 ? Address.Parse(claim.Hello.Address)
+        var address = request.Agent.Path.Address;
+        return address.Host is not null && _settings.SharedDatabaseSinceMs is null ? address
+            : request.Hello.Address.Length > 0 ? Address.Parse(request.Hello.Address)
             : address;
     }
 
-    private void Operate(string nodeId, Func<NodeRecord, QueryRefused?> refusal, Action<NodeRecord> act)
+    private void ExecuteNodeCommand(string nodeId, Func<NodeRecord, QueryRefused?> validate, Action<NodeRecord> execute)
     {
-        var node = Book.Find(nodeId);
-        var refused = node is null ? MembershipQueries.Unknown(nodeId) : Trouble is not null ? NotNow() : refusal(node);
-        if (refused is not null)
+        var node = State.Find(nodeId);
+        var error = node is null ? MembershipQueries.CreateUnknownNodeError(nodeId) : JournalError is not null ? CreateUnavailableError() : validate(node);
+        if (error is not null)
         {
-            Sender.Tell(refused);
+            Sender.Tell(error);
         }
         else
         {
-            act(node!);
+            execute(node!);
         }
     }
 
-    private Action Answer(string text) => Answer(new OperatorDone { Text = text });
+    private Action CreateReplyCallback(string text) => CreateReplyCallback(new OperatorDone { Text = text });
 
-    private Action Answer(object answer)
+    private Action CreateReplyCallback(object response)
     {
-        var asker = Sender;
-        return () => asker.Tell(answer);
+        var sender = Sender;
+        return () => sender.Tell(response);
     }
 
-    /// <summary>Shows at once, has it written, and does what waits for the commit when that is done.</summary>
-    /// <param name="then">Waits for the commit.</param>
-    /// <param name="known">Among them may be nodes that are new, or have another name.</param>
-    private void Do(MembershipEffects effects, Action? then = null, bool known = false)
+    /// <summary>Publishes the effects immediately and then persists their events.</summary>
+    /// <param name="onCommitted">An optional callback invoked after the events are committed.</param>
+    /// <param name="announceNodes">Whether the effects may include new or renamed nodes that must be announced to the node registry.</param>
+    private void ApplyEffects(MembershipEffects effects, Action? onCommitted = null, bool announceNodes = false)
     {
         if (!effects.IsEmpty)
         {
-            Show(effects);
+            Publish(effects);
         }
 
-        Commit(effects.Events, then);
-        if (known && effects.Identity.Count > 0)
+        Commit(effects.Events, onCommitted);
+        if (announceNodes && effects.IdentityChanges.Count > 0)
         {
-            _needs.Nodes.Tell(new NodesKnown([.. effects.Identity.Select(id => Book.Find(id)!.Hello)]), Self);
+            _dependencies.Nodes.Tell(new NodesKnown([.. effects.IdentityChanges.Select(id => State.Find(id)!.Hello)]), Self);
         }
     }
 
-    private void Forgotten(string nodeId)
+    private void OnNodeRemoved(string nodeId)
     {
-        _shown.Remove(nodeId);
-        _needs.Nodes.Tell(new NodeRemoved(nodeId), Self);
-        _needs.Fleet.Tell(new NodeRemoved(nodeId), Self);
+        _publishedStatuses.Remove(nodeId);
+        _dependencies.Nodes.Tell(new NodeRemoved(nodeId), Self);
+        _dependencies.Fleet.Tell(new NodeRemoved(nodeId), Self);
     }
 
-    private void Show(MembershipEffects effects)
+    private void Publish(MembershipEffects effects)
     {
         var now = Now.WallMs;
-        foreach (var id in effects.Identity.Union(effects.Standing, StringComparer.Ordinal))
+        foreach (var id in effects.IdentityChanges.Union(effects.StatusChanges, StringComparer.Ordinal))
         {
-            if (Book.Find(id) is { } node)
+            if (State.Find(id) is { } node)
             {
-                Show(node, node.ToStanding(now), effects.Identity.Contains(id) ? node.ToIdentity() : null);
+                Publish(node, node.GetStatus(now), effects.IdentityChanges.Contains(id) ? node.ToIdentity() : null);
             }
         }
 
-        foreach (var gone in effects.Gone)
+        foreach (var gone in effects.TerminatedAgents)
         {
-            _needs.Nodes.Tell(gone, Self);
+            _dependencies.Nodes.Tell(gone, Self);
         }
 
-        foreach (var cutOff in effects.CutOff)
+        foreach (var cutOff in effects.DisconnectedAgents)
         {
-            _needs.Nodes.Tell(cutOff, Self);
+            _dependencies.Nodes.Tell(cutOff, Self);
         }
 
-        foreach (var address in effects.Downs)
+        foreach (var address in effects.MembersToDown)
         {
             _log.Info("Takes {Address} out of the cluster", address);
-            _needs.Down(address);
+            _dependencies.DownMember(address);
         }
     }
 
-    private void Show(NodeRecord node, NodeStanding standing, NodeIdentity? identity)
+    private void Publish(NodeRecord node, NodeStanding status, NodeIdentity? identity)
     {
-        _shown[node.Hello.NodeId] = standing;
-        var leftBeforeUpgrade = node.Ledger.LeftAtMs() < Book.DepartureCutoffMs(Now.WallMs);
-        _needs.Fleet.Tell(new NodeStatusChanged(node.Hello.NodeId, identity, standing) { LeftBeforeUpgrade = leftBeforeUpgrade }, Self);
+        _publishedStatuses[node.Hello.NodeId] = status;
+        var leftBeforeUpgrade = node.History.GetLeftAtMs() < State.GetDepartureCutoffMs(Now.WallMs);
+        _dependencies.Fleet.Tell(new NodeStatusChanged(node.Hello.NodeId, identity, status) { LeftBeforeUpgrade = leftBeforeUpgrade }, Self);
     }
 
-    private void RefreshStandings(long nowMs)
+    private void RefreshStatuses(long nowMs)
     {
-        foreach (var (id, node) in Book.Nodes)
+        foreach (var (id, node) in State.Nodes)
         {
-            var standing = node.ToStanding(nowMs);
-            if (_shown.TryGetValue(id, out var shown) && Math.Abs(shown.ClockSkewMs - standing.ClockSkewMs) < 50)
+            var status = node.GetStatus(nowMs);
+            if (_publishedStatuses.TryGetValue(id, out var published) && Math.Abs(published.ClockSkewMs - status.ClockSkewMs) < 50)
             {
-                // The way of a sample takes a few milliseconds more or less; that is no skew.
-                standing.ClockSkewMs = shown.ClockSkewMs;
+                // Ignore small changes, which are caused by network jitter rather than clock skew.
+                status.ClockSkewMs = published.ClockSkewMs;
             }
 
-            if (!standing.Equals(shown))
+            if (!status.Equals(published))
             {
-                Show(node, standing, null);
+                Publish(node, status, null);
             }
         }
     }
 
-    private void ShowSkew(NodeSampled sample)
+    private void PublishClockSkew(NodeSampled sample)
     {
-        if (_shown.TryGetValue(sample.NodeId, out var shown)
-            && Math.Abs(shown.ClockSkewMs - sample.SkewMs) >= 250
-            && Book.Find(sample.NodeId) is { } node)
+        if (_publishedStatuses.TryGetValue(sample.NodeId, out var published)
+            && Math.Abs(published.ClockSkewMs - sample.SkewMs) >= 250
+            && State.Find(sample.NodeId) is { } node)
         {
-            Show(node, node.ToStanding(Now.WallMs), null);
+            Publish(node, node.GetStatus(Now.WallMs), null);
         }
     }
 }

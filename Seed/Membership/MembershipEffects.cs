@@ -1,62 +1,56 @@
 namespace ClusterMonitor.Seed.Membership;
 
-/// <summary>Effects of an input to membership, for the actor to carry out.</summary>
+/// <summary>Collects the side effects of a membership input for <see cref="MembershipActor"/> to execute.</summary>
 internal sealed class MembershipEffects
 {
     private readonly List<IMessage> _events = [];
-    private readonly List<Address> _downs = [];
-    private readonly List<AgentGone> _gone = [];
-    private readonly List<AgentCutOff> _cutOff = [];
-    private readonly HashSet<string> _standing = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _identity = new(StringComparer.Ordinal);
+    private readonly List<Address> _membersToDown = [];
+    private readonly List<AgentGone> _terminatedAgents = [];
+    private readonly List<AgentCutOff> _disconnectedAgents = [];
+    private readonly HashSet<string> _statusChanges = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _identityChanges = new(StringComparer.Ordinal);
 
-    /// <summary>To be persisted, in this order. They are in the book already.</summary>
+    /// <summary>The events to persist, in order. They have already been applied to the in-memory state.</summary>
     public IReadOnlyList<IMessage> Events => _events;
 
-    /// <summary>Members to remove from the cluster.</summary>
-    public IReadOnlyList<Address> Downs => _downs;
+    /// <summary>The addresses of the members to remove from the cluster.</summary>
+    public IReadOnlyList<Address> MembersToDown => _membersToDown;
 
-    /// <summary>Agents whose last samples have to be sealed into a block.</summary>
-    public IReadOnlyList<AgentGone> Gone => _gone;
+    /// <summary>The agents whose remaining live samples must be sealed into a block.</summary>
+    public IReadOnlyList<AgentGone> TerminatedAgents => _terminatedAgents;
 
-    /// <summary>Agents that disappeared and may return in a moment: their samples so far must be stored.</summary>
-    public IReadOnlyList<AgentCutOff> CutOff => _cutOff;
+    /// <summary>The agents that disconnected but may reconnect shortly. The samples received so far must be stored.</summary>
+    public IReadOnlyList<AgentCutOff> DisconnectedAgents => _disconnectedAgents;
 
-    /// <summary>Nodes whose state changed.</summary>
-    public IReadOnlyCollection<string> Standing => _standing;
+    /// <summary>The IDs of the nodes whose state changed.</summary>
+    public IReadOnlyCollection<string> StatusChanges => _statusChanges;
 
-    /// <summary>Nodes whose name, address, labels, … changed.</summary>
-    public IReadOnlyCollection<string> Identity => _identity;
+    /// <summary>The IDs of the nodes whose name, address, labels or other metadata changed.</summary>
+    public IReadOnlyCollection<string> IdentityChanges => _identityChanges;
 
-    /// <summary>True if there is nothing to do.</summary>
     public bool IsEmpty =>
-        _events.Count == 0 && _downs.Count == 0 && _gone.Count == 0 && _cutOff.Count == 0 && _standing.Count == 0 && _identity.Count == 0;
+        _events.Count == 0 && _membersToDown.Count == 0 && _terminatedAgents.Count == 0 && _disconnectedAgents.Count == 0 && _statusChanges.Count == 0 && _identityChanges.Count == 0;
 
-    /// <summary>Has an event written into the journal.</summary>
     public void Persist(IMessage e)
     {
         _events.Add(e);
         if (e is StateChanged change)
         {
-            _standing.Add(change.NodeId);
+            _statusChanges.Add(change.NodeId);
         }
     }
 
-    /// <summary>Remove this member.</summary>
-    public void Down(Address address)
+    public void DownMember(Address address)
     {
-        if (!_downs.Contains(address))
+        if (!_membersToDown.Contains(address))
         {
-            _downs.Add(address);
+            _membersToDown.Add(address);
         }
     }
 
-    /// <summary>Seal this agent's tail.</summary>
-    public void AgentGone(string nodeId, ulong incarnation) => _gone.Add(new AgentGone(nodeId, incarnation));
+    public void AddTerminatedAgent(string nodeId, ulong incarnation) => _terminatedAgents.Add(new AgentGone(nodeId, incarnation));
 
-    /// <summary>Seal what was seen of this agent.</summary>
-    public void AgentCutOff(string nodeId, ulong incarnation) => _cutOff.Add(new AgentCutOff(nodeId, incarnation));
+    public void AddDisconnectedAgent(string nodeId, ulong incarnation) => _disconnectedAgents.Add(new AgentCutOff(nodeId, incarnation));
 
-    /// <summary>Publish this node's identity again.</summary>
-    public void IdentityChanged(string nodeId) => _identity.Add(nodeId);
+    public void MarkIdentityChanged(string nodeId) => _identityChanges.Add(nodeId);
 }

@@ -1,38 +1,39 @@
 namespace ClusterMonitor.Seed.Membership;
 
-// From ClusterListener to MembershipSupervisor, in the supervisor's own terms.
 
-/// <summary>A member's status changed; <see cref="MemberStatus.Removed"/>: it was removed.</summary>
+/// <summary>
+/// Sent by <see cref="ClusterListener"/> when the status of a cluster member changes, including when the member is removed.
+/// </summary>
 internal sealed record MemberStatusChanged(Address Address, MemberStatus Status, bool IsSeed);
 
-/// <summary>A failure detector reports a member unreachable, or reachable again.</summary>
+/// <summary>Sent when the failure detector marks a member as unreachable or reachable.</summary>
 internal sealed record ReachabilityChanged(Address Address, bool IsReachable);
 
-/// <summary>A link to a peer was opened, or broke with <paramref name="Detail"/>, maybe after a goodbye.</summary>
-internal sealed record LinkStateChanged(Address Address, bool Open, string Detail, bool Left = false)
+/// <summary>Sent when a link to a peer opens or closes. For a closed link, <paramref name="Detail"/> contains the reason.</summary>
+internal sealed record LinkStateChanged(Address Address, bool IsOpen, string Detail, bool IsGraceful = false)
 {
-    /// <summary>The peer said that it comes back, maybe at another seed.</summary>
-    public bool StartsAnew { get; init; }
+    /// <summary>Whether the peer announced that it will reconnect, possibly to a different seed.</summary>
+    public bool WillReconnect { get; init; }
 }
 
 /// <summary>
-/// host -> membership, before the seed stops: record that it watched until this moment. Answered with <see cref="Done"/>.
+/// Sent by the host during shutdown to record the time until which the seed was running. The reply is <see cref="Done"/>.
 /// </summary>
 internal sealed record SeedStopping;
 
-/// <summary>The actors and functions that membership uses.</summary>
-/// <param name="Fleet">Receives every state for display.</param>
-/// <param name="Evidence">Time of the last frame from each peer, and the reason why a link ended.</param>
-/// <param name="Down">Removes a member from the cluster. Only membership calls it.</param>
-/// <param name="Listener">The child that listens to cluster and transport; null in tests that send its messages themselves.</param>
+/// <summary>The dependencies of <see cref="MembershipActor"/>.</summary>
+/// <param name="Fleet">The actor that receives node statuses for display.</param>
+/// <param name="Evidence">Provides the time of the last frame from each peer and the reason a link closed.</param>
+/// <param name="DownMember">Removes a member from the cluster. Must only be called by the membership actor.</param>
+/// <param name="Listener">The props of the cluster listener, or null in tests that send its messages directly.</param>
 internal sealed record MembershipDependencies(
     ICanTell Nodes,
     ICanTell Fleet,
     IPeerEvidence Evidence,
-    Action<Address> Down,
+    Action<Address> DownMember,
     Props? Listener,
     TimeProvider Clock)
 {
-    /// <summary>The other seeds.</summary>
+    /// <summary>The actor that relays messages to peer seeds.</summary>
     public ICanTell Peers { get; init; } = ActorRefs.Nobody;
 }

@@ -1,79 +1,79 @@
 namespace ClusterMonitor.Seed.Membership;
 
-/// <summary>Answers queries about membership.</summary>
-internal sealed class MembershipQueries(AvailabilityTracker watch)
+/// <summary>Handles membership queries and validates operator commands.</summary>
+internal sealed class MembershipQueries(AvailabilityTracker tracker)
 {
     private const int MaxTransitions = 100;
     private const int MaxOutages = 100;
-    private const long LongestMaintenanceMs = 366L * 24 * 3_600_000;
+    private const long MaxMaintenanceDurationMs = 366L * 24 * 3_600_000;
 
-    /// <summary>Why a node has its state.</summary>
-    public object Ledger(AvailabilityQuery query, ClockReading now)
+    /// <summary>Returns the current evidence and recent availability history of a node, or an error if the node is unknown.</summary>
+    public object GetAvailability(AvailabilityQuery query, ClockReading now)
     {
-        if (watch.Book.Find(query.NodeId) is not { } node)
+        if (tracker.State.Find(query.NodeId) is not { } node)
         {
-            return Unknown(query.NodeId);
+            return CreateUnknownNodeError(query.NodeId);
         }
 
-        var transitions = node.Ledger.Transitions;
+        var transitions = node.History.Transitions;
         return new AvailabilityResponse(
-            watch.EvidenceOf(node, now),
+            tracker.GetEvidence(node, now),
             [.. transitions.Skip(transitions.Count - MaxTransitions).Reverse()],
-            [.. node.Ledger.Maintenance],
+            [.. node.History.Maintenance],
             node.FirstSeenMs,
-            [.. node.Ledger.Outages(Membership.AvailabilityHistory.WindowsMs[^1], now.WallMs).Reverse().Take(MaxOutages)]);
+            [.. node.History.GetOutages(Membership.AvailabilityHistory.WindowsMs[^1], now.WallMs).Reverse().Take(MaxOutages)]);
     }
 
-    /// <summary>Transitions and refusals of a range, oldest first.</summary>
-    public IMessage Events(EventsQuery query)
+    /// <summary>Returns the state transitions and rejected admissions in a time range, oldest first.</summary>
+    public IMessage GetEvents(EventsQuery query)
     {
         if (query.ToMs < query.FromMs)
         {
             return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "the range ends before it starts" };
         }
 
-        if (query.Node.Length > 0 && watch.Book.Find(query.Node) is null)
+        if (query.Node.Length > 0 && tracker.State.Find(query.Node) is null)
         {
-            return Unknown(query.Node);
+            return CreateUnknownNodeError(query.Node);
         }
 
-        var ledgers = query.Node.Length > 0 ? [watch.Book.Find(query.Node)!] : watch.Book.Nodes.Values.ToList();
-        var answer = new EventsAnswer();
-        answer.Transitions.Add(Membership.AvailabilityHistory.Find(query, ledgers.Select(n => n.Ledger)));
-        answer.Maintenance.Add(ledgers
-            .SelectMany(n => n.Ledger.Maintenance)
+        var nodes = query.Node.Length > 0 ? [tracker.State.Find(query.Node)!] : tracker.State.Nodes.Values.ToList();
+        var response = new EventsAnswer();
+        response.Transitions.Add(Membership.AvailabilityHistory.Find(query, nodes.Select(n => n.History)));
+        response.Maintenance.Add(nodes
+            .SelectMany(n => n.History.Maintenance)
             .Where(m => m.FromMs >= query.FromMs && m.FromMs < query.ToMs)
             .OrderBy(m => m.FromMs));
         if (query.Node.Length == 0)
         {
-            answer.Refusals.Add(watch.Book.Refusals.Where(r => r.TimeMs >= query.FromMs && r.TimeMs < query.ToMs));
+            response.Refusals.Add(tracker.State.Rejections.Where(r => r.TimeMs >= query.FromMs && r.TimeMs < query.ToMs));
         }
 
-        return answer;
+        return response;
     }
 
-    /// <summary>Every node that was known at an instant, as it stood.</summary>
-    public FleetStatus At(FleetStatusQuery query)
+    /// <summary>Returns the status of every node that was known at the requested time.</summary>
+    public FleetStatus GetFleetStatus(FleetStatusQuery query)
     {
-        var nodes = new List<FleetNode>(watch.Book.Nodes.Count);
-        foreach (var (id, node) in watch.Book.Nodes)
+        var nodes = new List<FleetNode>(tracker.State.Nodes.Count);
+        foreach (var (id, node) in tracker.State.Nodes)
         {
-            if (node.StandingAt(query.TimeMs) is { } standing)
+            if (node.GetStatusAt(query.TimeMs) is { } status)
             {
-                nodes.Add(new FleetNode { NodeId = id, Identity = node.ToIdentity(), Standing = standing });
+                nodes.Add(new FleetNode { NodeId = id, Identity = node.ToIdentity(), Standing = status });
             }
         }
 
         return new FleetStatus(nodes);
     }
 
-    /// <summary>Can this be announced?</summary>
-    public static QueryRefused? Refusal(SetMaintenance set) => set.ForMs is < 0 or > LongestMaintenanceMs
+    /// <summary>Returns an error if the maintenance duration is out of range; otherwise, null.</summary>
+    public static QueryRefused? Validate(SetMaintenance command) => command.ForMs is < 0 or > MaxMaintenanceDurationMs
         ? new QueryRefused { Reason = QueryRefusal.BadRange, Text = "a maintenance lasts up to 366 days; 0 ends it" }
         : null;
 
-    /// <summary>Can this node be forgotten?</summary>
-    public QueryRefused? Refusal(NodeRecord node, ClockReading now) => watch.IsAlive(node, now)
+    /// <summary>Returns an error if the node cannot be removed because its agent is still connected; otherwise, null.</summary>
+    public QueryRefused? Validate(NodeRecord node, ClockReading now) => tracker.IsAlive(node, now)
         ? new QueryRefused
         {
             Reason = QueryRefusal.NotAuthorized,
@@ -81,13 +81,11 @@ internal sealed class MembershipQueries(AvailabilityTracker watch)
         }
         : null;
 
-    /// <summary>Says what was announced.</summary>
-    public static string Announced(string name, SetMaintenance set, long nowMs) => set.ForMs == 0
+    public static string FormatMaintenanceResult(string name, SetMaintenance command, long nowMs) => command.ForMs == 0
         ? $"the maintenance of {name} is over"
-        : $"{name} is expected off until {TimestampFormat.Time(nowMs + set.ForMs)} UTC";
+        : $"{name} is expected off until {TimestampFormat.Format(nowMs + command.ForMs)} UTC";
 
-    /// <summary>There is no such node.</summary>
-    public static QueryRefused Unknown(string node) => new()
+    public static QueryRefused CreateUnknownNodeError(string node) => new()
     {
         Reason = QueryRefusal.UnknownNode,
         Text = $"no node is called \"{node}\": `Tui status` lists them",

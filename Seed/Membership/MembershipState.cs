@@ -3,77 +3,76 @@ using ClusterMonitor.Seed.Journal;
 namespace ClusterMonitor.Seed.Membership;
 
 /// <summary>
-/// The state that membership's journal adds up to: nodes, their ledgers, refusals, and the times in which a seed was watching.
-/// Replaying the same events gives the same book.
+/// The event-sourced membership state: nodes, their availability history, rejected admissions and seed uptime. Replaying the same events
+/// always produces the same state.
 /// </summary>
 internal sealed class MembershipState : IEventSourcedState
 {
-    /// <summary>The most refusals that are kept.</summary>
-    public const int MaxRefusals = 500;
+    public const int MaxRejections = 500;
 
-    private const int MaxForgotten = 1000;
+    private const int MaxRemovedNodes = 1000;
 
-    /// <summary>Limits the snapshot where machines come and go all day.</summary>
-    private const int MaxFormer = 2000;
+    /// <summary>Bounds the snapshot size in environments with high node churn.</summary>
+    private const int MaxRetiredRecords = 2000;
 
-    /// <summary>An agent that was stopped this long before an upgrade may have been stopped for it, and is expected back.</summary>
+    /// <summary>
+    /// An agent that stopped within this window before an upgrade may have been stopped for the upgrade, and is expected to reconnect.
+    /// </summary>
     private const long UpgradeWindowMs = 3_600_000;
 
     private readonly Dictionary<string, NodeRecord> _nodes = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, string> _idOfName = new(StringComparer.Ordinal);
-    private readonly List<ClaimRefused> _refusals = [];
-    private readonly List<NodeForgotten> _forgotten = [];
+    private readonly Dictionary<string, string> _nodeIdByName = new(StringComparer.Ordinal);
+    private readonly List<ClaimRefused> _rejections = [];
+    private readonly List<NodeForgotten> _removedNodes = [];
 
     /// <summary>
-    /// Nodes as they were until they were removed, or got another name or other labels, oldest first: what the public page has shown does
-    /// not change with them.
+    /// Copies of node records taken before a removal, rename or label change, oldest first. They keep the status page history stable across
+    /// those changes.
     /// </summary>
-    private readonly List<NodeRecord> _former = [];
+    private readonly List<NodeRecord> _retiredRecords = [];
 
     private long _departureCutoffMs;
 
-    /// <summary>Every node, by id.</summary>
+    /// <summary>All nodes, keyed by node ID.</summary>
     public IReadOnlyDictionary<string, NodeRecord> Nodes => _nodes;
 
-    /// <summary>Refused claims, oldest first.</summary>
-    public IReadOnlyList<ClaimRefused> Refusals => _refusals;
+    /// <summary>The most recent rejected admissions, oldest first.</summary>
+    public IReadOnlyList<ClaimRefused> Rejections => _rejections;
 
-    /// <summary>Nodes that operators removed, the newest last, for seeds that were away then.</summary>
-    public IReadOnlyList<NodeForgotten> Forgotten => _forgotten;
+    /// <summary>The nodes removed by operators, oldest first. Retained so that seeds that were offline can catch up.</summary>
+    public IReadOnlyList<NodeForgotten> RemovedNodes => _removedNodes;
 
-    /// <summary>The last time at which a seed is known to have watched; 0 = never.</summary>
-    public long LastWatchedMs { get; private set; }
+    /// <summary>The last time at which a seed is known to have been running, or 0 if no seed has run yet.</summary>
+    public long LastObservedMs { get; private set; }
 
     /// <summary>
-    /// Nodes that left before this time raise no alert: earlier releases had no rule for them, so they are mostly retired machines. It is
-    /// fixed at the first start of a release that stores it, and moves back if the clock was ahead then.
+    /// Returns the time before which node departures do not raise alerts. Earlier releases had no rule for departed nodes, so most of them
+    /// are decommissioned. The cutoff is set on the first start of a release that stores it, and is reset if it lies in the future.
     /// </summary>
-    public long DepartureCutoffMs(long nowMs) =>
+    public long GetDepartureCutoffMs(long nowMs) =>
         _departureCutoffMs == 0 || _departureCutoffMs > nowMs ? nowMs - UpgradeWindowMs : _departureCutoffMs;
 
-    /// <summary>The node of this id, or null.</summary>
     public NodeRecord? Find(string nodeId) => _nodes.GetValueOrDefault(nodeId);
 
-    /// <summary>The node of this name, or null.</summary>
     public NodeRecord? FindByName(string name) =>
-        _idOfName.TryGetValue(name, out var id) ? _nodes.GetValueOrDefault(id) : null;
+        _nodeIdByName.TryGetValue(name, out var id) ? _nodes.GetValueOrDefault(id) : null;
 
-    /// <summary>The states of every node in a range, also of removed ones if they are asked for.</summary>
-    public StateTimelines Lives(StateTimelinesQuery query)
+    /// <summary>Returns the state timeline of each node in a time range, including retired records if the query requests them.</summary>
+    public StateTimelines GetTimelines(StateTimelinesQuery query)
     {
-        // A node that got other labels is a former one until then, and itself since.
-        var untilOfFormer = new Dictionary<string, long>(StringComparer.Ordinal);
-        var former = (query.AsThen ? _former : []).Select(node => LifeOf(node, Math.Min(node.UntilMs, query.ToMs))).ToList();
-        return new StateTimelines([.. former, .. _nodes.Values.Select(node => LifeOf(node, query.ToMs))]);
+        // A relabeled node is represented by its retired record before the change and by its current record afterward.
+        var timelineEndByNodeId = new Dictionary<string, long>(StringComparer.Ordinal);
+        var retiredTimelines = (query.UseHistoricalIdentity ? _retiredRecords : []).Select(node => CreateTimeline(node, Math.Min(node.RetiredAtMs, query.ToMs))).ToList();
+        return new StateTimelines([.. retiredTimelines, .. _nodes.Values.Select(node => CreateTimeline(node, query.ToMs))]);
 
-        StateTimeline LifeOf(NodeRecord node, long toMs)
+        StateTimeline CreateTimeline(NodeRecord node, long toMs)
         {
             var id = node.Hello.NodeId;
-            var fromMs = Math.Max(query.FromMs, untilOfFormer.GetValueOrDefault(node.Hello.NodeId));
-            untilOfFormer[id] = toMs;
-            return new StateTimeline(id, node.Hello.Name, [.. node.Ledger.KnownSpans(node.FirstSeenMs, fromMs, toMs)])
+            var fromMs = Math.Max(query.FromMs, timelineEndByNodeId.GetValueOrDefault(node.Hello.NodeId));
+            timelineEndByNodeId[id] = toMs;
+            return new StateTimeline(id, node.Hello.Name, [.. node.History.GetReportIntervals(node.FirstSeenMs, fromMs, toMs)])
             {
-                Identity = query.AsThen ? node.ToIdentity() : null,
+                Identity = query.UseHistoricalIdentity ? node.ToIdentity() : null,
             };
         }
     }
@@ -84,7 +83,7 @@ internal sealed class MembershipState : IEventSourcedState
 
     IMessage IEventSourcedState.ToSnapshot(ClockReading now) => ToSnapshot(now.WallMs);
 
-    /// <summary>Takes one journal event in. Unknown ones are of a newer version and are an error.</summary>
+    /// <summary>Applies a journal event. Throws for unknown event types, which indicate data written by a newer version.</summary>
     public void Apply(IMessage e)
     {
         switch (e)
@@ -93,27 +92,27 @@ internal sealed class MembershipState : IEventSourcedState
                 Register(registered);
                 break;
             case StateChanged change:
-                Watched(change.TimeMs);
-                _nodes.GetValueOrDefault(change.NodeId)?.Ledger.Add(change);
+                UpdateLastObserved(change.TimeMs);
+                _nodes.GetValueOrDefault(change.NodeId)?.History.Add(change);
                 break;
-            case ClaimRefused refused:
-                Watched(refused.TimeMs);
-                _refusals.Add(refused);
-                if (_refusals.Count > MaxRefusals)
+            case ClaimRefused rejection:
+                UpdateLastObserved(rejection.TimeMs);
+                _rejections.Add(rejection);
+                if (_rejections.Count > MaxRejections)
                 {
-                    _refusals.RemoveRange(0, _refusals.Count - MaxRefusals);
+                    _rejections.RemoveRange(0, _rejections.Count - MaxRejections);
                 }
 
                 break;
-            case SeedWatched watched:
-                Watched(watched.TimeMs);
-                _departureCutoffMs = watched.DepartureCutoffMs == 0 ? _departureCutoffMs : watched.DepartureCutoffMs;
+            case SeedWatched heartbeat:
+                UpdateLastObserved(heartbeat.TimeMs);
+                _departureCutoffMs = heartbeat.DepartureCutoffMs == 0 ? _departureCutoffMs : heartbeat.DepartureCutoffMs;
                 break;
-            case MaintenanceSet set:
-                _nodes.GetValueOrDefault(set.NodeId)?.Ledger.Maintenance.Add(set);
+            case MaintenanceSet maintenance:
+                _nodes.GetValueOrDefault(maintenance.NodeId)?.History.Maintenance.Add(maintenance);
                 break;
-            case NodeForgotten forgotten:
-                Forget(forgotten);
+            case NodeForgotten removal:
+                RemoveNode(removal);
                 break;
             default:
                 throw new InvalidDataException(
@@ -121,54 +120,53 @@ internal sealed class MembershipState : IEventSourcedState
         }
     }
 
-    /// <summary>A snapshot of all of it.</summary>
+    /// <summary>Creates a snapshot of the state, discarding history that is past the retention period.</summary>
     public MembershipSnapshot ToSnapshot(long nowMs)
     {
-        var snapshot = new MembershipSnapshot { LastWatchedMs = LastWatchedMs, DepartureCutoffMs = _departureCutoffMs };
-        _former.RemoveAll(node => node.UntilMs < nowMs - AvailabilityHistory.KeptMs);
+        var snapshot = new MembershipSnapshot { LastWatchedMs = LastObservedMs, DepartureCutoffMs = _departureCutoffMs };
+        _retiredRecords.RemoveAll(node => node.RetiredAtMs < nowMs - AvailabilityHistory.RetentionMs);
         snapshot.Nodes.Add(_nodes.Values.Select(Compact));
-        snapshot.Former.Add(_former.Select(Compact));
-        snapshot.Refusals.Add(_refusals);
-        snapshot.Forgotten.Add(_forgotten);
+        snapshot.Former.Add(_retiredRecords.Select(Compact));
+        snapshot.Refusals.Add(_rejections);
+        snapshot.Forgotten.Add(_removedNodes);
         return snapshot;
 
         NodeLedger Compact(NodeRecord node)
         {
-            node.Ledger.Compact(nowMs);
-            return node.ToLedger();
+            node.History.Compact(nowMs);
+            return node.ToSnapshot();
         }
     }
 
-    /// <summary>Starts from a snapshot.</summary>
     public void Load(MembershipSnapshot snapshot)
     {
-        LastWatchedMs = snapshot.LastWatchedMs;
+        LastObservedMs = snapshot.LastWatchedMs;
         _departureCutoffMs = snapshot.DepartureCutoffMs;
-        foreach (var ledger in snapshot.Nodes)
+        foreach (var savedNode in snapshot.Nodes)
         {
-            _nodes[Whole(ledger.Hello).NodeId] = new NodeRecord(ledger);
-            _idOfName[ledger.Hello.Name] = ledger.Hello.NodeId;
+            _nodes[RequireHello(savedNode.Hello).NodeId] = new NodeRecord(savedNode);
+            _nodeIdByName[savedNode.Hello.Name] = savedNode.Hello.NodeId;
         }
 
-        _refusals.AddRange(snapshot.Refusals);
-        _forgotten.AddRange(snapshot.Forgotten);
-        _former.AddRange(snapshot.Former.Select(ledger => new NodeRecord(ledger)));
+        _rejections.AddRange(snapshot.Refusals);
+        _removedNodes.AddRange(snapshot.Forgotten);
+        _retiredRecords.AddRange(snapshot.Former.Select(savedNode => new NodeRecord(savedNode)));
     }
 
-    private void Watched(long timeMs) => LastWatchedMs = Math.Max(LastWatchedMs, timeMs);
+    private void UpdateLastObserved(long timeMs) => LastObservedMs = Math.Max(LastObservedMs, timeMs);
 
-    private static NodeHello Whole(NodeHello? hello) =>
+    private static NodeHello RequireHello(NodeHello? hello) =>
         hello ?? throw new InvalidDataException("a node in the ledger has no identity: the row is damaged");
 
     private void Register(NodeRegistered registered)
     {
-        var hello = Whole(registered.Hello);
-        Watched(registered.TimeMs);
+        var hello = RequireHello(registered.Hello);
+        UpdateLastObserved(registered.TimeMs);
         if (FindByName(hello.Name) is { } owner && owner.Hello.NodeId != hello.NodeId)
         {
             Retire(owner, registered.TimeMs);
-            owner.LoseName();
-            _idOfName[owner.Hello.Name] = owner.Hello.NodeId;
+            owner.ReleaseName();
+            _nodeIdByName[owner.Hello.Name] = owner.Hello.NodeId;
         }
 
         if (_nodes.TryGetValue(hello.NodeId, out var node))
@@ -180,7 +178,7 @@ internal sealed class MembershipState : IEventSourcedState
 
             if (node.Hello.Name != hello.Name)
             {
-                _idOfName.Remove(node.Hello.Name);
+                _nodeIdByName.Remove(node.Hello.Name);
             }
 
             node.Register(hello);
@@ -190,34 +188,34 @@ internal sealed class MembershipState : IEventSourcedState
             _nodes.Add(hello.NodeId, new NodeRecord(hello, registered.TimeMs));
         }
 
-        _idOfName[hello.Name] = hello.NodeId;
+        _nodeIdByName[hello.Name] = hello.NodeId;
     }
 
-    private void Forget(NodeForgotten word)
+    private void RemoveNode(NodeForgotten removal)
     {
-        if (_nodes.Remove(word.NodeId, out var node))
+        if (_nodes.Remove(removal.NodeId, out var node))
         {
-            Retire(node, word.TimeMs);
-            if (_idOfName.GetValueOrDefault(node.Hello.Name) == word.NodeId)
+            Retire(node, removal.TimeMs);
+            if (_nodeIdByName.GetValueOrDefault(node.Hello.Name) == removal.NodeId)
             {
-                _idOfName.Remove(node.Hello.Name);
+                _nodeIdByName.Remove(node.Hello.Name);
             }
         }
 
-        _forgotten.RemoveAll(f => f.NodeId == word.NodeId);
-        _forgotten.Add(word);
-        if (_forgotten.Count > MaxForgotten)
+        _removedNodes.RemoveAll(f => f.NodeId == removal.NodeId);
+        _removedNodes.Add(removal);
+        if (_removedNodes.Count > MaxRemovedNodes)
         {
-            _forgotten.RemoveAt(0);
+            _removedNodes.RemoveAt(0);
         }
     }
 
     private void Retire(NodeRecord node, long untilMs)
     {
-        _former.Add(new NodeRecord(node.ToLedger()) { UntilMs = untilMs });
-        if (_former.Count > MaxFormer)
+        _retiredRecords.Add(new NodeRecord(node.ToSnapshot()) { RetiredAtMs = untilMs });
+        if (_retiredRecords.Count > MaxRetiredRecords)
         {
-            _former.RemoveAt(0);
+            _retiredRecords.RemoveAt(0);
         }
     }
 }

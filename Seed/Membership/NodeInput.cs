@@ -1,52 +1,52 @@
 namespace ClusterMonitor.Seed.Membership;
 
-/// <summary>Something that a seed learns about one node. What <see cref="NodeStateMachine"/> is fed with.</summary>
+/// <summary>An event about a single node, used as input to <see cref="NodeStateMachine"/>.</summary>
 internal abstract record NodeInput
 {
     private NodeInput()
     {
     }
 
-    /// <summary>The agent's hello was accepted.</summary>
+    /// <summary>Indicates that the agent's handshake was accepted.</summary>
     internal sealed record Hello(ulong Incarnation) : NodeInput;
 
-    /// <summary>A live sample arrived: first-hand evidence.</summary>
+    /// <summary>Indicates that this seed received a live sample from the agent.</summary>
     internal sealed record Sample(ulong Incarnation) : NodeInput;
 
-    /// <summary>Its link last brought something at <paramref name="AtMonoMs"/>.</summary>
-    internal sealed record Heard(long AtMonoMs) : NodeInput;
+    /// <summary>Indicates that the last frame on the node's link arrived at <paramref name="AtMonoMs"/>.</summary>
+    internal sealed record FrameReceived(long AtMonoMs) : NodeInput;
 
-    /// <summary>A link to it was opened.</summary>
     internal sealed record LinkOpened : NodeInput;
 
-    /// <summary>The link to it broke; <paramref name="Detail"/> in an operator's words.</summary>
+    /// <summary>Indicates that the link to the node closed. <paramref name="Detail"/> contains a human-readable reason.</summary>
     internal sealed record LinkClosed(string Detail) : NodeInput;
 
-    /// <summary>The agent ends, and said so.</summary>
+    /// <summary>Indicates that the agent is shutting down gracefully.</summary>
     internal sealed record Goodbye : NodeInput;
 
-    /// <summary>An operator announced an absence, by the wall clock; an end in the past ends it.</summary>
-    internal sealed record Maintenance(long FromMs, long ToMs, string Why) : NodeInput;
-
-    /// <summary>The seed itself was held up for a moment (stopped, starved): silence in that time is not the node's.</summary>
-    internal sealed record WatchResumed(long HeldUpMs) : NodeInput;
-
-    /// <summary>No seed was watching in this time (wall clock).</summary>
-    internal sealed record SeedAbsent(long FromMs, long ToMs) : NodeInput;
-
-    /// <summary>Seeds watched all the time, and another one of them judges from now on.</summary>
-    internal sealed record TakenOver : NodeInput;
+    /// <summary>Sets a maintenance window in wall-clock time. An end time in the past ends the maintenance.</summary>
+    internal sealed record Maintenance(long FromMs, long ToMs, string Reason) : NodeInput;
 
     /// <summary>
-    /// Evidence of other seeds: <paramref name="By"/> gets its live samples, or (null) none does and <paramref name="Left"/> is
-    /// true if one got its goodbye.
+    /// Indicates that the seed process was briefly suspended or starved of CPU. The pause does not count toward node timeouts.
     /// </summary>
-    internal sealed record Elsewhere(string? By, bool Left, ulong Incarnation) : NodeInput;
+    internal sealed record MonitoringResumed(long PauseDurationMs) : NodeInput;
 
-    /// <summary>Nothing new was heard; time has passed.</summary>
+    /// <summary>Indicates that no seed was running during the specified wall-clock interval.</summary>
+    internal sealed record SeedOffline(long FromMs, long ToMs) : NodeInput;
+
+    /// <summary>Indicates that another seed took over evaluation of the node without a gap in monitoring.</summary>
+    internal sealed record OwnershipTransferred : NodeInput;
+
+    /// <summary>
+    /// Evidence from peer seeds. <paramref name="SeedName"/> is the seed that receives the node's live samples, or null if there is none. In that
+    /// case, <paramref name="HasLeft"/> indicates whether a peer observed a graceful shutdown.
+    /// </summary>
+    internal sealed record PeerObservation(string? SeedName, bool HasLeft, ulong Incarnation) : NodeInput;
+
+    /// <summary>Triggers re-evaluation of timeouts when there is no other input.</summary>
     internal sealed record Tick : NodeInput
     {
-        /// <summary>The only one.</summary>
-        public static Tick Now { get; } = new();
+        public static Tick Instance { get; } = new();
     }
 }

@@ -1,122 +1,122 @@
 namespace ClusterMonitor.Seed.Membership;
 
-/// <summary>All that is known about the availability of one node; the state follows from it.</summary>
+/// <summary>The observations from which the availability state of a node is derived.</summary>
 internal sealed record NodeObservations
 {
-    /// <summary>For times on the steady clock: it has not happened.</summary>
+    /// <summary>The sentinel monotonic timestamp for an event that has not occurred.</summary>
     public const long Never = long.MinValue / 4;
 
-    /// <summary>Stable id of the node.</summary>
     public required string NodeId { get; init; }
 
-    /// <summary>The node's display name.</summary>
     public required string Name { get; init; }
 
-    /// <summary>The process that speaks for it; 0 = none yet.</summary>
+    /// <summary>The ID of the current agent process, or 0 if no agent has connected yet.</summary>
     public ulong Incarnation { get; init; }
 
-    /// <summary>The displayed state; unspecified before the first transition.</summary>
+    /// <summary>The displayed state. Unspecified before the first transition.</summary>
     public AvailabilityState State { get; init; }
 
-    /// <summary>Since when, by the wall clock.</summary>
+    /// <summary>The Unix time in milliseconds at which the node entered the displayed state.</summary>
     public long SinceMs { get; init; }
 
-    /// <summary>Why, in an operator's words.</summary>
+    /// <summary>The human-readable reason for the displayed state.</summary>
     public string Reason { get; init; } = "";
 
-    /// <summary>The state without regard to announced maintenance.</summary>
-    public AvailabilityState Judged { get; init; }
+    /// <summary>The state of the node without taking maintenance into account.</summary>
+    public AvailabilityState EvaluatedState { get; init; }
 
-    /// <summary>Why it is judged so.</summary>
-    public string JudgedReason { get; init; } = "";
+    public string EvaluatedReason { get; init; } = "";
 
-    /// <summary>Since when it is judged so, steady clock.</summary>
-    public long JudgedMono { get; init; } = Never;
+    /// <summary>The monotonic time at which the node entered <see cref="EvaluatedState"/>.</summary>
+    public long EvaluatedSinceMonoMs { get; init; } = Never;
 
-    /// <summary>When it last became suspect, steady clock.</summary>
-    public long SuspectMono { get; init; } = Never;
+    /// <summary>The monotonic time at which the node last became suspect.</summary>
+    public long SuspectSinceMonoMs { get; init; } = Never;
 
-    /// <summary>The agent sent a goodbye, and no hello since.</summary>
-    public bool Goodbye { get; init; }
+    /// <summary>Whether the agent shut down gracefully and has not reconnected since.</summary>
+    public bool HasLeft { get; init; }
 
     /// <summary>
-    /// The agent sent its goodbye to another seed while it was out of sight here. Any sign of life here disproves it: the agent may have
-    /// left only that seed.
+    /// Whether the agent left a peer seed while it was not connected to this seed. Any direct contact resets the flag, because the agent
+    /// may have left only that peer.
     /// </summary>
-    public bool LeftElsewhere { get; init; }
+    public bool HasLeftPeerSeed { get; init; }
 
-    /// <summary>The link to its address as last heard of.</summary>
+    /// <summary>The last known state of the link to the node.</summary>
     public LinkState Link { get; init; }
 
-    /// <summary>When the link broke, or the node went down in silence; <see cref="Never"/> once it has proved itself again.</summary>
-    public long BrokenMono { get; init; } = Never;
+    /// <summary>
+    /// The monotonic time at which the link closed or the node timed out. Reset to <see cref="Never"/> when contact is re-established.
+    /// </summary>
+    public long DisconnectedMonoMs { get; init; } = Never;
 
-    /// <summary>How it broke.</summary>
+    /// <summary>The reason the link closed.</summary>
     public string LinkDetail { get; init; } = "";
 
-    /// <summary>The last sign of life of any kind, steady clock.</summary>
-    public long HeardMono { get; init; } = Never;
-
-    /// <summary>The same, wall clock; 0 = never. Kept apart, as the clocks may drift over days.</summary>
-    public long HeardMs { get; init; }
-
-    /// <summary>The last live sample, steady clock.</summary>
-    public long SampleMono { get; init; } = Never;
-
-    /// <summary>The same, wall clock; 0 = never.</summary>
-    public long SampleMs { get; init; }
-
-    /// <summary>Another seed that its live samples reach; null = none.</summary>
-    public string? SeenBy { get; init; }
-
-    /// <summary>A sample came since it last had to prove itself: it is up, not joining.</summary>
-    public bool Confirmed { get; init; }
-
-    /// <summary>The next transition to up or joining names a new process as its reason.</summary>
-    public bool Restarted { get; init; }
+    /// <summary>The monotonic time of the last contact of any kind.</summary>
+    public long LastContactMonoMs { get; init; } = Never;
 
     /// <summary>
-    /// Time of a hello after an absence of the node or the seed, while no sample has followed: until one does, the state from
-    /// before still holds. Steady clock.
+    /// The Unix time in milliseconds of the last contact, or 0 if there was none. Stored separately because the wall clock and the
+    /// monotonic clock drift apart over time.
     /// </summary>
-    public long ReturnedMono { get; init; } = Never;
+    public long LastContactMs { get; init; }
 
-    /// <summary>Known from before the seed's own absence, or from the seed that judged before, and not heard of since.</summary>
-    public bool Awaited { get; init; }
+    /// <summary>The monotonic time of the last live sample.</summary>
+    public long LastSampleMonoMs { get; init; } = Never;
 
-    /// <summary>Since when a seed has watched without a pause, steady clock.</summary>
-    public long WatchedSinceMono { get; init; } = Never;
+    /// <summary>The Unix time in milliseconds of the last live sample, or 0 if there was none.</summary>
+    public long LastSampleMs { get; init; }
 
-    /// <summary>Announced absence, wall clock.</summary>
+    /// <summary>The peer seed that receives the node's live samples, or null if there is none.</summary>
+    public string? ObservingSeed { get; init; }
+
+    /// <summary>Whether a sample has been received since the agent connected. Distinguishes the up state from the joining state.</summary>
+    public bool IsConfirmed { get; init; }
+
+    /// <summary>Whether the next transition to up or joining should report an agent restart as its reason.</summary>
+    public bool HasRestarted { get; init; }
+
+    /// <summary>
+    /// The monotonic time of a handshake that followed a node or seed outage. The previous state is retained until the first sample
+    /// arrives, which resets this value.
+    /// </summary>
+    public long ReconnectedMonoMs { get; init; } = Never;
+
+    /// <summary>Whether the node was known before a seed outage or failover and has not made contact since.</summary>
+    public bool IsAwaitingContact { get; init; }
+
+    /// <summary>The monotonic time since which the node has been monitored without interruption.</summary>
+    public long MonitoredSinceMonoMs { get; init; } = Never;
+
+    /// <summary>The start of the maintenance window, as Unix time in milliseconds.</summary>
     public long MaintenanceFromMs { get; init; }
 
-    /// <summary>End of the maintenance, wall clock; 0 = none announced.</summary>
+    /// <summary>The end of the maintenance window, as Unix time in milliseconds, or 0 if no maintenance is scheduled.</summary>
     public long MaintenanceToMs { get; init; }
 
-    /// <summary>Why the operator announced the maintenance.</summary>
-    public string MaintenanceWhy { get; init; } = "";
+    public string MaintenanceReason { get; init; } = "";
 
-    /// <summary>Is an absence announced for this instant of the wall clock?</summary>
-    public bool InMaintenance(long wallMs) => wallMs >= MaintenanceFromMs && wallMs < MaintenanceToMs;
+    public bool IsInMaintenance(long wallMs) => wallMs >= MaintenanceFromMs && wallMs < MaintenanceToMs;
 
-    /// <summary>Since when silence counts against it: its last sign of life, or the time the seed began to look.</summary>
-    public long SilentSinceMono => Math.Max(HeardMono, WatchedSinceMono);
+    /// <summary>The monotonic time from which timeouts are measured: the later of the last contact and the start of monitoring.</summary>
+    public long InactiveSinceMonoMs => Math.Max(LastContactMonoMs, MonitoredSinceMonoMs);
 
     /// <summary>
-    /// Nothing interrupted the contact, so whatever comes from its address is from the process that introduced itself. After a break
-    /// or an absence of the seed only a hello or a sample proves which process is there.
+    /// Whether contact has been uninterrupted, so that traffic from the node's address must come from the process that completed the
+    /// handshake. After a disconnect or a seed outage, only a handshake or a sample identifies the process.
     /// </summary>
-    public bool SameProcess => !Awaited && HeardMono != Never && BrokenMono == Never;
+    public bool IsSameProcess => !IsAwaitingContact && LastContactMonoMs != Never && DisconnectedMonoMs == Never;
 
     /// <summary>
-    /// It is back, but its first sample is still awaited. Only what is new to the fleet is joining: the moment between a hello and a
-    /// sample is no state of its own for a node that is known, and counts as what it was before.
+    /// Returns true if the agent has reconnected but has not sent its first sample yet. A known node keeps its previous state during this
+    /// period; only new nodes are shown as joining.
     /// </summary>
-    public bool IsReturning(long monoMs, AvailabilityTiming timing) =>
-        ReturnedMono != Never && (Judged == AvailabilityState.AvailabilityUnknown
-            ? monoMs - WatchedSinceMono < timing.ReturnGraceMs
-            : monoMs - ReturnedMono <= timing.OverdueMs);
+    public bool IsReconnecting(long monoMs, AvailabilityTiming timing) =>
+        ReconnectedMonoMs != Never && (EvaluatedState == AvailabilityState.AvailabilityUnknown
+            ? monoMs - MonitoredSinceMonoMs < timing.ReturnGraceMs
+            : monoMs - ReconnectedMonoMs <= timing.SuspectAfterMs);
 
-    /// <summary>First-hand: it was heard of a moment ago.</summary>
-    public bool IsAlive(long monoMs, AvailabilityTiming timing) => SameProcess && monoMs - SilentSinceMono <= timing.OverdueMs;
+    /// <summary>Returns true if this seed has had recent direct contact with the agent.</summary>
+    public bool IsAlive(long monoMs, AvailabilityTiming timing) => IsSameProcess && monoMs - InactiveSinceMonoMs <= timing.SuspectAfterMs;
 }

@@ -1,112 +1,108 @@
 namespace ClusterMonitor.Seed.Membership;
 
-/// <summary>All that membership keeps of one node.</summary>
+/// <summary>Holds the identity, observations and availability history of a node.</summary>
 internal sealed class NodeRecord
 {
-    private readonly HashSet<ulong> _replaced = [];
+    private readonly HashSet<ulong> _replacedIncarnations = [];
 
-    /// <summary>Makes a node of its first hello.</summary>
+    /// <summary>Creates a record from the node's first handshake.</summary>
     public NodeRecord(NodeHello hello, long firstSeenMs)
     {
         Hello = hello;
         Address = ParseAddress(hello.Address);
         FirstSeenMs = firstSeenMs;
-        Facts = new NodeObservations { NodeId = hello.NodeId, Name = hello.Name };
+        Observations = new NodeObservations { NodeId = hello.NodeId, Name = hello.Name };
     }
 
-    /// <summary>Reads it from a snapshot.</summary>
-    public NodeRecord(NodeLedger saved)
-        : this(saved.Hello, saved.FirstSeenMs)
+    /// <summary>Restores a record from a snapshot.</summary>
+    public NodeRecord(NodeLedger snapshot)
+        : this(snapshot.Hello, snapshot.FirstSeenMs)
     {
-        UntilMs = saved.UntilMs;
-        foreach (var change in saved.Transitions)
+        RetiredAtMs = snapshot.UntilMs;
+        foreach (var change in snapshot.Transitions)
         {
-            Ledger.Add(change);
+            History.Add(change);
         }
 
-        Ledger.Maintenance.AddRange(saved.Maintenance);
+        History.Maintenance.AddRange(snapshot.Maintenance);
     }
 
-    /// <summary>The agent's last hello, without the schema, which the node's aggregate keeps.</summary>
+    /// <summary>The agent's last handshake message, excluding the schema, which is stored by the node aggregate.</summary>
     public NodeHello Hello { get; private set; }
 
-    /// <summary>Of its actor system, as the cluster knows it; null when the journal has none that can be read.</summary>
+    /// <summary>The cluster address of the agent's actor system, or null if the stored address is missing or invalid.</summary>
     public Address? Address { get; private set; }
 
-    /// <summary>Time of the first hello, Unix milliseconds.</summary>
+    /// <summary>The Unix time in milliseconds of the first handshake.</summary>
     public long FirstSeenMs { get; }
 
-    /// <summary>The end of a former node; 0 = it is there.</summary>
-    public long UntilMs { get; init; }
+    /// <summary>The Unix time in milliseconds at which the record was retired, or 0 if the record is current.</summary>
+    public long RetiredAtMs { get; init; }
 
-    /// <summary>The history of its states.</summary>
-    public AvailabilityHistory Ledger { get; } = new();
+    public AvailabilityHistory History { get; } = new();
 
-    /// <summary>Everything that its state is computed from.</summary>
-    public NodeObservations Facts { get; set; }
+    public NodeObservations Observations { get; set; }
 
-    /// <summary>The agent's clock minus the seed's, milliseconds, from the last sample.</summary>
-    public long SkewMs { get; set; }
+    /// <summary>The agent's clock minus the seed's clock in milliseconds, measured at the last sample.</summary>
+    public long ClockSkewMs { get; set; }
 
-    /// <summary>Incarnations that newer ones took the place of, since the seed's start.</summary>
-    public IReadOnlyCollection<ulong> Replaced => _replaced;
+    /// <summary>The incarnations that have been superseded since the seed started.</summary>
+    public IReadOnlyCollection<ulong> ReplacedIncarnations => _replacedIncarnations;
 
-    /// <summary>Stores an accepted hello, live or from the journal.</summary>
+    /// <summary>Records an accepted handshake, either live or replayed from the journal.</summary>
     public void Register(NodeHello hello)
     {
         if (Hello.Incarnation != hello.Incarnation && Hello.Incarnation != 0)
         {
-            _replaced.Remove(hello.Incarnation);
-            _replaced.Add(Hello.Incarnation);
+            _replacedIncarnations.Remove(hello.Incarnation);
+            _replacedIncarnations.Add(Hello.Incarnation);
         }
 
         Hello = hello;
         Address = ParseAddress(hello.Address);
-        Facts = Facts with { Name = hello.Name };
+        Observations = Observations with { Name = hello.Name };
     }
 
-    /// <summary>Another node took the name; this one continues under the old name with a suffix.</summary>
-    public void LoseName()
+    /// <summary>Appends a suffix to the node's name after another node has taken the name.</summary>
+    public void ReleaseName()
     {
         Hello = Hello.Clone();
         Hello.Name = $"{Hello.Name}~{Hello.NodeId[..Math.Min(8, Hello.NodeId.Length)]}";
-        Facts = Facts with { Name = Hello.Name };
+        Observations = Observations with { Name = Hello.Name };
     }
 
-    /// <summary>Restores the facts from the ledger after recovery.</summary>
-    public void Recall()
+    /// <summary>Rebuilds the observations from the availability history after recovery.</summary>
+    public void RestoreObservations()
     {
-        var last = Ledger.Transitions.Count == 0 ? null : Ledger.Transitions[^1];
-        var announced = Ledger.Maintenance.LastOrDefault();
-        var hasLeft = Ledger.LeftAtMs() is not null;
-        Facts = Facts with
+        var last = History.Transitions.Count == 0 ? null : History.Transitions[^1];
+        var maintenance = History.Maintenance.LastOrDefault();
+        var hasLeft = History.GetLeftAtMs() is not null;
+        Observations = Observations with
         {
             Incarnation = Hello.Incarnation,
-            State = Ledger.State,
+            State = History.State,
             SinceMs = last?.TimeMs ?? FirstSeenMs,
             Reason = last?.Reason ?? "",
-            Judged = hasLeft ? AvailabilityState.AvailabilityLeft : Ledger.State,
-            JudgedReason = hasLeft ? StateRules.GoodbyeReason : last?.Reason ?? "",
-            Goodbye = hasLeft,
-            HeardMs = last?.Evidence?.LastHeartbeatMs ?? 0,
-            SampleMs = last?.Evidence?.LastSampleMs ?? 0,
-            MaintenanceFromMs = announced?.FromMs ?? 0,
-            MaintenanceToMs = announced?.ToMs ?? 0,
-            MaintenanceWhy = announced?.Why ?? "",
+            EvaluatedState = hasLeft ? AvailabilityState.AvailabilityLeft : History.State,
+            EvaluatedReason = hasLeft ? StateRules.ShutdownReason : last?.Reason ?? "",
+            HasLeft = hasLeft,
+            LastContactMs = last?.Evidence?.LastHeartbeatMs ?? 0,
+            LastSampleMs = last?.Evidence?.LastSampleMs ?? 0,
+            MaintenanceFromMs = maintenance?.FromMs ?? 0,
+            MaintenanceToMs = maintenance?.ToMs ?? 0,
+            MaintenanceReason = maintenance?.Why ?? "",
         };
     }
 
-    /// <summary>The node's part of a snapshot.</summary>
-    public NodeLedger ToLedger() => new()
+    public NodeLedger ToSnapshot() => new()
     {
         Hello = Hello,
         FirstSeenMs = FirstSeenMs,
-        Transitions = { Ledger.Transitions },
-        Maintenance = { Ledger.Maintenance },
-        UntilMs = UntilMs,
+        Transitions = { History.Transitions },
+        Maintenance = { History.Maintenance },
+        UntilMs = RetiredAtMs,
     };
 
-    /// <summary>The identity that lists show.</summary>
     public NodeIdentity ToIdentity()
     {
         var identity = new NodeIdentity
@@ -127,24 +123,24 @@ internal sealed class NodeRecord
         return identity;
     }
 
-    /// <summary>State and availability as lists show them.</summary>
-    public NodeStanding ToStanding(long nowMs) => new()
+    /// <summary>Returns the current state and availability ratios of the node.</summary>
+    public NodeStanding GetStatus(long nowMs) => new()
     {
-        State = Facts.State,
-        SinceMs = Facts.SinceMs,
-        Reason = Facts.Reason,
-        Availability1H = Ledger.Availability(0, nowMs),
-        Availability24H = Ledger.Availability(1, nowMs),
-        Availability7D = Ledger.Availability(2, nowMs),
-        Availability30D = Ledger.Availability(3, nowMs),
-        ClockSkewMs = SkewMs,
-        MaintenanceUntilMs = nowMs >= Facts.MaintenanceFromMs && nowMs < Facts.MaintenanceToMs ? Facts.MaintenanceToMs : 0,
+        State = Observations.State,
+        SinceMs = Observations.SinceMs,
+        Reason = Observations.Reason,
+        Availability1H = History.GetAvailability(0, nowMs),
+        Availability24H = History.GetAvailability(1, nowMs),
+        Availability7D = History.GetAvailability(2, nowMs),
+        Availability30D = History.GetAvailability(3, nowMs),
+        ClockSkewMs = ClockSkewMs,
+        MaintenanceUntilMs = nowMs >= Observations.MaintenanceFromMs && nowMs < Observations.MaintenanceToMs ? Observations.MaintenanceToMs : 0,
     };
 
-    /// <summary>State and availability as they were, from the ledger alone; null before it was first seen.</summary>
-    public NodeStanding? StandingAt(long timeMs)
+    /// <summary>Returns the state and availability ratios at a past time, or null if the node had not been seen yet.</summary>
+    public NodeStanding? GetStatusAt(long timeMs)
     {
-        var change = Ledger.At(timeMs);
+        var change = History.GetTransitionAt(timeMs);
         if (change is null && timeMs < FirstSeenMs)
         {
             return null;
@@ -155,10 +151,10 @@ internal sealed class NodeRecord
             State = change?.To ?? AvailabilityState.AvailabilityUnknown,
             SinceMs = change?.TimeMs ?? FirstSeenMs,
             Reason = change?.Reason ?? "longer ago than the ledger goes",
-            Availability1H = Ledger.Availability(0, timeMs),
-            Availability24H = Ledger.Availability(1, timeMs),
-            Availability7D = Ledger.Availability(2, timeMs),
-            Availability30D = Ledger.Availability(3, timeMs),
+            Availability1H = History.GetAvailability(0, timeMs),
+            Availability24H = History.GetAvailability(1, timeMs),
+            Availability7D = History.GetAvailability(2, timeMs),
+            Availability30D = History.GetAvailability(3, timeMs),
         };
     }
 

@@ -1,244 +1,242 @@
 namespace ClusterMonitor.Seed.Membership;
 
-/// <summary>The result of one input.</summary>
-/// <param name="Change">The transition, if the state changed.</param>
-internal readonly record struct NodeTransition(NodeObservations Facts, StateChanged? Change);
+/// <summary>The result of applying an input to a node.</summary>
+/// <param name="Change">The state transition, or null if the state did not change.</param>
+internal readonly record struct NodeTransition(NodeObservations Observations, StateChanged? Change);
 
 /// <summary>
-/// Membership as availability, for one node. An input changes the facts; the state follows from the facts by
-/// <see cref="StateRules"/>; a state that differs from the last one is a transition, with its reason and evidence.
-/// Pure: time is in the arguments.
+/// Computes the availability of a single node. Each input updates the observations, <see cref="StateRules"/> derives the state from them,
+/// and a state change produces a transition with a reason and evidence. The class has no side effects and does not read the clock.
 /// </summary>
-/// <param name="seedName">Who observes, for the evidence.</param>
-/// <param name="timing">How long is too long.</param>
+/// <param name="seedName">The observer name recorded in evidence.</param>
 internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timing)
 {
     /// <summary>
-    /// A sample may have waited in a mailbox while its link broke. So for this long after the break it proves nothing
-    /// about the link; a new link announces itself anyway.
+    /// A sample may still be queued in a mailbox when its link closes, so samples within this window after a disconnect do not count as
+    /// contact. A new link raises a separate event.
     /// </summary>
-    private const long StragglerMs = 500;
+    private const long StaleSampleWindowMs = 500;
 
-    /// <summary>How long is too long.</summary>
     public AvailabilityTiming Timing => timing;
 
-    /// <summary>Takes one input in.</summary>
-    public NodeTransition NodeTransition(NodeObservations facts, NodeInput input, ClockReading now)
+    public NodeTransition Apply(NodeObservations observations, NodeInput input, ClockReading now)
     {
-        if (input is NodeInput.SeedAbsent absent)
+        if (input is NodeInput.SeedOffline outage)
         {
-            return Miss(facts, absent, now);
+            return ApplySeedOutage(observations, outage, now);
         }
 
-        if (input is NodeInput.TakenOver)
+        if (input is NodeInput.OwnershipTransferred)
         {
-            return new NodeTransition(TakeOver(facts, now), null);
+            return new NodeTransition(ApplyFailover(observations, now), null);
         }
 
-        var known = Learn(facts, input, now);
-        if (known.Incarnation == 0 && known.State == AvailabilityState.AvailabilityUnspecified)
+        var updated = UpdateObservations(observations, input, now);
+        if (updated.Incarnation == 0 && updated.State == AvailabilityState.AvailabilityUnspecified)
         {
-            return new NodeTransition(known, null);
+            return new NodeTransition(updated, null);
         }
 
-        var (judged, reason) = StateRules.Of(known, now, timing);
-        if (judged != known.Judged)
+        var (evaluatedState, reason) = StateRules.Evaluate(updated, now, timing);
+        if (evaluatedState != updated.EvaluatedState)
         {
-            known = known with
+            updated = updated with
             {
-                JudgedMono = now.MonoMs,
-                SuspectMono = judged == AvailabilityState.AvailabilitySuspect ? now.MonoMs : known.SuspectMono,
-                Judged = judged,
-                JudgedReason = reason,
+                EvaluatedSinceMonoMs = now.MonoMs,
+                SuspectSinceMonoMs = evaluatedState == AvailabilityState.AvailabilitySuspect ? now.MonoMs : updated.SuspectSinceMonoMs,
+                EvaluatedState = evaluatedState,
+                EvaluatedReason = reason,
             };
-            if (judged == AvailabilityState.AvailabilityDown && known.SameProcess)
+            if (evaluatedState == AvailabilityState.AvailabilityDown && updated.IsSameProcess)
             {
-                // Whatever comes from there after such a silence may be another process.
-                known = known with { BrokenMono = now.MonoMs, Link = LinkState.LinkSilent };
+                // After a timeout, traffic from the same address may come from a different process.
+                updated = updated with { DisconnectedMonoMs = now.MonoMs, Link = LinkState.LinkSilent };
             }
         }
 
-        known = Settle(known);
-        var (shown, shownReason) = StateRules.Show(known, now);
-        if (input is NodeInput.Maintenance && shown == known.State && shown == AvailabilityState.AvailabilityExpectedOff)
+        updated = ClearObsoleteFlags(updated);
+        var (displayState, displayReason) = StateRules.GetDisplayState(updated, now);
+        if (input is NodeInput.Maintenance && displayState == updated.State && displayState == AvailabilityState.AvailabilityExpectedOff)
         {
-            // The reason names the end of the maintenance, which has moved.
-            known = known with { Reason = shownReason };
+            // The reason includes the maintenance end time, which has changed.
+            updated = updated with { Reason = displayReason };
         }
 
-        return shown == known.State
-            ? new NodeTransition(known, null)
-            : Change(known, shown, shownReason, now, now.WallMs);
+        return displayState == updated.State
+            ? new NodeTransition(updated, null)
+            : TransitionTo(updated, displayState, displayReason, now, now.WallMs);
     }
 
-    /// <summary>The current evidence.</summary>
-    public Evidence EvidenceOf(NodeObservations facts, long monoMs) => new()
+    public Evidence GetEvidence(NodeObservations observations, long monoMs) => new()
     {
-        Observer = facts.SeenBy is { } other && !facts.IsAlive(monoMs, timing) ? other : seedName,
-        LastHeartbeatMs = facts.HeardMs,
-        LastSampleMs = facts.SampleMs,
-        Link = LinkOf(facts, monoMs),
-        Detail = facts.BrokenMono != NodeObservations.Never ? facts.LinkDetail : "",
+        Observer = observations.ObservingSeed is { } peerSeed && !observations.IsAlive(monoMs, timing) ? peerSeed : seedName,
+        LastHeartbeatMs = observations.LastContactMs,
+        LastSampleMs = observations.LastSampleMs,
+        Link = GetLinkState(observations, monoMs),
+        Detail = observations.DisconnectedMonoMs != NodeObservations.Never ? observations.LinkDetail : "",
     };
 
-    private LinkState LinkOf(NodeObservations facts, long monoMs)
+    private LinkState GetLinkState(NodeObservations observations, long monoMs)
     {
-        if (facts.BrokenMono != NodeObservations.Never)
+        if (observations.DisconnectedMonoMs != NodeObservations.Never)
         {
-            return facts.Link;
+            return observations.Link;
         }
 
-        if (facts.HeardMono == NodeObservations.Never || facts.Awaited)
+        if (observations.LastContactMonoMs == NodeObservations.Never || observations.IsAwaitingContact)
         {
             return LinkState.LinkUnknown;
         }
 
-        return monoMs - facts.SilentSinceMono > timing.OverdueMs ? LinkState.LinkSilent : LinkState.LinkAlive;
+        return monoMs - observations.InactiveSinceMonoMs > timing.SuspectAfterMs ? LinkState.LinkSilent : LinkState.LinkAlive;
     }
 
-    /// <summary>Clears the facts that the new state makes obsolete.</summary>
-    private static NodeObservations Settle(NodeObservations f) => f.Judged switch
+    private static NodeObservations ClearObsoleteFlags(NodeObservations current) => current.EvaluatedState switch
     {
-        AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityJoining when f.Restarted => f with { Restarted = false },
-        AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft when f.Confirmed => f with { Confirmed = false },
-        _ => f,
+        AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityJoining when current.HasRestarted => current with { HasRestarted = false },
+        AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft when current.IsConfirmed => current with { IsConfirmed = false },
+        _ => current,
     };
 
-    private NodeTransition Change(NodeObservations facts, AvailabilityState to, string reason, ClockReading now, long atMs)
+    private NodeTransition TransitionTo(NodeObservations observations, AvailabilityState to, string reason, ClockReading now, long atMs)
     {
-        // A clock that was stepped back must not put a transition before the last one.
-        var at = Math.Max(atMs, facts.SinceMs);
+        // Keep transitions in order even if the wall clock was set back.
+        var transitionMs = Math.Max(atMs, observations.SinceMs);
         var change = new StateChanged
         {
-            NodeId = facts.NodeId,
-            Name = facts.Name,
-            TimeMs = at,
-            From = facts.State,
+            NodeId = observations.NodeId,
+            Name = observations.Name,
+            TimeMs = transitionMs,
+            From = observations.State,
             To = to,
             Reason = reason,
-            Evidence = EvidenceOf(facts, now.MonoMs),
+            Evidence = GetEvidence(observations, now.MonoMs),
         };
-        return new NodeTransition(facts with { State = to, SinceMs = at, Reason = reason }, change);
+        return new NodeTransition(observations with { State = to, SinceMs = transitionMs, Reason = reason }, change);
     }
 
     /// <summary>
-    /// No seed was watching: the facts from before are neither true nor false. Only a goodbye keeps its meaning.
+    /// Marks the node as unknown for a period in which no seed was running. A graceful shutdown is the only observation that remains valid.
     /// </summary>
-    private NodeTransition Miss(NodeObservations facts, NodeInput.SeedAbsent absent, ClockReading now)
+    private NodeTransition ApplySeedOutage(NodeObservations observations, NodeInput.SeedOffline outage, ClockReading now)
     {
-        var left = facts.Judged == AvailabilityState.AvailabilityLeft;
-        var reason = $"no seed was watching from {TimestampFormat.Time(absent.FromMs)} to {TimestampFormat.Time(absent.ToMs)} UTC";
-        var known = Await(facts, now);
-        if (left)
+        var hasLeft = observations.EvaluatedState == AvailabilityState.AvailabilityLeft;
+        var reason = $"no seed was watching from {TimestampFormat.Format(outage.FromMs)} to {TimestampFormat.Format(outage.ToMs)} UTC";
+        var updated = ResetContact(observations, now);
+        if (hasLeft)
         {
-            return new NodeTransition(known, null);
+            return new NodeTransition(updated, null);
         }
 
-        known = known with { Judged = AvailabilityState.AvailabilityUnknown, JudgedReason = reason, JudgedMono = now.MonoMs };
-        var expected = facts.State == AvailabilityState.AvailabilityExpectedOff && facts.InMaintenance(now.WallMs);
-        return expected || facts.State is AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityUnspecified
-            ? new NodeTransition(known, null)
-            : Change(known, AvailabilityState.AvailabilityUnknown, reason, now, absent.FromMs);
+        updated = updated with { EvaluatedState = AvailabilityState.AvailabilityUnknown, EvaluatedReason = reason, EvaluatedSinceMonoMs = now.MonoMs };
+        var isInMaintenance = observations.State == AvailabilityState.AvailabilityExpectedOff && observations.IsInMaintenance(now.WallMs);
+        return isInMaintenance || observations.State is AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityUnspecified
+            ? new NodeTransition(updated, null)
+            : TransitionTo(updated, AvailabilityState.AvailabilityUnknown, reason, now, outage.FromMs);
     }
 
-    /// <summary>Seeds watched, so the state stays as it is until the node is heard, or has had time for that.</summary>
-    private static NodeObservations TakeOver(NodeObservations facts, ClockReading now)
+    /// <summary>Retains the current state after a failover until the node makes contact or the grace period expires.</summary>
+    private static NodeObservations ApplyFailover(NodeObservations observations, ClockReading now)
     {
-        var since = now.MonoMs - Math.Max(0, now.WallMs - facts.SinceMs);
-        return Await(facts, now) with
+        var sinceMonoMs = now.MonoMs - Math.Max(0, now.WallMs - observations.SinceMs);
+        return ResetContact(observations, now) with
         {
-            Judged = facts.Judged == AvailabilityState.AvailabilityExpectedOff ? AvailabilityState.AvailabilityUnknown : facts.Judged,
-            JudgedMono = since,
-            SuspectMono = since,
-            Confirmed = facts.Judged == AvailabilityState.AvailabilityUp,
+            EvaluatedState = observations.EvaluatedState == AvailabilityState.AvailabilityExpectedOff ? AvailabilityState.AvailabilityUnknown : observations.EvaluatedState,
+            EvaluatedSinceMonoMs = sinceMonoMs,
+            SuspectSinceMonoMs = sinceMonoMs,
+            IsConfirmed = observations.EvaluatedState == AvailabilityState.AvailabilityUp,
         };
     }
 
-    /// <summary>Nothing that was seen before holds any longer, except a goodbye.</summary>
-    private static NodeObservations Await(NodeObservations f, ClockReading now) => f with
+    /// <summary>Discards all connection observations except a graceful shutdown.</summary>
+    private static NodeObservations ResetContact(NodeObservations current, ClockReading now) => current with
     {
-        Awaited = f.Judged != AvailabilityState.AvailabilityLeft,
-        WatchedSinceMono = now.MonoMs,
-        HeardMono = NodeObservations.Never,
-        SampleMono = NodeObservations.Never,
+        IsAwaitingContact = current.EvaluatedState != AvailabilityState.AvailabilityLeft,
+        MonitoredSinceMonoMs = now.MonoMs,
+        LastContactMonoMs = NodeObservations.Never,
+        LastSampleMonoMs = NodeObservations.Never,
         Link = LinkState.LinkUnknown,
-        BrokenMono = NodeObservations.Never,
-        Confirmed = false,
-        ReturnedMono = NodeObservations.Never,
-        Restarted = false,
+        DisconnectedMonoMs = NodeObservations.Never,
+        IsConfirmed = false,
+        ReconnectedMonoMs = NodeObservations.Never,
+        HasRestarted = false,
     };
 
-    private NodeObservations Learn(NodeObservations f, NodeInput input, ClockReading now) => input switch
+    private NodeObservations UpdateObservations(NodeObservations current, NodeInput input, ClockReading now) => input switch
     {
-        NodeInput.Sample s when s.Incarnation == f.Incarnation && !f.Goodbye => LearnSample(f, now),
-        NodeInput.Heard s when s.AtMonoMs > f.HeardMono && f.SameProcess => Heard(f, s.AtMonoMs, now),
-        NodeInput.Hello h => LearnHello(f, h.Incarnation, now, timing),
-        NodeInput.LinkOpened => f with { Link = LinkState.LinkAlive },
-        NodeInput.LinkClosed c => f with { BrokenMono = now.MonoMs, LinkDetail = c.Detail, Link = LinkState.LinkBroken },
-        NodeInput.Goodbye => f with { Goodbye = true, ReturnedMono = NodeObservations.Never },
-        NodeInput.Maintenance m => f with { MaintenanceFromMs = m.FromMs, MaintenanceToMs = m.ToMs, MaintenanceWhy = m.Why },
-        NodeInput.WatchResumed r => LearnPause(f, r.HeldUpMs, now),
-        NodeInput.Elsewhere e => LearnElsewhere(f, e, now),
-        _ => f,
+        NodeInput.Sample s when s.Incarnation == current.Incarnation && !current.HasLeft => ApplySample(current, now),
+        NodeInput.FrameReceived s when s.AtMonoMs > current.LastContactMonoMs && current.IsSameProcess => RecordContact(current, s.AtMonoMs, now),
+        NodeInput.Hello h => ApplyHello(current, h.Incarnation, now, timing),
+        NodeInput.LinkOpened => current with { Link = LinkState.LinkAlive },
+        NodeInput.LinkClosed c => current with { DisconnectedMonoMs = now.MonoMs, LinkDetail = c.Detail, Link = LinkState.LinkBroken },
+        NodeInput.Goodbye => current with { HasLeft = true, ReconnectedMonoMs = NodeObservations.Never },
+        NodeInput.Maintenance m => current with { MaintenanceFromMs = m.FromMs, MaintenanceToMs = m.ToMs, MaintenanceReason = m.Reason },
+        NodeInput.MonitoringResumed r => ApplyPause(current, r.PauseDurationMs, now),
+        NodeInput.PeerObservation e => ApplyPeerObservation(current, e, now),
+        _ => current,
     };
 
-    /// <summary>Nodes that were present get a fresh start; for absent nodes the time goes on from where it stopped.</summary>
-    private static NodeObservations LearnPause(NodeObservations f, long heldUpMs, ClockReading now) =>
-        f.Judged is AvailabilityState.AvailabilitySuspect or AvailabilityState.AvailabilityUnreachable or AvailabilityState.AvailabilityDown
-            ? f with { WatchedSinceMono = f.SilentSinceMono + heldUpMs, JudgedMono = f.JudgedMono + heldUpMs }
-            : f with { WatchedSinceMono = now.MonoMs };
+    /// <summary>
+    /// Restarts the timeouts of available nodes and extends the timeouts of unavailable nodes by the duration of the pause.
+    /// </summary>
+    private static NodeObservations ApplyPause(NodeObservations current, long pauseDurationMs, ClockReading now) =>
+        current.EvaluatedState is AvailabilityState.AvailabilitySuspect or AvailabilityState.AvailabilityUnreachable or AvailabilityState.AvailabilityDown
+            ? current with { MonitoredSinceMonoMs = current.InactiveSinceMonoMs + pauseDurationMs, EvaluatedSinceMonoMs = current.EvaluatedSinceMonoMs + pauseDurationMs }
+            : current with { MonitoredSinceMonoMs = now.MonoMs };
 
-    /// <summary>The evidence of another seed was a sign of life as well: silence counts from its end.</summary>
-    private NodeObservations LearnElsewhere(NodeObservations f, NodeInput.Elsewhere e, ClockReading now) => f with
+    /// <summary>
+    /// Applies evidence from a peer seed. Peer evidence counts as contact, so timeouts start when the peer stops receiving samples.
+    /// </summary>
+    private NodeObservations ApplyPeerObservation(NodeObservations current, NodeInput.PeerObservation e, ClockReading now) => current with
     {
-        SeenBy = e.By,
-        WatchedSinceMono = e.By is null && f.SeenBy is not null ? now.MonoMs : f.WatchedSinceMono,
-        Incarnation = f.Incarnation == 0 ? e.Incarnation : f.Incarnation,
-        Awaited = f.Awaited && e.By is null && !e.Left,
-        Goodbye = e.By is null && f.Goodbye,
-        LeftElsewhere = e.By is null && (f.LeftElsewhere || (e.Left && !f.IsAlive(now.MonoMs, timing))),
+        ObservingSeed = e.SeedName,
+        MonitoredSinceMonoMs = e.SeedName is null && current.ObservingSeed is not null ? now.MonoMs : current.MonitoredSinceMonoMs,
+        Incarnation = current.Incarnation == 0 ? e.Incarnation : current.Incarnation,
+        IsAwaitingContact = current.IsAwaitingContact && e.SeedName is null && !e.HasLeft,
+        HasLeft = e.SeedName is null && current.HasLeft,
+        HasLeftPeerSeed = e.SeedName is null && (current.HasLeftPeerSeed || (e.HasLeft && !current.IsAlive(now.MonoMs, timing))),
     };
 
-    private static NodeObservations Heard(NodeObservations f, long monoMs, ClockReading now) => f with
+    private static NodeObservations RecordContact(NodeObservations current, long monoMs, ClockReading now) => current with
     {
-        LeftElsewhere = false,
-        HeardMono = monoMs,
-        HeardMs = now.WallOf(monoMs),
-        Awaited = false,
+        HasLeftPeerSeed = false,
+        LastContactMonoMs = monoMs,
+        LastContactMs = now.ToWallMs(monoMs),
+        IsAwaitingContact = false,
         Link = LinkState.LinkAlive,
-        BrokenMono = NodeObservations.Never,
+        DisconnectedMonoMs = NodeObservations.Never,
         LinkDetail = "",
     };
 
-    private static NodeObservations LearnSample(NodeObservations f, ClockReading now)
+    private static NodeObservations ApplySample(NodeObservations current, ClockReading now)
     {
-        if (f.BrokenMono != NodeObservations.Never && now.MonoMs - f.BrokenMono < StragglerMs)
+        if (current.DisconnectedMonoMs != NodeObservations.Never && now.MonoMs - current.DisconnectedMonoMs < StaleSampleWindowMs)
         {
-            return f with { SampleMs = now.WallMs };
+            return current with { LastSampleMs = now.WallMs };
         }
 
-        return Heard(f, now.MonoMs, now) with
+        return RecordContact(current, now.MonoMs, now) with
         {
-            SampleMono = now.MonoMs,
-            SampleMs = now.WallMs,
-            Confirmed = true,
-            ReturnedMono = NodeObservations.Never,
+            LastSampleMonoMs = now.MonoMs,
+            LastSampleMs = now.WallMs,
+            IsConfirmed = true,
+            ReconnectedMonoMs = NodeObservations.Never,
         };
     }
 
-    private static NodeObservations LearnHello(NodeObservations f, ulong incarnation, ClockReading now, AvailabilityTiming timing)
+    private static NodeObservations ApplyHello(NodeObservations current, ulong incarnation, ClockReading now, AvailabilityTiming timing)
     {
-        var same = incarnation == f.Incarnation;
-        var returns = f.Judged is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft
+        var isSameIncarnation = incarnation == current.Incarnation;
+        var isRejoining = current.EvaluatedState is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft
             or AvailabilityState.AvailabilityUnknown;
-        var away = returns || f.Judged is AvailabilityState.AvailabilitySuspect or AvailabilityState.AvailabilityUnreachable;
-        return Heard(f, now.MonoMs, now) with
+        var wasUnavailable = isRejoining || current.EvaluatedState is AvailabilityState.AvailabilitySuspect or AvailabilityState.AvailabilityUnreachable;
+        return RecordContact(current, now.MonoMs, now) with
         {
             Incarnation = incarnation,
-            Confirmed = f.Confirmed && same && !returns,
-            ReturnedMono = !away ? NodeObservations.Never : f.IsReturning(now.MonoMs, timing) ? f.ReturnedMono : now.MonoMs,
-            Restarted = f.Restarted || (!same && f.Incarnation != 0),
-            Goodbye = false,
+            IsConfirmed = current.IsConfirmed && isSameIncarnation && !isRejoining,
+            ReconnectedMonoMs = !wasUnavailable ? NodeObservations.Never : current.IsReconnecting(now.MonoMs, timing) ? current.ReconnectedMonoMs : now.MonoMs,
+            HasRestarted = current.HasRestarted || (!isSameIncarnation && current.Incarnation != 0),
+            HasLeft = false,
         };
     }
 }

@@ -2,116 +2,119 @@ using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Membership;
 
-/// <summary>The rules that make a state of the facts, strongest evidence first.</summary>
+/// <summary>Derives the availability state of a node from its observations. The strongest evidence takes precedence.</summary>
 internal static class StateRules
 {
-    public const string GoodbyeReason = "agent said goodbye";
+    public const string ShutdownReason = "agent said goodbye";
 
-    /// <summary>The state, were no maintenance announced, and why.</summary>
-    public static (AvailabilityState State, string Reason) Of(NodeObservations f, ClockReading now, AvailabilityTiming timing)
+    /// <summary>Returns the state and its reason, ignoring maintenance.</summary>
+    public static (AvailabilityState State, string Reason) Evaluate(NodeObservations node, ClockReading now, AvailabilityTiming timing)
     {
-        if (f.Goodbye)
+        if (node.HasLeft)
         {
-            return (AvailabilityLeft, GoodbyeReason);
+            return (AvailabilityLeft, ShutdownReason);
         }
 
-        var alive = f.IsAlive(now.MonoMs, timing);
-        if (alive && f.Confirmed)
+        var isAlive = node.IsAlive(now.MonoMs, timing);
+        if (isAlive && node.IsConfirmed)
         {
-            return (AvailabilityUp, UpReason(f, now));
+            return (AvailabilityUp, GetUpReason(node, now));
         }
 
-        if (f.SeenBy is { } seed)
+        if (node.ObservingSeed is { } seed)
         {
             return (AvailabilityUp, $"its samples reach seed {seed}");
         }
 
-        if (f.LeftElsewhere)
+        if (node.HasLeftPeerSeed)
         {
-            return (AvailabilityLeft, GoodbyeReason);
+            return (AvailabilityLeft, ShutdownReason);
         }
 
-        if (alive)
+        if (isAlive)
         {
-            return f.IsReturning(now.MonoMs, timing) ? (f.Judged, f.JudgedReason)
-                : (AvailabilityJoining, f.Restarted ? "restarted: new incarnation" : "agent said hello");
+            return node.IsReconnecting(now.MonoMs, timing) ? (node.EvaluatedState, node.EvaluatedReason)
+                : (AvailabilityJoining, node.HasRestarted ? "restarted: new incarnation" : "agent said hello");
         }
 
-        if (f.Awaited && now.MonoMs - f.WatchedSinceMono is var waited)
+        if (node.IsAwaitingContact && now.MonoMs - node.MonitoredSinceMonoMs is var elapsedMs)
         {
-            return f.Judged != AvailabilityUnknown
-                ? waited < AvailabilityTiming.MoveMs ? (f.Judged, f.JudgedReason) : Away(f, now, timing)
-                : waited < timing.ReturnGraceMs
-                    ? (AvailabilityUnknown, f.JudgedReason)
+            return node.EvaluatedState != AvailabilityUnknown
+                ? elapsedMs < AvailabilityTiming.FailoverGraceMs ? (node.EvaluatedState, node.EvaluatedReason) : EvaluateUnavailable(node, now, timing)
+                : elapsedMs < timing.ReturnGraceMs
+                    ? (AvailabilityUnknown, node.EvaluatedReason)
                     : (AvailabilityDown, "not seen since the seed's start");
         }
 
-        // The link broke again after the hello: an agent restarts its actor system when its seed did.
-        return f.Judged == AvailabilityUnknown && f.IsReturning(now.MonoMs, timing)
-            ? (AvailabilityUnknown, f.JudgedReason)
-            : Away(f, now, timing);
+        // The link can close again after the handshake, because an agent restarts its actor system when its seed restarts.
+        return node.EvaluatedState == AvailabilityUnknown && node.IsReconnecting(now.MonoMs, timing)
+            ? (AvailabilityUnknown, node.EvaluatedReason)
+            : EvaluateUnavailable(node, now, timing);
     }
 
-    /// <summary>The displayed state: an announced absence is expected.</summary>
-    public static (AvailabilityState State, string Reason) Show(NodeObservations f, ClockReading now)
+    /// <summary>Returns the state to display. An unavailable node is shown as expected-off during maintenance.</summary>
+    public static (AvailabilityState State, string Reason) GetDisplayState(NodeObservations node, ClockReading now)
     {
-        var away = f.Judged is AvailabilitySuspect or AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft
-            || (f.Judged == AvailabilityUnknown && f.State == AvailabilityExpectedOff);
-        if (away && f.InMaintenance(now.WallMs))
+        var isUnavailable = node.EvaluatedState is AvailabilitySuspect or AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft
+            || (node.EvaluatedState == AvailabilityUnknown && node.State == AvailabilityExpectedOff);
+        if (isUnavailable && node.IsInMaintenance(now.WallMs))
         {
-            var why = f.MaintenanceWhy.Length > 0 ? ": " + f.MaintenanceWhy : "";
-            return (AvailabilityExpectedOff, $"maintenance until {TimestampFormat.Time(f.MaintenanceToMs)} UTC{why}");
+            var reasonSuffix = node.MaintenanceReason.Length > 0 ? ": " + node.MaintenanceReason : "";
+            return (AvailabilityExpectedOff, $"maintenance until {TimestampFormat.Format(node.MaintenanceToMs)} UTC{reasonSuffix}");
         }
 
-        return away && f.State == AvailabilityExpectedOff
-            ? (f.Judged, "maintenance is over: " + CurrentReason(f, now))
-            : (f.Judged, f.JudgedReason);
+        return isUnavailable && node.State == AvailabilityExpectedOff
+            ? (node.EvaluatedState, "maintenance is over: " + GetCurrentReason(node, now))
+            : (node.EvaluatedState, node.EvaluatedReason);
     }
 
-    /// <summary><see cref="NodeObservations.JudgedReason"/> dates from the transition, which a maintenance may have hidden for days.</summary>
-    private static string CurrentReason(NodeObservations f, ClockReading now) =>
-        f.Judged is AvailabilityUnreachable or AvailabilityDown && f.HeardMono != NodeObservations.Never
-            ? $"silent for {Durations.Say(now.MonoMs - f.HeardMono)}"
-            : f.JudgedReason;
+    /// <summary>
+    /// Returns an up-to-date reason. <see cref="NodeObservations.EvaluatedReason"/> is set at the transition and may be days old when
+    /// maintenance ends.
+    /// </summary>
+    private static string GetCurrentReason(NodeObservations node, ClockReading now) =>
+        node.EvaluatedState is AvailabilityUnreachable or AvailabilityDown && node.LastContactMonoMs != NodeObservations.Never
+            ? $"silent for {Durations.Say(now.MonoMs - node.LastContactMonoMs)}"
+            : node.EvaluatedReason;
 
-    private static (AvailabilityState State, string Reason) Away(NodeObservations f, ClockReading now, AvailabilityTiming timing)
+    private static (AvailabilityState State, string Reason) EvaluateUnavailable(NodeObservations node, ClockReading now, AvailabilityTiming timing)
     {
-        var silence = now.MonoMs - f.SilentSinceMono;
-        if (f.Judged == AvailabilityDown)
+        var inactiveMs = now.MonoMs - node.InactiveSinceMonoMs;
+        if (node.EvaluatedState == AvailabilityDown)
         {
-            return (AvailabilityDown, f.JudgedReason);
+            return (AvailabilityDown, node.EvaluatedReason);
         }
 
-        if (f.Judged == AvailabilityUnreachable)
+        if (node.EvaluatedState == AvailabilityUnreachable)
         {
-            return now.MonoMs - f.JudgedMono >= timing.DownAfterMs
-                ? (AvailabilityDown, $"silent for {Durations.Say(silence)}")
-                : (AvailabilityUnreachable, f.JudgedReason);
+            return now.MonoMs - node.EvaluatedSinceMonoMs >= timing.DownAfterMs
+                ? (AvailabilityDown, $"silent for {Durations.Say(inactiveMs)}")
+                : (AvailabilityUnreachable, node.EvaluatedReason);
         }
 
-        var unreachable = silence >= timing.UnreachableAfterMs
-            || (f.BrokenMono != NodeObservations.Never && now.MonoMs - f.BrokenMono >= timing.BrokenAfterMs);
+        var isUnreachable = inactiveMs >= timing.UnreachableAfterMs
+            || (node.DisconnectedMonoMs != NodeObservations.Never && now.MonoMs - node.DisconnectedMonoMs >= timing.ReconnectTimeoutMs);
 
-        // Every step is shown: who is unreachable was suspect before, if only for a moment.
-        return unreachable && f.Judged == AvailabilitySuspect
-            ? (AvailabilityUnreachable, Gone(f, now, silence))
-            : (AvailabilitySuspect, Because(f, silence));
+        // A node always passes through the suspect state before it becomes unreachable.
+        return isUnreachable && node.EvaluatedState == AvailabilitySuspect
+            ? (AvailabilityUnreachable, GetUnreachableReason(node, now, inactiveMs))
+            : (AvailabilitySuspect, GetSuspectReason(node, inactiveMs));
     }
 
-    private static string Gone(NodeObservations f, ClockReading now, long silence) =>
-        f.BrokenMono != NodeObservations.Never
-            ? $"not back after {Durations.Say(now.MonoMs - f.BrokenMono)}: {f.LinkDetail}"
-            : Because(f, silence);
+    private static string GetUnreachableReason(NodeObservations node, ClockReading now, long inactiveMs) =>
+        node.DisconnectedMonoMs != NodeObservations.Never
+            ? $"not back after {Durations.Say(now.MonoMs - node.DisconnectedMonoMs)}: {node.LinkDetail}"
+            : GetSuspectReason(node, inactiveMs);
 
-    private static string Because(NodeObservations f, long silence) =>
-        f.BrokenMono != NodeObservations.Never
-            ? f.LinkDetail
-            : $"no frame for {Durations.Say(silence)}";
+    private static string GetSuspectReason(NodeObservations node, long inactiveMs) =>
+        node.DisconnectedMonoMs != NodeObservations.Never
+            ? node.LinkDetail
+            : $"no frame for {Durations.Say(inactiveMs)}";
 
-    private static string UpReason(NodeObservations f, ClockReading now) => f.Judged switch
+    private static string GetUpReason(NodeObservations node, ClockReading now) => node.EvaluatedState switch
     {
-        _ when f.Restarted => "restarted: new incarnation",
-        AvailabilitySuspect or AvailabilityUnreachable => $"heard again after {Durations.Say(now.MonoMs - f.SuspectMono)}",
+        _ when node.HasRestarted => "restarted: new incarnation",
+        AvailabilitySuspect or AvailabilityUnreachable => $"heard again after {Durations.Say(now.MonoMs - node.SuspectSinceMonoMs)}",
         AvailabilityDown or AvailabilityUnknown => "samples arrive again",
         _ => "samples arrive",
     };

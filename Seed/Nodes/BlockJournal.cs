@@ -3,136 +3,130 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Nodes;
 
-/// <summary>The span of time that a block covers.</summary>
+/// <summary>The time range covered by a block.</summary>
 internal readonly record struct BlockSpan(ulong Incarnation, long FirstMs, long LastMs)
 {
-    public static BlockSpan Of(BlockOffered block) => new(block.Incarnation, block.FirstMs, block.LastMs);
+    public static BlockSpan FromBlock(BlockOffered block) => new(block.Incarnation, block.FirstMs, block.LastMs);
 }
 
-/// <summary>journal -> aggregate: the recovered state. It belongs to the receiver.</summary>
-/// <param name="State">The state after all events.</param>
-/// <param name="SequenceNr">Sequence number of the newest event.</param>
-/// <param name="SavedTo">The snapshot covers all events up to this sequence number; 0 when there is none.</param>
-/// <param name="Behind">The blocks that were written after the snapshot.</param>
-internal sealed record NodeRecovered(NodeState State, long SequenceNr, long SavedTo, IReadOnlyList<BlockSpan> Behind);
+/// <summary>Sent to the aggregate when recovery completes. The receiver takes ownership of the state.</summary>
+/// <param name="SequenceNr">The sequence number of the latest event.</param>
+/// <param name="SnapshotSequenceNr">The last sequence number covered by the snapshot, or 0 if there is no snapshot.</param>
+/// <param name="ReplayedBlocks">The blocks written after the snapshot.</param>
+internal sealed record NodeRecovered(NodeState State, long SequenceNr, long SnapshotSequenceNr, IReadOnlyList<BlockSpan> ReplayedBlocks);
 
-/// <summary>journal -> aggregate: it could not keep or give what it should, and stops.</summary>
-/// <param name="Writing">It failed at writing; else at reading.</param>
-/// <param name="Why">In words for the operator.</param>
-/// <param name="IsDamage">What it read is damaged, so that reading the same again can only fail again.</param>
-internal sealed record BlockJournalFailed(bool Writing, string Why, bool IsDamage = false);
+/// <summary>Sent to the aggregate when a read or write fails, before the journal actor stops.</summary>
+/// <param name="IsWriteFailure">True if a write failed; false if a read failed.</param>
+/// <param name="Reason">A human-readable error message.</param>
+/// <param name="IsCorrupt">Whether the stored data is corrupt, in which case retrying the same read cannot succeed.</param>
+internal sealed record BlockJournalFailed(bool IsWriteFailure, string Reason, bool IsCorrupt = false);
 
-/// <summary>aggregate -> journal: write this event. Answered with <see cref="EventWritten"/>.</summary>
+/// <summary>Requests that the journal persist an event. The reply is <see cref="EventWritten"/>.</summary>
 internal sealed record WriteEvent(IMessage Event);
 
-/// <summary>
-/// aggregate -> journal: write nothing, and answer with <see cref="EventWritten"/> when all events before this are committed.
-/// </summary>
-/// <param name="Message">Comes back in the answer.</param>
+/// <summary>Requests an <see cref="EventWritten"/> reply after all preceding events have been committed. Nothing is persisted.</summary>
+/// <param name="Message">The message to echo in the reply.</param>
 internal sealed record Barrier(IMessage Message);
 
-/// <summary>journal -> aggregate: this event, and all before it, is committed.</summary>
-/// <param name="Event">The event of <see cref="WriteEvent"/>, or the message of <see cref="Barrier"/>.</param>
-/// <param name="SequenceNr">Of the newest event in the journal.</param>
+/// <summary>Confirms that an event and all preceding events have been committed.</summary>
+/// <param name="Event">The event from <see cref="WriteEvent"/> or the message from <see cref="Barrier"/>.</param>
+/// <param name="SequenceNr">The sequence number of the latest event in the journal.</param>
 internal sealed record EventWritten(IMessage Event, long SequenceNr);
 
-/// <summary>
-/// aggregate -> journal: save the state after all events so far. Answered with the snapshot store's result.
-/// </summary>
-internal sealed record SaveState(NodeSnapshot State);
+/// <summary>Requests a snapshot that covers all events written so far. The reply is the result from the snapshot store.</summary>
+internal sealed record SaveNodeSnapshot(NodeSnapshot State);
 
-/// <summary>aggregate -> journal: delete events up to this one.</summary>
-internal sealed record DeleteTo(long SequenceNr);
+/// <summary>Requests deletion of all events up to and including the specified sequence number.</summary>
+internal sealed record DeleteJournalEvents(long SequenceNr);
 
 /// <summary>
-/// Reads and writes the journal of one node and nothing else. When that fails it stops, as every persistent actor does, while
-/// <see cref="NodeAggregate"/> above it shows and answers on, and opens another one.
+/// Reads and writes the journal of a single node. A persistent actor stops on failure, so this work is isolated from
+/// <see cref="NodeAggregate"/>, which continues to serve live data and starts a replacement.
 /// </summary>
 internal sealed class BlockJournal : ReceivePersistentActor
 {
     private readonly string _nodeId;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private bool _removing;
+    private bool _isRemoving;
 
-    /// <summary>Makes it; it recovers by itself.</summary>
-    /// <param name="nodeId">The node's id; the journal's persistence id is made of it.</param>
-    /// <param name="window">How many blocks an agent may send ahead of the acks.</param>
-    /// <param name="recovery">What is read at the start: all, all without the snapshot, or nothing.</param>
+    /// <param name="nodeId">The node ID, from which the persistence ID is derived.</param>
+    /// <param name="window">The maximum number of unacknowledged blocks that an agent may send.</param>
+    /// <param name="recovery">Selects full recovery, recovery without the snapshot, or no recovery.</param>
     public BlockJournal(string nodeId, int window, SchemaPool schemas, TimeProvider clock, Recovery recovery)
     {
         _nodeId = nodeId;
         Recovery = recovery;
-        Recovering(new NodeState(window, schemas), clock);
+        RegisterRecoveryHandlers(new NodeState(window, schemas), clock);
         Command<WriteEvent>(write => PersistAsync(write.Event, e => Context.Parent.Tell(new EventWritten(e, LastSequenceNr), Self)));
         Command<Barrier>(barrier => DeferAsync(barrier.Message, m => Context.Parent.Tell(new EventWritten(m, LastSequenceNr), Self)));
-        Command<SaveState>(save => SaveSnapshot(save.State));
+        Command<SaveNodeSnapshot>(save => SaveSnapshot(save.State));
         Command<SaveSnapshotSuccess>(saved =>
         {
             DeleteSnapshots(new SnapshotSelectionCriteria(saved.Metadata.SequenceNr - 1));
             Context.Parent.Tell(saved, Self);
         });
-        Command<SaveSnapshotFailure>(failed => Context.Parent.Tell(failed, Self));
-        Command<DeleteTo>(delete => DeleteMessages(delete.SequenceNr));
+        Command<SaveSnapshotFailure>(failure => Context.Parent.Tell(failure, Self));
+        Command<DeleteJournalEvents>(delete => DeleteMessages(delete.SequenceNr));
         Command<DeleteSnapshotsSuccess>(_ => { });
-        Command<DeleteSnapshotsFailure>(failed => _log.Warning(
-            "Old states of node {Node} could not be deleted: {Why}", _nodeId, DatabaseErrors.Explain(failed.Cause)));
-        Command<DeleteMessagesSuccess>(_ => EndRemoval());
-        Command<DeleteMessagesFailure>(failed =>
+        Command<DeleteSnapshotsFailure>(failure => _log.Warning(
+            "Old states of node {Node} could not be deleted: {Why}", _nodeId, DatabaseErrors.Describe(failure.Cause)));
+        Command<DeleteMessagesSuccess>(_ => StopIfRemoving());
+        Command<DeleteMessagesFailure>(failure =>
         {
-            _log.Warning("Old history of node {Node} could not be deleted: {Why}", _nodeId, DatabaseErrors.Explain(failed.Cause));
-            EndRemoval();
+            _log.Warning("Old history of node {Node} could not be deleted: {Why}", _nodeId, DatabaseErrors.Describe(failure.Cause));
+            StopIfRemoving();
         });
         Command<NodeRemoved>(removed => DeferAsync(removed, _ =>
         {
-            _removing = true;
+            _isRemoving = true;
             DeleteSnapshots(SnapshotSelectionCriteria.Latest);
             DeleteMessages(long.MaxValue);
         }));
     }
 
     /// <inheritdoc/>
-    public override string PersistenceId => HistoryContext.PersistenceIdOf(_nodeId);
+    public override string PersistenceId => HistoryContext.GetPersistenceId(_nodeId);
 
     /// <inheritdoc/>
     public override Recovery Recovery { get; }
 
     /// <inheritdoc/>
-    protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) => Fail(cause, writing: true);
+    protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) => ReportFailure(cause, isWriteFailure: true);
 
     /// <inheritdoc/>
-    protected override void OnRecoveryFailure(Exception reason, object? message = null) => Fail(reason, writing: false);
+    protected override void OnRecoveryFailure(Exception reason, object? message = null) => ReportFailure(reason, isWriteFailure: false);
 
-    private void Fail(Exception cause, bool writing) =>
-        Context.Parent.Tell(new BlockJournalFailed(writing, DatabaseErrors.Explain(cause), IsDamage(cause)), Self);
+    private void ReportFailure(Exception cause, bool isWriteFailure) =>
+        Context.Parent.Tell(new BlockJournalFailed(isWriteFailure, DatabaseErrors.Describe(cause), IsCorruptionError(cause)), Self);
 
-    private static bool IsDamage(Exception cause) =>
-        cause is InvalidDataException or SerializationException || (cause.InnerException is { } inner && IsDamage(inner));
+    private static bool IsCorruptionError(Exception cause) =>
+        cause is InvalidDataException or SerializationException || (cause.InnerException is { } inner && IsCorruptionError(inner));
 
-    private void Recovering(NodeState state, TimeProvider clock)
+    private void RegisterRecoveryHandlers(NodeState state, TimeProvider clock)
     {
-        List<BlockSpan>? behind = [];
-        var savedTo = 0L;
+        List<BlockSpan>? replayedBlocks = [];
+        var snapshotSequenceNr = 0L;
         Recover<SnapshotOffer>(offer =>
         {
             state.Restore((NodeSnapshot)offer.Snapshot, clock.GetUtcNow().ToUnixTimeMilliseconds());
-            savedTo = offer.Metadata.SequenceNr;
+            snapshotSequenceNr = offer.Metadata.SequenceNr;
         });
         Recover<SchemaStored>(stored => state.Apply(stored));
         Recover<BlockStored>(stored =>
         {
             state.Apply(stored, LastSequenceNr);
-            behind!.Add(BlockSpan.Of(stored.Offered));
+            replayedBlocks!.Add(BlockSpan.FromBlock(stored.Offered));
         });
         Recover<RecoveryCompleted>(_ =>
         {
-            Context.Parent.Tell(new NodeRecovered(state, LastSequenceNr, savedTo, behind!), Self);
-            behind = null;
+            Context.Parent.Tell(new NodeRecovered(state, LastSequenceNr, snapshotSequenceNr, replayedBlocks!), Self);
+            replayedBlocks = null;
         });
     }
 
-    private void EndRemoval()
+    private void StopIfRemoving()
     {
-        if (_removing)
+        if (_isRemoving)
         {
             Context.Stop(Self);
         }

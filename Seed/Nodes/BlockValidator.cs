@@ -2,30 +2,31 @@ using ClusterMonitor.Seed.Nodes.Archive;
 
 namespace ClusterMonitor.Seed.Nodes;
 
-/// <summary>Checks blocks before they are stored. Pure.</summary>
+/// <summary>Validates blocks before they are stored.</summary>
 internal static class BlockValidator
 {
-    private const int MostBytes = 4 << 20;
+    private const int MaxBlockBytes = 4 << 20;
 
     /// <summary>
-    /// An agent's largest block has 36 means of 20,000 columns. In compressed form a few bytes could hold far more values.
+    /// Limits the decompressed size, because a few compressed bytes can encode a huge number of values. The largest valid block has 36
+    /// averages for each of 20,000 series.
     /// </summary>
-    private const int MostValues = 1 << 20;
+    private const int MaxValuesPerBlock = 1 << 20;
 
-    // Agents up to 0.1 give the first of the seconds that went into a mean, not the time of the mean.
-    private const long MeanMs = 10_000;
+    // Agents up to version 0.1 report the start of the averaging interval instead of the timestamp of the average.
+    private const long AveragingIntervalMs = 10_000;
 
-    /// <summary>The fault of a block, in words for the log, or null.</summary>
-    public static string? Problem(BlockOffered block, MetricSchema schema)
+    /// <summary>Returns an error message if the block is invalid; otherwise, null.</summary>
+    public static string? Validate(BlockOffered block, MetricSchema schema)
     {
-        if (block.Block.Length > MostBytes)
+        if (block.Block.Length > MaxBlockBytes)
         {
             return $"it has {block.Block.Length} bytes";
         }
 
         try
         {
-            return Problem(block, schema, SampleBlock.Open(block.Block.Memory));
+            return Validate(block, schema, SampleBlock.Open(block.Block.Memory));
         }
         catch (InvalidDataException e)
         {
@@ -33,19 +34,19 @@ internal static class BlockValidator
         }
     }
 
-    private static string? Problem(BlockOffered block, MetricSchema schema, SampleBlockReader opened)
+    private static string? Validate(BlockOffered block, MetricSchema schema, SampleBlockReader reader)
     {
-        if (opened.SchemaHash != schema.Hash || opened.Columns != schema.Count || opened.Count != block.Samples
-            || opened.Times[0] - block.FirstMs is < 0 or >= MeanMs || opened.Times[^1] != block.LastMs)
+        if (reader.SchemaHash != schema.Hash || reader.Columns != schema.Count || reader.Count != block.Samples
+            || reader.Times[0] - block.FirstMs is < 0 or >= AveragingIntervalMs || reader.Times[^1] != block.LastMs)
         {
             return "its content differs from its description";
         }
 
-        if ((long)opened.Count * opened.Columns > MostValues)
+        if ((long)reader.Count * reader.Columns > MaxValuesPerBlock)
         {
-            return $"it has {opened.Count} samples of {opened.Columns} columns";
+            return $"it has {reader.Count} samples of {reader.Columns} columns";
         }
 
-        return ArchiveTimes.IsDate(block.FirstMs) && ArchiveTimes.IsDate(block.LastMs) ? null : "its times are no dates";
+        return ArchiveTimes.IsValidTimestamp(block.FirstMs) && ArchiveTimes.IsValidTimestamp(block.LastMs) ? null : "its times are no dates";
     }
 }

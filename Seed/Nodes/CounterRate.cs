@@ -2,26 +2,26 @@ namespace ClusterMonitor.Seed.Nodes;
 
 internal static class CounterRate
 {
-    /// <summary>Two readings further apart than this give no rate for the seconds between them.</summary>
-    public const long LongestGapMs = 10_000;
+    /// <summary>The maximum gap between two readings for which a rate is calculated.</summary>
+    public const long MaxGapMs = 10_000;
 
     /// <summary>
-    /// Units per second between two readings; NaN across a gap, a reset or a wrap, so that none of them looks like a burst.
+    /// Returns the per-second rate between two readings. Returns NaN across a gap, counter reset or overflow to avoid false spikes.
     /// </summary>
     public static double PerSecond(MetricDescriptor metric, long earlier, long later, long elapsedMs)
     {
-        if (earlier == MetricValue.Missing || later == MetricValue.Missing || elapsedMs is <= 0 or > LongestGapMs || later < earlier)
+        if (earlier == MetricValue.Missing || later == MetricValue.Missing || elapsedMs is <= 0 or > MaxGapMs || later < earlier)
         {
             return double.NaN;
         }
 
-        var difference = unchecked(later - earlier);
-        return difference < 0 ? double.NaN : metric.ToDouble(difference) * 1000 / elapsedMs;
+        var delta = unchecked(later - earlier);
+        return delta < 0 ? double.NaN : metric.ToDouble(delta) * 1000 / elapsedMs;
     }
 
-    /// <summary>The value that users see: the level of a gauge, or the rate of a counter per second. NaN if it is unknown.</summary>
-    /// <param name="previous">The preceding sample in the same schema, if there is one.</param>
-    public static double ValueOf(MetricSchema schema, int column, Sample sample, Sample? previous)
+    /// <summary>Returns the value of a gauge or the per-second rate of a counter, or NaN if the value is unknown.</summary>
+    /// <param name="previous">The preceding sample with the same schema, or null if there is none.</param>
+    public static double GetDisplayValue(MetricSchema schema, int column, Sample sample, Sample? previous)
     {
         var metric = schema.Descriptors[column];
         return metric.Kind == MetricKind.Gauge ? metric.ToDouble(sample.Values[column])
@@ -31,73 +31,69 @@ internal static class CounterRate
     }
 }
 
-/// <summary>
-/// Adds up the rates of several devices. One that is unknown makes the sum unknown, not smaller; none at all is unknown too.
-/// </summary>
+/// <summary>Sums the rates of multiple devices. The sum is NaN if any rate is unknown or if no rates were added.</summary>
 internal struct RateSum
 {
     private double _sum;
-    private bool _any;
+    private bool _hasValue;
 
-    /// <summary>The sum so far.</summary>
-    public readonly double Value => _any ? _sum : double.NaN;
+    public readonly double Value => _hasValue ? _sum : double.NaN;
 
-    /// <summary>Adds a rate; NaN is one that is unknown.</summary>
+    /// <summary>Adds a rate to the sum. Pass NaN for an unknown rate.</summary>
     public void Add(double rate)
     {
         _sum += rate;
-        _any = true;
+        _hasValue = true;
     }
 }
 
 /// <summary>
-/// Adds up the levels of several columns; what was not measured is left out, and of nothing at all the sum is unknown.
-/// Columns of one scale are added as the integers they are, so that shares of a whole do not make 0.9999999999999999 of it.
+/// Sums gauge values, skipping missing ones. The sum is NaN if no values were added. Values with the same scale are added as integers to
+/// avoid floating-point rounding errors.
 /// </summary>
-internal struct LevelSum
+internal struct GaugeSum
 {
-    private long _stored;
-    private double _others;
+    private long _rawSum;
+    private double _otherScalesSum;
     private int _scale;
     private int _count;
-    private MetricDescriptor? _first;
+    private MetricDescriptor? _firstMetric;
 
-    /// <summary>The sum so far; shares that were rounded one by one make no more than the whole.</summary>
+    /// <summary>The current sum. A sum of ratios is capped at 1, because individually rounded ratios can exceed it.</summary>
     public readonly double Value
     {
         get
         {
-            if (_first is null)
+            if (_firstMetric is null)
             {
                 return double.NaN;
             }
 
-            var sum = MetricValue.ToDouble(_stored, _scale) + _others;
-            return _count > 1 && _first.Unit == "1" ? Math.Min(sum, 1) : sum;
+            var sum = MetricValue.ToDouble(_rawSum, _scale) + _otherScalesSum;
+            return _count > 1 && _firstMetric.Unit == "1" ? Math.Min(sum, 1) : sum;
         }
     }
 
-    /// <summary>Adds the level of one more column.</summary>
-    public void Add(MetricDescriptor metric, long stored)
+    public void Add(MetricDescriptor metric, long rawValue)
     {
-        if (stored == MetricValue.Missing)
+        if (rawValue == MetricValue.Missing)
         {
             return;
         }
 
-        if (_first is null)
+        if (_firstMetric is null)
         {
-            _first = metric;
+            _firstMetric = metric;
             _scale = metric.Scale;
         }
 
         if (metric.Scale == _scale)
         {
-            _stored = unchecked(_stored + stored);
+            _rawSum = unchecked(_rawSum + rawValue);
         }
         else
         {
-            _others += metric.ToDouble(stored);
+            _otherScalesSum += metric.ToDouble(rawValue);
         }
 
         _count++;

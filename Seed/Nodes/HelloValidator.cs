@@ -2,27 +2,27 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Seed.Nodes;
 
-/// <summary>Checks hellos before anything in them is used. Pure.</summary>
+/// <summary>Validates agent handshake messages before any of their fields are used.</summary>
 internal static partial class HelloValidator
 {
-    private const int LongestName = 128;
-    private const int LongestText = 256;
-    private const int MostCollectors = 256;
+    private const int MaxNameLength = 128;
+    private const int MaxStringLength = 256;
+    private const int MaxCollectors = 256;
 
-    /// <summary>Whether this may be a node id: it names an actor and a persistence id.</summary>
-    public static bool IsNodeId(string nodeId) => NodeIds().IsMatch(nodeId);
+    /// <summary>Returns true if the node ID is safe to use as an actor name and a persistence ID.</summary>
+    public static bool IsValidNodeId(string nodeId) => NodeIdRegex().IsMatch(nodeId);
 
-    /// <summary>The fault of a hello, in words for the agent's operator, or null.</summary>
-    public static string? Problem(NodeHello hello)
+    /// <summary>Returns a user-facing error message if the handshake is invalid; otherwise, null.</summary>
+    public static string? Validate(NodeHello hello)
     {
-        if (!IsNodeId(hello.NodeId))
+        if (!IsValidNodeId(hello.NodeId))
         {
             return "the node id must be 1 to 64 letters, digits, '-' or '_': remove the agent's data folder to get a new one";
         }
 
-        if (hello.Name.Length is 0 or > LongestName)
+        if (hello.Name.Length is 0 or > MaxNameLength)
         {
-            return $"the name must have 1 to {LongestName} characters: choose another with --name";
+            return $"the name must have 1 to {MaxNameLength} characters: choose another with --name";
         }
 
         if (hello.Incarnation == 0)
@@ -30,24 +30,24 @@ internal static partial class HelloValidator
             return "the incarnation is missing: is this agent of another version?";
         }
 
-        if (Labels.Problem(hello.Labels) is { } problem)
+        if (Labels.Validate(hello.Labels) is { } error)
         {
-            return problem;
+            return error;
         }
 
-        if (hello.OldestUnackedSequence < 0 || hello.FailedCollectors.Count > MostCollectors
+        if (hello.OldestUnackedSequence < 0 || hello.FailedCollectors.Count > MaxCollectors
             || new[] { hello.AgentVersion, hello.Os, hello.Kernel, hello.Address }
                 .Concat(hello.FailedCollectors)
-                .Any(t => t.Length > LongestText))
+                .Any(t => t.Length > MaxStringLength))
         {
-            return $"a text in it has more than {LongestText} characters, or a number is out of range: is this agent of another version?";
+            return $"a text in it has more than {MaxStringLength} characters, or a number is out of range: is this agent of another version?";
         }
 
-        return SchemaProblem(hello.Schema);
+        return ValidateSchema(hello.Schema);
     }
 
-    /// <summary>The fault of a schema, or null. A hello may come without one.</summary>
-    public static string? SchemaProblem(SchemaAnnounced? schema)
+    /// <summary>Returns an error message if the schema is invalid; otherwise, null. The schema is optional in a handshake.</summary>
+    public static string? ValidateSchema(SchemaAnnounced? schema)
     {
         if (schema is null)
         {
@@ -61,8 +61,8 @@ internal static partial class HelloValidator
 
         foreach (var descriptor in schema.Descriptors)
         {
-            if (descriptor.Name.Length is 0 or > LongestText || descriptor.Unit.Length > LongestText || descriptor.Attributes.Count > 16
-                || descriptor.Attributes.Any(a => a.Key.Length is 0 or > LongestText || a.Value.Length > 4 * LongestText))
+            if (descriptor.Name.Length is 0 or > MaxStringLength || descriptor.Unit.Length > MaxStringLength || descriptor.Attributes.Count > 16
+                || descriptor.Attributes.Any(a => a.Key.Length is 0 or > MaxStringLength || a.Value.Length > 4 * MaxStringLength))
             {
                 return "a metric of the schema has a name, unit or attribute that is too long";
             }
@@ -72,5 +72,5 @@ internal static partial class HelloValidator
     }
 
     [GeneratedRegex(@"\A[A-Za-z0-9_-]{1,64}\z", RegexOptions.CultureInvariant | RegexOptions.NonBacktracking)]
-    private static partial Regex NodeIds();
+    private static partial Regex NodeIdRegex();
 }

@@ -2,53 +2,51 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Nodes;
 
-/// <summary>A range of sequence numbers of a journal, both inclusive.</summary>
+/// <summary>An inclusive range of journal sequence numbers.</summary>
 internal readonly record struct SequenceRange(long From, long To);
 
 /// <summary>
-/// Finds the blocks of a span of time in a node's journal. Sparse: an entry covers a run of blocks that follow each other in time,
-/// so the hour or two that wait for compaction take an entry a minute. Pure.
+/// A sparse index that maps time ranges to blocks in a node's journal. Each entry covers a run of consecutive blocks, so data awaiting
+/// compaction needs about one entry per minute.
 /// </summary>
 internal sealed class HotIndex
 {
     private const int BlocksPerEntry = 6;
-    private const int MostEntries = 4096;
-    private const long NearMs = 60_000;
+    private const int MaxEntries = 4096;
+    private const long MaxGapMs = 60_000;
 
     private readonly List<HotIndexEntry> _entries = [];
 
-    /// <summary>In the order of the journal.</summary>
+    /// <summary>The index entries, in journal order.</summary>
     public IReadOnlyList<HotIndexEntry> Entries => _entries;
 
-    /// <summary>Blocks in the journal.</summary>
-    public long Blocks => _entries.Sum(e => (long)e.Blocks);
+    public long BlockCount => _entries.Sum(e => (long)e.Blocks);
 
-    /// <summary>Bytes of these blocks.</summary>
-    public long Bytes => _entries.Sum(e => e.Bytes);
+    public long TotalBytes => _entries.Sum(e => e.Bytes);
 
-    /// <summary>The oldest sample; <see cref="long.MaxValue"/> when there is none.</summary>
+    /// <summary>The timestamp of the oldest sample, or <see cref="long.MaxValue"/> if the index is empty.</summary>
     public long FirstMs => _entries.Count == 0 ? long.MaxValue : _entries.Min(e => e.FirstMs);
 
-    /// <summary>The newest sample; <see cref="long.MinValue"/> when there is none.</summary>
+    /// <summary>The timestamp of the newest sample, or <see cref="long.MinValue"/> if the index is empty.</summary>
     public long LastMs => _entries.Count == 0 ? long.MinValue : _entries.Max(e => e.LastMs);
 
-    /// <summary>Goes on from a snapshot.</summary>
+    /// <summary>Replaces the entries with those from a snapshot.</summary>
     public void Restore(IEnumerable<HotIndexEntry> entries)
     {
         _entries.Clear();
         _entries.AddRange(entries.Select(e => e.Clone()));
     }
 
-    /// <summary>A block was stored at this place of the journal.</summary>
+    /// <summary>Indexes a block that was stored at the specified sequence number.</summary>
     public void Add(long sequenceNr, long firstMs, long lastMs, long receivedMs, int bytes)
     {
-        if (_entries.Count > 0 && _entries[^1] is var open && open.Blocks < BlocksPerEntry
-            && firstMs >= open.FirstMs && firstMs <= open.LastMs + NearMs)
+        if (_entries.Count > 0 && _entries[^1] is var lastEntry && lastEntry.Blocks < BlocksPerEntry
+            && firstMs >= lastEntry.FirstMs && firstMs <= lastEntry.LastMs + MaxGapMs)
         {
-            open.LastMs = Math.Max(open.LastMs, lastMs);
-            open.ReceivedMs = Math.Max(open.ReceivedMs, receivedMs);
-            open.Blocks++;
-            open.Bytes += bytes;
+            lastEntry.LastMs = Math.Max(lastEntry.LastMs, lastMs);
+            lastEntry.ReceivedMs = Math.Max(lastEntry.ReceivedMs, receivedMs);
+            lastEntry.Blocks++;
+            lastEntry.Bytes += bytes;
             return;
         }
 
@@ -61,30 +59,32 @@ internal sealed class HotIndex
             Blocks = 1,
             Bytes = bytes,
         });
-        if (_entries.Count > MostEntries)
+        if (_entries.Count > MaxEntries)
         {
-            Thin();
+            MergeAdjacentEntries();
         }
     }
 
-    /// <summary>Runs of the journal, up to its last number, that may have samples in [from, to); ascending.</summary>
+    /// <summary>Returns the journal runs that may contain samples in [from, to), in ascending order.</summary>
     public List<HotRun> Find(long fromMs, long toMs, long lastSequenceNr)
     {
-        var found = new List<HotRun>();
+        var runs = new List<HotRun>();
         for (var i = 0; i < _entries.Count; i++)
         {
             if (_entries[i].LastMs >= fromMs && _entries[i].FirstMs < toMs)
             {
                 var end = i + 1 < _entries.Count ? _entries[i + 1].SequenceNr - 1 : lastSequenceNr;
-                found.Add(new HotRun(new SequenceRange(_entries[i].SequenceNr, end), _entries[i].FirstMs, _entries[i].LastMs));
+                runs.Add(new HotRun(new SequenceRange(_entries[i].SequenceNr, end), _entries[i].FirstMs, _entries[i].LastMs));
             }
         }
 
-        return found;
+        return runs;
     }
 
-    /// <summary>The last number of the journal before which every block was received before the horizon; 0 when there is none.</summary>
-    public long OlderThan(long receivedMs)
+    /// <summary>
+    /// Returns the highest sequence number up to which all blocks were received before the specified time, or 0 if there is none.
+    /// </summary>
+    public long GetLastSequenceNrBefore(long receivedMs)
     {
         var i = 0;
         while (i < _entries.Count && _entries[i].ReceivedMs < receivedMs)
@@ -92,26 +92,28 @@ internal sealed class HotIndex
             i++;
         }
 
-        // The newest entry is still open: its blocks stay until the next one starts.
+        // The last entry can still grow, so its blocks are retained until the next entry starts.
         return i == 0 || i == _entries.Count ? 0 : _entries[i].SequenceNr - 1;
     }
 
-    /// <summary>Blocks up to this number are gone.</summary>
-    public void Forget(long toSequenceNr)
+    /// <summary>Removes the entries whose blocks have all been deleted from the journal.</summary>
+    public void TruncateTo(long toSequenceNr)
     {
-        var gone = 0;
-        while (gone + 1 < _entries.Count && _entries[gone + 1].SequenceNr - 1 <= toSequenceNr)
+        var removeCount = 0;
+        while (removeCount + 1 < _entries.Count && _entries[removeCount + 1].SequenceNr - 1 <= toSequenceNr)
         {
-            gone++;
+            removeCount++;
         }
 
-        _entries.RemoveRange(0, gone);
+        _entries.RemoveRange(0, removeCount);
     }
 
-    /// <summary>Joins neighbours two by two: reads find more than they need, but the index stays small whatever clocks do.</summary>
-    private void Thin()
+    /// <summary>
+    /// Merges entries pairwise. This keeps the index bounded even with erratic clocks, at the cost of reading more blocks than necessary.
+    /// </summary>
+    private void MergeAdjacentEntries()
     {
-        var joined = new List<HotIndexEntry>(_entries.Count / 2 + 1);
+        var merged = new List<HotIndexEntry>(_entries.Count / 2 + 1);
         for (var i = 0; i < _entries.Count; i += 2)
         {
             var entry = _entries[i];
@@ -125,10 +127,10 @@ internal sealed class HotIndex
                 entry.Bytes += next.Bytes;
             }
 
-            joined.Add(entry);
+            merged.Add(entry);
         }
 
         _entries.Clear();
-        _entries.AddRange(joined);
+        _entries.AddRange(merged);
     }
 }

@@ -3,49 +3,51 @@ using System.Runtime.InteropServices;
 namespace ClusterMonitor.Seed.Nodes;
 
 /// <summary>
-/// A node's live samples: the one shown, the one before for rates, and the tail that no block covers yet. An agent's share is one
-/// sample a second. One that sends more costs others nothing, because the excess is shed before it is processed. Pure.
+/// Buffers the live samples of a node: the latest sample, its predecessor for rate calculation, and the tail that is not yet stored in a
+/// block. Agents normally send one sample per second; excess samples are dropped before processing so that other nodes are not affected.
 /// </summary>
 internal sealed class LiveSampleBuffer
 {
-    /// <summary>After a pause this many may come at once.</summary>
-    public const int Burst = 10;
+    /// <summary>The capacity of the token bucket.</summary>
+    public const int BurstSize = 10;
 
-    /// <summary>This many a second for ever.</summary>
-    public const int PerSecond = 4;
+    /// <summary>The sustained rate limit.</summary>
+    public const int MaxSamplesPerSecond = 4;
 
-    private double _tokens = Burst;
-    private long _passedMs = long.MinValue;
-    private Sample? _before;
-    private MetricSchema? _beforeSchema;
+    private double _tokens = BurstSize;
+    private long _lastRefillMs = long.MinValue;
+    private Sample? _previous;
+    private MetricSchema? _previousSchema;
 
-    /// <summary>Samples that no stored block covers.</summary>
+    /// <summary>The samples that are not yet covered by a stored block.</summary>
     public LiveTail Tail { get; } = new();
 
-    public Sample? Newest { get; private set; }
+    public Sample? Latest { get; private set; }
 
-    /// <summary>The schema of the newest sample, or null.</summary>
+    /// <summary>The schema of the latest sample, or null if there is no sample.</summary>
     public MetricSchema? Schema { get; private set; }
 
-    /// <summary>Counters of the agent's queues in the newest sample, or null.</summary>
+    /// <summary>The agent's queue counters from the latest sample, or null if they are unavailable.</summary>
     public AgentCounters? Counters { get; private set; }
 
-    /// <summary>Live samples shed so far.</summary>
-    public long Shed { get; private set; }
+    /// <summary>The number of live samples dropped by rate limiting.</summary>
+    public long DroppedCount { get; private set; }
 
-    /// <summary>Until when the next one has to wait, milliseconds of the clock that <see cref="TryPass"/> is given.</summary>
-    public long NextMs => _passedMs + (long)Math.Ceiling((1 - _tokens) * 1000 / PerSecond);
+    /// <summary>
+    /// The earliest time at which the next sample is allowed, in milliseconds on the clock passed to <see cref="TryAcquire"/>.
+    /// </summary>
+    public long NextPermitMs => _lastRefillMs + (long)Math.Ceiling((1 - _tokens) * 1000 / MaxSamplesPerSecond);
 
-    /// <summary>Whether a sample may pass now: a token bucket.</summary>
-    public bool TryPass(long nowMs)
+    /// <summary>Attempts to take a token from the bucket. Returns false if the rate limit is exceeded.</summary>
+    public bool TryAcquire(long nowMs)
     {
-        if (_passedMs == long.MinValue || nowMs < _passedMs)
+        if (_lastRefillMs == long.MinValue || nowMs < _lastRefillMs)
         {
-            _passedMs = nowMs;
+            _lastRefillMs = nowMs;
         }
 
-        _tokens = Math.Min(Burst, _tokens + ((nowMs - _passedMs) * PerSecond / 1000.0));
-        _passedMs = nowMs;
+        _tokens = Math.Min(BurstSize, _tokens + ((nowMs - _lastRefillMs) * MaxSamplesPerSecond / 1000.0));
+        _lastRefillMs = nowMs;
         if (_tokens < 1)
         {
             return false;
@@ -55,49 +57,50 @@ internal sealed class LiveSampleBuffer
         return true;
     }
 
-    /// <summary>Counts a sample that was dropped for a newer one.</summary>
-    public void CountShed() => Shed++;
+    public void RecordDropped() => DroppedCount++;
 
-    /// <summary>Takes a sample and gives its summary; null if it is malformed, or no newer than the newest.</summary>
-    public NodeVitals? Take(LiveSample live, MetricSchema schema, VitalsReader vitals)
+    /// <summary>
+    /// Adds a sample and returns its summary, or null if the sample is malformed or has the same timestamp as the latest sample.
+    /// </summary>
+    public NodeVitals? Add(LiveSample live, MetricSchema schema, VitalsReader vitalsReader)
     {
         if (live.Values.Count != schema.Count)
         {
             return null;
         }
 
-        var sample = new Sample(live.TimeMs, [.. live.Values], Processes(live), (SampleFlags)live.Flags);
+        var sample = new Sample(live.TimeMs, [.. live.Values], ConvertProcesses(live), (SampleFlags)live.Flags);
         Tail.Add(new LiveEntry(live.Incarnation, schema, sample));
-        if (Newest is { } newest && sample.TimeMs == newest.TimeMs)
+        if (Latest is { } latest && sample.TimeMs == latest.TimeMs)
         {
             return null;
         }
 
-        _before = Newest;
-        _beforeSchema = Schema;
-        Newest = sample;
+        _previous = Latest;
+        _previousSchema = Schema;
+        Latest = sample;
         Schema = schema;
         Counters = live.Counters;
-        return vitals.Read(sample, Before());
+        return vitalsReader.Read(sample, GetPreviousSample());
     }
 
-    /// <summary>A new process of the agent: its counters have nothing to do with those before.</summary>
+    /// <summary>Clears the previous samples after an agent restart, because counters are not comparable across processes.</summary>
     public void BeginIncarnation()
     {
-        Newest = null;
+        Latest = null;
         Schema = null;
-        _before = null;
+        _previous = null;
     }
 
-    /// <summary>Current values of all metrics: a gauge's value, a counter's rate per second and its total.</summary>
-    public void Describe(NodeDetail detail)
+    /// <summary>Adds the current value of each gauge, and the per-second rate and total of each counter, to the node detail.</summary>
+    public void PopulateDetail(NodeDetail detail)
     {
-        if (Newest is not { } newest || Schema is not { } schema)
+        if (Latest is not { } latest || Schema is not { } schema)
         {
             return;
         }
 
-        var before = Before();
+        var previous = GetPreviousSample();
         for (var i = 0; i < schema.Count; i++)
         {
             if (schema.Rates.IsRate(i))
@@ -107,12 +110,12 @@ internal sealed class LiveSampleBuffer
 
             var metric = schema.Descriptors[i];
             detail.Metrics.Add(MetricSchema.ToProto(metric));
-            detail.Current.Add(CounterRate.ValueOf(schema, i, newest, before));
-            detail.Totals.Add(metric.Kind == MetricKind.Counter ? metric.ToDouble(newest.Values[i]) : double.NaN);
+            detail.Current.Add(CounterRate.GetDisplayValue(schema, i, latest, previous));
+            detail.Totals.Add(metric.Kind == MetricKind.Counter ? metric.ToDouble(latest.Values[i]) : double.NaN);
         }
 
         detail.Processes.Add(
-            newest.Processes.Select(p => new ProcessEntry
+            latest.Processes.Select(p => new ProcessEntry
             {
                 Pid = p.Pid,
                 Name = p.Name,
@@ -123,19 +126,17 @@ internal sealed class LiveSampleBuffer
         detail.Counters = Counters;
     }
 
-    /// <summary>
-    /// The busiest processes. Most were there a second ago: their names are kept once, as each sample is kept for a while.
-    /// </summary>
-    private ImmutableArray<ProcessSample> Processes(LiveSample live)
+    /// <summary>Converts the top processes, reusing name strings from the previous sample to reduce retained memory.</summary>
+    private ImmutableArray<ProcessSample> ConvertProcesses(LiveSample live)
     {
         var processes = new ProcessSample[live.Processes.Count];
         for (var i = 0; i < processes.Length; i++)
         {
             var p = live.Processes[i];
             var name = live.Processes[i].Name;
-            foreach (var known in Newest?.Processes ?? [])
+            foreach (var previousProcess in Latest?.Processes ?? [])
             {
-                name = known.Name == name ? known.Name : name;
+                name = previousProcess.Name == name ? previousProcess.Name : name;
             }
 
             processes[i] = new ProcessSample(p.Pid, name, p.CpuPermyriad, p.ResidentBytes, p.Threads);
@@ -144,16 +145,16 @@ internal sealed class LiveSampleBuffer
         return ImmutableCollectionsMarshal.AsImmutableArray(processes);
     }
 
-    /// <summary>The sample before the newest, in the newest's columns.</summary>
-    private Sample? Before()
+    /// <summary>Returns the previous sample, converted to the schema of the latest sample.</summary>
+    private Sample? GetPreviousSample()
     {
-        if (_before is null || _beforeSchema is null || Schema is null || _beforeSchema.Hash == Schema.Hash)
+        if (_previous is null || _previousSchema is null || Schema is null || _previousSchema.Hash == Schema.Hash)
         {
-            return _before;
+            return _previous;
         }
 
-        _before = Schema.Convert(_before, _beforeSchema);
-        _beforeSchema = Schema;
-        return _before;
+        _previous = Schema.Convert(_previous, _previousSchema);
+        _previousSchema = Schema;
+        return _previous;
     }
 }

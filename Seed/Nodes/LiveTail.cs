@@ -1,27 +1,28 @@
 namespace ClusterMonitor.Seed.Nodes;
 
-/// <summary>A sample of the live lane, and whose it is.</summary>
+/// <summary>A live sample together with its schema and agent incarnation.</summary>
 internal readonly record struct LiveEntry(ulong Incarnation, MetricSchema Schema, Sample Sample);
 
 /// <summary>
-/// The live samples that no stored block covers yet: the end of the history, and what is sealed when the agent is gone. Pure.
+/// Holds the live samples that are not yet covered by a stored block. They form the most recent part of the history and are sealed into
+/// blocks when the agent disconnects.
 /// </summary>
 internal sealed class LiveTail
 {
-    /// <summary>Ten minutes; an agent whose blocks are that late has them in its outbox.</summary>
-    public const int Most = 600;
+    /// <summary>Ten minutes of samples. Older samples are still available in the agent's outbox.</summary>
+    public const int MaxEntries = 600;
 
     private readonly List<LiveEntry> _entries = [];
-    private (ulong Incarnation, long FirstMs, long LastMs) _covered;
+    private (ulong Incarnation, long FirstMs, long LastMs) _storedRange;
 
-    /// <summary>The samples, oldest first.</summary>
+    /// <summary>The buffered samples, oldest first.</summary>
     public IReadOnlyList<LiveEntry> Entries => _entries;
 
-    /// <summary>Takes a sample, unless it is there or covered already.</summary>
+    /// <summary>Adds a sample unless it is a duplicate or is already stored in a block.</summary>
     public void Add(LiveEntry entry)
     {
         var time = entry.Sample.TimeMs;
-        if (entry.Incarnation == _covered.Incarnation && time >= _covered.FirstMs && time <= _covered.LastMs)
+        if (entry.Incarnation == _storedRange.Incarnation && time >= _storedRange.FirstMs && time <= _storedRange.LastMs)
         {
             return;
         }
@@ -34,7 +35,7 @@ internal sealed class LiveTail
             }
         }
 
-        if (_entries.Count == Most)
+        if (_entries.Count == MaxEntries)
         {
             _entries.RemoveAt(0);
         }
@@ -42,20 +43,21 @@ internal sealed class LiveTail
         _entries.Add(entry);
     }
 
-    /// <summary>A stored block has the samples of this span.</summary>
-    public void Cover(ulong incarnation, long firstMs, long lastMs)
+    /// <summary>Removes the samples in a time range that has been stored as a block.</summary>
+    public void MarkStored(ulong incarnation, long firstMs, long lastMs)
     {
-        _covered = (incarnation, firstMs, lastMs);
+        _storedRange = (incarnation, firstMs, lastMs);
         _entries.RemoveAll(e => e.Incarnation == incarnation && e.Sample.TimeMs >= firstMs && e.Sample.TimeMs <= lastMs);
     }
 
-    /// <summary>Forgets an incarnation.</summary>
-    public void Drop(ulong incarnation) => _entries.RemoveAll(e => e.Incarnation == incarnation);
+    public void RemoveIncarnation(ulong incarnation) => _entries.RemoveAll(e => e.Incarnation == incarnation);
 
-    /// <summary>Seals what is left of an incarnation into blocks; more than one if the schema or the clock changed in between.</summary>
+    /// <summary>
+    /// Encodes the remaining samples of an incarnation as blocks. A schema change or a backward clock step starts a new block.
+    /// </summary>
     public List<BlockOffered> Seal(string nodeId, ulong incarnation)
     {
-        return [.. Runs(_entries.Where(e => e.Incarnation == incarnation)).Select(run => new BlockOffered
+        return [.. SplitIntoRuns(_entries.Where(e => e.Incarnation == incarnation)).Select(run => new BlockOffered
         {
             NodeId = nodeId,
             Incarnation = incarnation,
@@ -67,8 +69,8 @@ internal sealed class LiveTail
         })];
     }
 
-    /// <summary>Cuts samples where incarnation or schema change, or the clock steps back.</summary>
-    public static List<(ulong Incarnation, MetricSchema Schema, List<Sample> Samples)> Runs(IEnumerable<LiveEntry> entries)
+    /// <summary>Splits the samples wherever the incarnation or schema changes or the clock steps backward.</summary>
+    public static List<(ulong Incarnation, MetricSchema Schema, List<Sample> Samples)> SplitIntoRuns(IEnumerable<LiveEntry> entries)
     {
         var runs = new List<(ulong Incarnation, MetricSchema Schema, List<Sample> Samples)>();
         foreach (var (incarnation, schema, sample) in entries)

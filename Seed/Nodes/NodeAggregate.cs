@@ -4,35 +4,31 @@ using ClusterMonitor.Seed.Nodes.History;
 namespace ClusterMonitor.Seed.Nodes;
 
 /// <summary>
-/// The actor of one node. <see cref="NodeStream"/> takes what its agent sends, <see cref="NodeStore"/> keeps it; this brings them the
-/// messages, and answers questions about the node. The store's journal is a child actor: while that fails or is being read, live samples
-/// are shown all the same. History is read by other threads, so that a long question never delays a sample.
+/// The actor for a single node. Dispatches messages to <see cref="NodeStream"/> and <see cref="NodeStore"/> and handles queries about the
+/// node. The journal is a child actor, so live samples continue to flow during journal recovery or failure. History queries run on other
+/// threads so that they never delay samples.
 /// </summary>
 internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedStash
 {
     private readonly string _nodeId;
-    private readonly NodesDependencies _needs;
+    private readonly NodesDependencies _dependencies;
     private readonly HistoryReader _history;
     private readonly NodeStore _store;
-    private readonly PendingAgentRequests _asks = new();
+    private readonly PendingAgentRequests _pendingRequests = new();
     private readonly NodeStream _stream;
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
-    /// <summary>Makes the aggregate of a node.</summary>
-    /// <param name="nodeId">The node's id.</param>
-    /// <param name="needs">The actors that it talks to.</param>
-    /// <param name="history">Reads the history of any node.</param>
-    /// <param name="schemas">The schemas of all nodes; machines of one kind share theirs.</param>
-    public NodeAggregate(string nodeId, NodesSettings settings, NodesDependencies needs, HistoryReader history, SchemaPool schemas)
+    /// <param name="schemas">The pool that deduplicates schemas across nodes.</param>
+    public NodeAggregate(string nodeId, NodesSettings settings, NodesDependencies dependencies, HistoryReader history, SchemaPool schemas)
     {
         _nodeId = nodeId;
-        _needs = needs;
+        _dependencies = dependencies;
         _history = history;
-        _store = new NodeStore(nodeId, settings, needs, schemas, Context, this) { Name = nodeId };
-        _stream = new NodeStream(nodeId, settings, needs, _store, Context, this);
-        Streaming();
-        Storing();
-        Answering();
+        _store = new NodeStore(nodeId, settings, dependencies, schemas, Context, this) { Name = nodeId };
+        _stream = new NodeStream(nodeId, settings, dependencies, _store, Context, this);
+        RegisterStreamHandlers();
+        RegisterStorageHandlers();
+        RegisterQueryHandlers();
     }
 
     /// <inheritdoc/>
@@ -41,118 +37,116 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     /// <inheritdoc/>
     public IStash Stash { get; set; } = null!;
 
-    private long NowMs => _needs.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+    private long NowMs => _dependencies.Clock.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <inheritdoc/>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(e =>
     {
         _log.Error(e, "The journal of node {Node} failed: {Why}", _store.Name, e.Message);
-        _store.Failed(new BlockJournalFailed(Writing: false, e.Message));
+        _store.OnJournalFailed(new BlockJournalFailed(IsWriteFailure: false, e.Message));
         return Directive.Stop;
     });
 
     /// <inheritdoc/>
     protected override void PreStart() => _store.Open();
 
-    private void Streaming()
+    private void RegisterStreamHandlers()
     {
         Receive<AgentAdmitted>(_stream.Admit);
-        Receive<NodeStream.GreetingDue>(_ => _stream.Greet());
-        Receive<SchemaAnnounced>(_store.Learn);
-        Receive<LiveSample>(_stream.TakeLive);
-        Receive<NodeStream.DelayedSampleDue>(_ => _stream.TakeDelayed());
-        Receive<BlockOffered>(_stream.TakeBlock);
-        Receive<BlocksAbandoned>(_stream.PassOver);
-        Receive<AgentRequest>(asked => _asks.Ask(asked, _stream.Agent, _stream.Hello, Sender, Self));
-        Receive<ProcessesSeen>(seen => _asks.Answer(seen.Ask, seen.List ?? new ProcessList(), Self));
-        Receive<WorkloadsSeen>(seen => _asks.Answer(seen.Ask, seen.List ?? new WorkloadList(), Self));
-        Receive<JobTaken>(taken => _asks.Answer(
-            taken.Ask,
-            taken.Problem.Length == 0 ? new OperatorDone { Text = "taken" } : new QueryRefused { Text = taken.Problem },
+        Receive<NodeStream.HandshakeTimerElapsed>(_ => _stream.SendHelloAccepted());
+        Receive<SchemaAnnounced>(_store.AddSchema);
+        Receive<LiveSample>(_stream.HandleLiveSample);
+        Receive<NodeStream.DelayedSampleDue>(_ => _stream.PublishDelayedSample());
+        Receive<BlockOffered>(_stream.HandleBlock);
+        Receive<BlocksAbandoned>(_stream.HandleAbandonedBlocks);
+        Receive<AgentRequest>(request => _pendingRequests.Send(request, _stream.Agent, _stream.Hello, Sender, Self));
+        Receive<ProcessesSeen>(response => _pendingRequests.Complete(response.Ask, response.List ?? new ProcessList(), Self));
+        Receive<WorkloadsSeen>(response => _pendingRequests.Complete(response.Ask, response.List ?? new WorkloadList(), Self));
+        Receive<JobTaken>(response => _pendingRequests.Complete(
+            response.Ask,
+            response.Problem.Length == 0 ? new OperatorDone { Text = "taken" } : new QueryRefused { Text = response.Problem },
             Self));
-        Receive<ActionAnswered>(answered => _asks.Answer(
-            answered.Ask,
-            answered.Allowed ?? answered.Output ?? (IMessage)new QueryRefused { Text = answered.Refused },
+        Receive<ActionAnswered>(response => _pendingRequests.Complete(
+            response.Ask,
+            response.Allowed ?? response.Output ?? (IMessage)new QueryRefused { Text = response.Refused },
             Self));
-        Receive<ChecksSeen>(_stream.PassOn);
-        Receive<AgentGone>(gone => _stream.AgentGone(gone.Incarnation));
+        Receive<ChecksSeen>(_stream.ForwardCheckResults);
+        Receive<AgentGone>(gone => _stream.OnAgentTerminated(gone.Incarnation));
         Receive<AgentCutOff>(cutOff => _stream.SealTail(cutOff.Incarnation));
     }
 
-    private void Storing()
+    private void RegisterStorageHandlers()
     {
-        Receive<NodeNamed>(named => _store.Name = named.Name);
+        Receive<SetNodeName>(message => _store.Name = message.Name);
         Receive<NodeRecovered>(
             recovered =>
             {
-                _store.Recovered(recovered);
-                _stream.Covered(recovered.Behind);
-                JournalChanged();
+                _store.OnRecovered(recovered);
+                _stream.MarkBlocksStored(recovered.ReplayedBlocks);
+                OnJournalChanged();
             },
-            _ => _store.IsJournal(Sender));
+            _ => _store.IsCurrentJournal(Sender));
         Receive<EventWritten>(
             written =>
             {
-                _store.Written(written);
-                _stream.Written(written.Event);
+                _store.OnEventWritten(written);
+                _stream.OnEventWritten(written.Event);
             },
-            _ => _store.IsJournal(Sender));
-        Receive<BlockJournalFailed>(_store.Failed, _ => _store.IsJournal(Sender));
+            _ => _store.IsCurrentJournal(Sender));
+        Receive<BlockJournalFailed>(_store.OnJournalFailed, _ => _store.IsCurrentJournal(Sender));
         Receive<Terminated>(
             _ =>
             {
-                _store.JournalEnded();
+                _store.OnJournalTerminated();
                 if (_store.Phase == StorePhase.Removed)
                 {
                     Context.Stop(Self);
                 }
                 else
                 {
-                    JournalChanged();
+                    OnJournalChanged();
                 }
             },
-            ended => _store.IsJournal(ended.ActorRef));
-        Receive<NodeStore.OpeningDue>(_ => _store.Open());
-        Receive<JournalWritable>(writable => _store.OthersCanWrite(writable.Now));
+            terminated => _store.IsCurrentJournal(terminated.ActorRef));
+        Receive<NodeStore.ReopenTimerElapsed>(_ => _store.Open());
+        Receive<JournalWritable>(writable => _store.SetStorageWritable(writable.IsWritable));
         Receive<NodeRemoved>(_ => _store.Remove());
-        Receive<GetCompactionLimit>(wanted => _store.WantCompaction(wanted.BoundaryMs, Sender));
-        Receive<Compacted>(_store.Compacted);
-        Receive<SaveSnapshotSuccess>(_store.Saved);
-        Receive<SaveSnapshotFailure>(_store.NotSaved);
+        Receive<GetCompactionLimit>(request => _store.RequestCompaction(request.BoundaryMs, Sender));
+        Receive<CompactionCompleted>(_store.OnCompacted);
+        Receive<SaveSnapshotSuccess>(_store.OnSnapshotSaved);
+        Receive<SaveSnapshotFailure>(_store.OnSnapshotFailed);
     }
 
-    /// <summary>
-    /// The journal was opened or is gone: the agent hears how many blocks it may send, and who asked for history gets an answer.
-    /// </summary>
-    private void JournalChanged()
+    /// <summary>Sends the updated block window to the agent and resumes stashed history queries after the journal opens or stops.</summary>
+    private void OnJournalChanged()
     {
-        _stream.Greet();
+        _stream.SendHelloAccepted();
         Stash.UnstashAll();
     }
-    private void Answering()
+    private void RegisterQueryHandlers()
     {
         Receive<AggregateQuery>(_ =>
         {
             var detail = new NodeDetail
             {
-                SeedShedSamples = _stream.Shed,
+                SeedShedSamples = _stream.DroppedCount,
                 TimeMs = NowMs,
-                BlocksStored = _store.Index.Blocks,
-                BytesStored = _store.Index.Bytes,
+                BlocksStored = _store.Index.BlockCount,
+                BytesStored = _store.Index.TotalBytes,
             };
-            _stream.Live.Describe(detail);
+            _stream.Live.PopulateDetail(detail);
             Sender.Tell(detail, Self);
         });
-        Receive<HistoryQuery>(query => WithHistory(() => AnswerHistory(query)));
-        Receive<GetHistoryContext>(wanted => WithHistory(() => Sender.Tell(ContextOf(wanted.FromMs, wanted.ToMs), Self)));
+        Receive<HistoryQuery>(query => RunWhenHistoryLoaded(() => HandleHistoryQuery(query)));
+        Receive<GetHistoryContext>(request => RunWhenHistoryLoaded(() => Sender.Tell(CreateHistoryContext(request.FromMs, request.ToMs), Self)));
     }
 
-    /// <summary>Runs the answer once the journal has been read for the first time.</summary>
-    private void WithHistory(Action answer)
+    /// <summary>Runs the action after the initial journal recovery has completed.</summary>
+    private void RunWhenHistoryLoaded(Action action)
     {
-        if (_store.IsKnown)
+        if (_store.HasRecovered)
         {
-            answer();
+            action();
         }
         else if (_store.Phase == StorePhase.Reading)
         {
@@ -169,21 +163,21 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
         }
     }
 
-    private void AnswerHistory(HistoryQuery query)
+    private void HandleHistoryQuery(HistoryQuery query)
     {
         var name = _store.Name;
-        _history.Answer(query, ContextOf(query.FromMs, query.ToMs))
+        _history.QueryAsync(query, CreateHistoryContext(query.FromMs, query.ToMs))
             .PipeTo(Sender, Self, null, e => new QueryRefused { Text = $"the history of {name} can't be read: {e.Message}" });
     }
 
-    /// <summary>The node's data that a reader of this span needs.</summary>
-    private HistoryContext ContextOf(long fromMs, long toMs)
+    /// <summary>Captures the node state that is required to read the specified time range.</summary>
+    private HistoryContext CreateHistoryContext(long fromMs, long toMs)
     {
         var index = _store.Index;
         var live = _stream.Live;
         var tail = live.Tail.Entries;
-        var from = fromMs < long.MinValue + CounterRate.LongestGapMs ? fromMs : fromMs - CounterRate.LongestGapMs;
-        return new HistoryContext(_nodeId, _store.Name, _store.Schemas.All, live.Schema, index.Find(from, toMs, _store.NewestNr), [.. tail])
+        var lookbackStartMs = fromMs < long.MinValue + CounterRate.MaxGapMs ? fromMs : fromMs - CounterRate.MaxGapMs;
+        return new HistoryContext(_nodeId, _store.Name, _store.Schemas.All, live.Schema, index.Find(lookbackStartMs, toMs, _store.LastSequenceNr), [.. tail])
         {
             OldestMs = Math.Min(index.FirstMs, tail.Count == 0 ? long.MaxValue : tail.Min(e => e.Sample.TimeMs)),
             NewestMs = Math.Max(index.LastMs, tail.Count == 0 ? long.MinValue : tail.Max(e => e.Sample.TimeMs)),

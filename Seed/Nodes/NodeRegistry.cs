@@ -4,37 +4,36 @@ using ClusterMonitor.Seed.Nodes.History;
 namespace ClusterMonitor.Seed.Nodes;
 
 /// <summary>
-/// Takes the hellos of agents. Has an aggregate for each known node, finds the one for a request,
-/// and reports to the operator in one line when nodes can't be stored.
+/// Accepts agent handshakes, supervises one aggregate per node, routes requests to the aggregates, and reports storage failures as a single
+/// warning.
 /// </summary>
 internal sealed class NodeRegistry : ReceiveActor
 {
     private readonly NodesSettings _settings;
-    private readonly NodesDependencies _needs;
+    private readonly NodesDependencies _dependencies;
     private readonly HistoryReader _history;
     private readonly SchemaPool _schemas = new();
-    private readonly Dictionary<string, Node> _nodes = new(StringComparer.Ordinal);
-    private readonly HashSet<Node> _failed = [];
-    private readonly PendingHandshakes _hellos;
-    private readonly JoinTimes _joins = new();
+    private readonly Dictionary<string, NodeEntry> _nodes = new(StringComparer.Ordinal);
+    private readonly HashSet<NodeEntry> _failedNodes = [];
+    private readonly PendingHandshakes _handshakes;
+    private readonly JoinRateLimiter _joinLimiter = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private string _warning = "";
-    private ProcessesWatched _watched = new(_ => new WatchProcesses());
+    private ProcessesWatched _processWatches = new(_ => new WatchProcesses());
     private JournalWritable _writable = new(true);
     private SeedsKnown? _seeds;
     private ChecksPlanned? _checks;
 
-    /// <summary>Makes the registry.</summary>
-    public NodeRegistry(NodesSettings settings, NodesDependencies needs)
+    public NodeRegistry(NodesSettings settings, NodesDependencies dependencies)
     {
         _settings = settings;
-        _needs = needs;
-        _hellos = new PendingHandshakes(needs.Clock);
+        _dependencies = dependencies;
+        _handshakes = new PendingHandshakes(dependencies.Clock);
         var log = _log;
-        _history = new HistoryReader(needs.Journal, text => log.Warning("{Text}", text));
-        Hellos();
-        Requests();
-        Lifetimes();
+        _history = new HistoryReader(dependencies.Journal, text => log.Warning("{Text}", text));
+        RegisterHandshakeHandlers();
+        RegisterRequestHandlers();
+        RegisterLifecycleHandlers();
     }
 
     /// <inheritdoc/>
@@ -44,83 +43,83 @@ internal sealed class NodeRegistry : ReceiveActor
         return Directive.Restart;
     });
 
-    private void Hellos()
+    private void RegisterHandshakeHandlers()
     {
         Receive<NodeHello>(hello =>
         {
-            if (!_hellos.Begin(Sender, hello.Incarnation))
+            if (!_handshakes.TryBegin(Sender, hello.Incarnation))
             {
                 return;
             }
 
-            if (HelloValidator.Problem(hello) is { } problem)
+            if (HelloValidator.Validate(hello) is { } error)
             {
-                _log.Warning("A hello from {Sender} is refused: {Problem}", Sender.Path, problem);
-                _hellos.End(Sender);
-                Sender.Tell(new HelloRefused { Reason = HelloRefusal.Invalid, Text = problem }, Self);
+                _log.Warning("A hello from {Sender} is refused: {Problem}", Sender.Path, error);
+                _handshakes.Complete(Sender);
+                Sender.Tell(new HelloRefused { Reason = HelloRefusal.Invalid, Text = error }, Self);
                 return;
             }
 
-            _needs.Membership.Tell(new AdmitAgent(hello, Sender), Self);
+            _dependencies.Membership.Tell(new AdmitAgent(hello, Sender), Self);
         });
-        Receive<ReadyQuery>(q => _needs.Membership.Tell(q, Sender));
-        Receive<AgentAdmitted>(admitted =>
+        Receive<ReadyQuery>(q => _dependencies.Membership.Tell(q, Sender));
+        Receive<AgentAdmitted>(admission =>
         {
-            var node = Know(admitted.Hello);
-            node.Admitted = admitted with { JoinAfter = _joins.Next(_needs.Clock.GetElapsedTime(0)) };
-            node.Aggregate?.Tell(node.Admitted, Self);
-            Watch(node);
-            Assign(admitted.Hello.NodeId, node, isNew: true);
-            TellSeeds(node);
+            var node = GetOrAddNode(admission.Hello);
+            node.Admission = admission with { JoinAfter = _joinLimiter.GetNextDelay(_dependencies.Clock.GetElapsedTime(0)) };
+            node.Aggregate?.Tell(node.Admission, Self);
+            SendProcessWatches(node);
+            SendCheckAssignments(admission.Hello.NodeId, node, isNewConnection: true);
+            SendSeedList(node);
         });
-        Receive<SeedsKnown>(known =>
+        Receive<SeedsKnown>(message =>
         {
-            _seeds = known;
+            _seeds = message;
             foreach (var node in _nodes.Values)
             {
-                TellSeeds(node);
+                SendSeedList(node);
             }
         });
-        Receive<ProcessesWatched>(watched =>
+        Receive<ProcessesWatched>(watches =>
         {
-            _watched = watched;
+            _processWatches = watches;
             foreach (var node in _nodes.Values)
             {
-                Watch(node);
+                SendProcessWatches(node);
             }
         });
-        Receive<ChecksPlanned>(planned =>
+        Receive<ChecksPlanned>(assignments =>
         {
-            _checks = planned;
+            _checks = assignments;
             foreach (var (id, node) in _nodes)
             {
-                Assign(id, node, isNew: false);
+                SendCheckAssignments(id, node, isNewConnection: false);
             }
         });
-        Receive<ResendClaim>(wanted =>
+        Receive<ResendAdmission>(request =>
         {
-            if (_nodes.TryGetValue(wanted.NodeId, out var node) && node.Admitted is { } admitted
-                && admitted.Hello.Incarnation == wanted.Incarnation)
+            if (_nodes.TryGetValue(request.NodeId, out var node) && node.Admission is { } admission
+                && admission.Hello.Incarnation == request.Incarnation)
             {
-                _needs.Membership.Tell(new AdmitAgent(admitted.Hello, admitted.Agent), Self);
+                _dependencies.Membership.Tell(new AdmitAgent(admission.Hello, admission.Agent), Self);
             }
         });
-        Receive<AgentHandshakeCompleted>(greeted => _hellos.End(greeted.Agent));
+        Receive<AgentHandshakeCompleted>(completed => _handshakes.Complete(completed.Agent));
         Receive<AgentRefused>(refused =>
         {
-            _hellos.End(refused.Agent);
+            _handshakes.Complete(refused.Agent);
             refused.Agent.Tell(refused.Refusal, Self);
         });
-        Receive<NodesKnown>(known =>
+        Receive<NodesKnown>(message =>
         {
-            foreach (var hello in known.Nodes.Where(h => HelloValidator.IsNodeId(h.NodeId)))
+            foreach (var hello in message.Nodes.Where(h => HelloValidator.IsValidNodeId(h.NodeId)))
             {
-                Know(hello);
+                GetOrAddNode(hello);
             }
         });
     }
 
-    private void Requests()
+    private void RegisterRequestHandlers()
     {
         Receive<AggregateQuery>(q => Forward(q.NodeId, q));
         Receive<HistoryQuery>(q => Forward(q.Node, q));
@@ -128,13 +127,13 @@ internal sealed class NodeRegistry : ReceiveActor
         Receive<GetHistoryContext>(w => Forward(w.NodeId, w));
         Receive<GetNodeIds>(_ => Sender.Tell(
             new NodeIds([.. _nodes.Where(n => n.Value.Aggregate is not null).Select(n => n.Key)]), Self));
-        Receive<GetCompactionLimit>(w => Aggregate(w.NodeId)?.Forward(w));
-        Receive<Compacted>(c => Aggregate(c.NodeId)?.Forward(c));
+        Receive<GetCompactionLimit>(w => FindAggregate(w.NodeId)?.Forward(w));
+        Receive<CompactionCompleted>(c => FindAggregate(c.NodeId)?.Forward(c));
         Receive<AgentGone>(gone =>
         {
             if (_nodes.TryGetValue(gone.NodeId, out var node))
             {
-                node.Admitted = node.Admitted?.Hello.Incarnation == gone.Incarnation ? null : node.Admitted;
+                node.Admission = node.Admission?.Hello.Incarnation == gone.Incarnation ? null : node.Admission;
                 node.Aggregate?.Tell(gone, Self);
             }
         });
@@ -150,51 +149,51 @@ internal sealed class NodeRegistry : ReceiveActor
             if (_nodes.Remove(removed.NodeId, out var node))
             {
                 node.Aggregate?.Tell(removed, Self);
-                _needs.Archive?.Tell(removed, Self);
-                _failed.Remove(node);
-                Warn();
+                _dependencies.Archive?.Tell(removed, Self);
+                _failedNodes.Remove(node);
+                UpdateWarning();
             }
         });
     }
 
-    private void Lifetimes()
+    private void RegisterLifecycleHandlers()
     {
         Receive<NodeReady>(ready =>
         {
-            // One that could not write is well again when it has written, not when it has merely been read.
-            if (_nodes.TryGetValue(ready.NodeId, out var node) && node.Why is not null && (ready.Wrote || !node.CouldNotWrite))
+            // After a write failure, only a successful write clears the error; a successful read does not.
+            if (_nodes.TryGetValue(ready.NodeId, out var node) && node.StorageError is not null && (ready.HasWritten || !node.HasWriteFailure))
             {
-                node.Why = null;
-                _failed.Remove(node);
-                Warn();
+                node.StorageError = null;
+                _failedNodes.Remove(node);
+                UpdateWarning();
                 if (_warning.Length == 0)
                 {
                     _log.Info("All nodes are kept again");
                 }
             }
         });
-        Receive<NodeFailed>(failed =>
+        Receive<NodeFailed>(failure =>
         {
-            if (_nodes.TryGetValue(failed.NodeId, out var node))
+            if (_nodes.TryGetValue(failure.NodeId, out var node))
             {
-                // The same disk is full for all of them: one line, not a thousand.
-                if (!_failed.Any(n => n.Why == failed.Why))
+                // A full disk affects all nodes, so log each distinct error only once.
+                if (!_failedNodes.Any(n => n.StorageError == failure.Reason))
                 {
-                    _log.Error("Node {Node} is not kept (others with the same trouble are not named): {Why}", node.Name, failed.Why);
+                    _log.Error("Node {Node} is not kept (others with the same trouble are not named): {Why}", node.Name, failure.Reason);
                 }
 
-                node.Why = failed.Why;
-                _failed.Add(node);
-                node.CouldNotWrite = failed.Writing;
-                Warn();
+                node.StorageError = failure.Reason;
+                _failedNodes.Add(node);
+                node.HasWriteFailure = failure.IsWriteFailure;
+                UpdateWarning();
             }
         });
-        Receive<Terminated>(ended =>
+        Receive<Terminated>(terminated =>
         {
-            // A node that was removed and is back already: its old aggregate has just made room.
-            if (_nodes.TryGetValue(ended.ActorRef.Path.Name, out var node))
+            // If the node was removed and has already re-registered, its actor name is available again.
+            if (_nodes.TryGetValue(terminated.ActorRef.Path.Name, out var node))
             {
-                Start(ended.ActorRef.Path.Name, node);
+                StartAggregate(terminated.ActorRef.Path.Name, node);
             }
         });
         Receive<JournalWritable>(writable =>
@@ -202,14 +201,14 @@ internal sealed class NodeRegistry : ReceiveActor
             _writable = writable;
             foreach (var node in _nodes.Values)
             {
-                // Somebody has written: for a node that has nothing to write now, being read is enough.
-                node.CouldNotWrite &= !writable.Now;
+                // Another writer succeeded, so a successful read is enough for nodes that have nothing to write.
+                node.HasWriteFailure &= !writable.IsWritable;
                 node.Aggregate?.Tell(writable, Self);
             }
         });
     }
 
-    private IActorRef? Aggregate(string nodeId) => _nodes.TryGetValue(nodeId, out var node) ? node.Aggregate : null;
+    private IActorRef? FindAggregate(string nodeId) => _nodes.TryGetValue(nodeId, out var node) ? node.Aggregate : null;
 
     private void Forward(string nodeId, object request)
     {
@@ -228,120 +227,119 @@ internal sealed class NodeRegistry : ReceiveActor
     }
 
     /// <summary>
-    /// Sends the agent the processes to count, by the rules of alerts; an empty list only after one that wasn't.
+    /// Sends the processes that alert rules require the agent to count. An empty list is only sent to clear a previous non-empty list.
     /// </summary>
-    private void Watch(Node node)
+    private void SendProcessWatches(NodeEntry node)
     {
-        if (node.Admitted is not { } admitted)
+        if (node.Admission is not { } admission)
         {
             return;
         }
 
-        var watch = _watched.Of(admitted.Hello);
-        var isAny = watch.Commands.Count + watch.Units.Count > 0;
-        if (isAny || node.Watches)
+        var watch = _processWatches.GetWatchList(admission.Hello);
+        var hasWatches = watch.Commands.Count + watch.Units.Count > 0;
+        if (hasWatches || node.HasProcessWatches)
         {
-            node.Watches = isAny;
-            admitted.Agent.Tell(watch, Self);
+            node.HasProcessWatches = hasWatches;
+            admission.Agent.Tell(watch, Self);
         }
     }
 
     /// <summary>
-    /// Sends the agent the services to check: after each hello, as it may remember those of an earlier start of the seed, and when they
-    /// change.
+    /// Sends the assigned checks when they change, and after every handshake because the agent may still have assignments from before a
+    /// seed restart.
     /// </summary>
-    private void Assign(string nodeId, Node node, bool isNew)
+    private void SendCheckAssignments(string nodeId, NodeEntry node, bool isNewConnection)
     {
-        if (_checks is { } planned && node.Admitted is { } admitted)
+        if (_checks is { } assignments && node.Admission is { } admission)
         {
-            var checks = planned.Of.GetValueOrDefault(nodeId) ?? new ChecksAssigned();
-            if (isNew || !checks.Equals(node.Checks))
+            var checks = assignments.Assignments.GetValueOrDefault(nodeId) ?? new ChecksAssigned();
+            if (isNewConnection || !checks.Equals(node.Checks))
             {
                 node.Checks = checks;
-                admitted.Agent.Tell(checks, Self);
+                admission.Agent.Tell(checks, Self);
             }
         }
     }
 
-    /// <summary>Sends the list of seeds, since an agent reports to all; nothing while there is only one.</summary>
-    private void TellSeeds(Node node)
+    /// <summary>Sends the seed list so that the agent can report to every seed. Does nothing in single-seed deployments.</summary>
+    private void SendSeedList(NodeEntry node)
     {
-        if (_seeds is { } known)
+        if (_seeds is { } message)
         {
-            node.Admitted?.Agent.Tell(known, Self);
+            node.Admission?.Agent.Tell(message, Self);
         }
     }
 
-    private Node Know(NodeHello hello)
+    private NodeEntry GetOrAddNode(NodeHello hello)
     {
         if (!_nodes.TryGetValue(hello.NodeId, out var node))
         {
-            _nodes.Add(hello.NodeId, node = new Node());
+            _nodes.Add(hello.NodeId, node = new NodeEntry());
             if (Context.Child(hello.NodeId).IsNobody())
             {
-                Start(hello.NodeId, node);
+                StartAggregate(hello.NodeId, node);
             }
         }
 
         if (node.Name != hello.Name)
         {
             node.Name = hello.Name;
-            node.Aggregate?.Tell(new NodeNamed(hello.Name), Self);
+            node.Aggregate?.Tell(new SetNodeName(hello.Name), Self);
         }
 
         return node;
     }
 
-    private void Start(string nodeId, Node node)
+    private void StartAggregate(string nodeId, NodeEntry node)
     {
-        var aggregate = _needs.StandIn?.Invoke(nodeId)
-            ?? Props.Create(() => new NodeAggregate(nodeId, _settings, _needs, _history, _schemas));
+        var aggregate = _dependencies.ProxyFactory?.Invoke(nodeId)
+            ?? Props.Create(() => new NodeAggregate(nodeId, _settings, _dependencies, _history, _schemas));
         node.Aggregate = Context.ActorOf(aggregate, nodeId);
         Context.Watch(node.Aggregate);
-        node.Aggregate.Tell(new NodeNamed(node.Name), Self);
-        if (!_writable.Now)
+        node.Aggregate.Tell(new SetNodeName(node.Name), Self);
+        if (!_writable.IsWritable)
         {
             node.Aggregate.Tell(_writable, Self);
         }
 
-        if (node.Admitted is { } admitted)
+        if (node.Admission is { } admission)
         {
-            // The agent learns from the answer whom to send to from now on.
-            node.Aggregate.Tell(admitted, Self);
+            // The reply gives the agent the new aggregate's address.
+            node.Aggregate.Tell(admission, Self);
         }
     }
 
-    /// <summary>One line for the operator, however many nodes the same disk is full for.</summary>
-    private void Warn()
+    /// <summary>Publishes a single warning that summarizes the storage failures of all nodes.</summary>
+    private void UpdateWarning()
     {
-        var text = _failed.FirstOrDefault() is not { } first ? ""
-            : _failed.Count == 1 ? $"{first.Name} is not kept: {first.Why}"
-            : $"{_failed.Count} nodes are not kept: {first.Why}";
+        var text = _failedNodes.FirstOrDefault() is not { } first ? ""
+            : _failedNodes.Count == 1 ? $"{first.Name} is not kept: {first.StorageError}"
+            : $"{_failedNodes.Count} nodes are not kept: {first.StorageError}";
         if (text != _warning)
         {
             _warning = text;
-            _needs.Fleet.Tell(new WarningRaised(SeedPaths.Nodes, text), Self);
+            _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Nodes, text), Self);
         }
     }
 
-    /// <summary>A node that is known, with or without a working aggregate.</summary>
-    private sealed class Node
+    /// <summary>A known node, whose aggregate may not be running.</summary>
+    private sealed class NodeEntry
     {
         public string Name { get; set; } = "";
 
         public IActorRef? Aggregate { get; set; }
 
-        public AgentAdmitted? Admitted { get; set; }
+        public AgentAdmitted? Admission { get; set; }
 
-        /// <summary>Whether its agent counts processes.</summary>
-        public bool Watches { get; set; }
+        public bool HasProcessWatches { get; set; }
 
-        /// <summary>The services that its agent checks; null: none were sent.</summary>
+        /// <summary>The checks last sent to the agent, or null if none have been sent.</summary>
         public ChecksAssigned? Checks { get; set; }
 
-        /// <summary>Why it is not kept; null while it is.</summary>
-        public string? Why { get; set; }
+        /// <summary>The current storage error, or null if storage is healthy.</summary>
+        public string? StorageError { get; set; }
 
-        public bool CouldNotWrite { get; set; }
+        public bool HasWriteFailure { get; set; }
     }
 }

@@ -1,87 +1,82 @@
 namespace ClusterMonitor.Seed.Nodes;
 
-/// <summary>The state from a node's journal: schemas, marks, index. Built from events, live or replayed; pure.</summary>
+/// <summary>The event-sourced storage state of a node: schemas, sequence watermarks and the block index.</summary>
 internal sealed class NodeState(int window, SchemaPool pool)
 {
-    /// <summary>Schemas that blocks name.</summary>
+    /// <summary>The schemas referenced by stored blocks.</summary>
     public SchemaRegistry Schemas { get; } = new();
 
-    /// <summary>How far each incarnation's blocks have come.</summary>
-    public SequenceWatermarks Marks { get; } = new(window);
+    public SequenceWatermarks Watermarks { get; } = new(window);
 
-    /// <summary>Positions of the blocks.</summary>
     public HotIndex Index { get; } = new();
 
-    /// <summary>Up to here the journal is deleted.</summary>
-    public long DeletedTo { get; private set; }
+    /// <summary>The sequence number up to which journal events are considered deleted.</summary>
+    public long DeletedToSequenceNr { get; private set; }
 
-    /// <summary>Takes a schema that is about to be written to the journal.</summary>
-    /// <exception cref="InvalidDataException">It is malformed, or its hash is not that of its columns.</exception>
-    public void Learn(SchemaAnnounced announced, long nowMs) => Schemas.Add(pool.Read(announced), nowMs);
+    /// <summary>Registers a schema that is about to be written to the journal.</summary>
+    /// <exception cref="InvalidDataException">The schema is malformed or its hash does not match its content.</exception>
+    public void AddSchema(SchemaAnnounced announced, long nowMs) => Schemas.TryAdd(pool.GetOrAdd(announced), nowMs);
 
-    /// <summary>Takes a schema that is in the journal.</summary>
     public void Apply(SchemaStored stored) =>
-        Schemas.Add(
-            pool.Read(stored.Schema ?? throw new InvalidDataException("a stored schema has nothing in it: the row is damaged")),
+        Schemas.TryAdd(
+            pool.GetOrAdd(stored.Schema ?? throw new InvalidDataException("a stored schema has nothing in it: the row is damaged")),
             stored.TimeMs);
 
-    /// <summary>Takes a block that is in the journal.</summary>
     public void Apply(BlockStored stored, long sequenceNr)
     {
         var block = stored.Offered ?? throw new InvalidDataException("a stored block has nothing in it: the row is damaged");
         Index.Add(sequenceNr, block.FirstMs, block.LastMs, stored.ReceivedMs, block.Block.Length);
-        Schemas.Use(block.SchemaHash, stored.ReceivedMs);
+        Schemas.MarkUsed(block.SchemaHash, stored.ReceivedMs);
         if (!stored.SealedBySeed)
         {
-            Marks.Stored(block.Incarnation, block.Sequence, block.LastMs);
+            Watermarks.MarkStored(block.Incarnation, block.Sequence, block.LastMs);
         }
     }
 
-    /// <summary>Goes on from a snapshot.</summary>
     public void Restore(NodeSnapshot snapshot, long nowMs)
     {
         foreach (var schema in snapshot.Schemas)
         {
-            Schemas.Add(pool.Read(schema), nowMs);
+            Schemas.TryAdd(pool.GetOrAdd(schema), nowMs);
         }
 
-        Marks.Restore(snapshot.Marks);
+        Watermarks.Restore(snapshot.Marks);
         Index.Restore(snapshot.HotIndex);
-        DeletedTo = snapshot.DeletedToSequenceNr;
+        DeletedToSequenceNr = snapshot.DeletedToSequenceNr;
     }
 
     /// <summary>
-    /// Drops everything older than the horizon, and returns the last event that the journal may delete; 0 = none.
+    /// Removes data older than the cutoff. Returns the last sequence number that can be deleted from the journal, or 0 if there is none.
     /// </summary>
-    public long Expire(long horizonMs)
+    public long Expire(long cutoffMs)
     {
-        var to = Index.OlderThan(horizonMs);
-        if (to > DeletedTo)
+        var expiredSequenceNr = Index.GetLastSequenceNrBefore(cutoffMs);
+        if (expiredSequenceNr > DeletedToSequenceNr)
         {
-            Index.Forget(to);
-            DeletedTo = to;
+            Index.TruncateTo(expiredSequenceNr);
+            DeletedToSequenceNr = expiredSequenceNr;
         }
 
-        Schemas.Forget(horizonMs);
-        return DeletedTo;
+        Schemas.RemoveUnused(cutoffMs);
+        return DeletedToSequenceNr;
     }
 
-    /// <summary>Blocks up to this number are in the archive.</summary>
-    public void Compacted(long toSequenceNr)
+    /// <summary>Records that all blocks up to the specified sequence number have been archived.</summary>
+    public void MarkCompacted(long toSequenceNr)
     {
-        if (toSequenceNr > DeletedTo)
+        if (toSequenceNr > DeletedToSequenceNr)
         {
-            Index.Forget(toSequenceNr);
-            DeletedTo = toSequenceNr;
+            Index.TruncateTo(toSequenceNr);
+            DeletedToSequenceNr = toSequenceNr;
         }
     }
 
-    /// <summary>All of it, so that recovery needs no block before.</summary>
+    /// <summary>Creates a snapshot that allows recovery without replaying earlier blocks.</summary>
     public NodeSnapshot ToSnapshot()
     {
-        var snapshot = new NodeSnapshot { DeletedToSequenceNr = DeletedTo };
+        var snapshot = new NodeSnapshot { DeletedToSequenceNr = DeletedToSequenceNr };
         snapshot.Schemas.Add(Schemas.All.Values.Select(s => s.ToProto()));
-        snapshot.Marks.Add(Marks.All);
+        snapshot.Marks.Add(Watermarks.All);
         snapshot.HotIndex.Add(Index.Entries.Select(e => e.Clone()));
         return snapshot;
     }

@@ -3,121 +3,114 @@ using ClusterMonitor.Seed.Nodes.Archive;
 namespace ClusterMonitor.Seed.Nodes;
 
 /// <summary>
-/// Stores a node's blocks: its journal (a child actor, reopened after a failure) writes them. Knows the stored ones, saves that as
-/// a snapshot, and lets the archive take blocks that a snapshot covers. Part of <see cref="NodeAggregate"/>, in whose messages it works.
+/// Stores the blocks of a node through a child journal actor, which is restarted after a failure. Tracks the stored blocks, saves
+/// snapshots, and releases blocks for archiving once a snapshot covers them. Must only be used from within <see cref="NodeAggregate"/>.
 /// </summary>
-/// <param name="nodeId">The node's id.</param>
-/// <param name="needs">The actors that it uses.</param>
-/// <param name="context">The aggregate's context: parent, children, sender of the current message.</param>
-/// <param name="timers">The aggregate's timers.</param>
+/// <param name="context">The actor context of the owning aggregate.</param>
+/// <param name="timers">The timers of the owning aggregate.</param>
 internal sealed class NodeStore(
-    string nodeId, NodesSettings settings, NodesDependencies needs, SchemaPool pool, IActorContext context, IWithTimers timers)
+    string nodeId, NodesSettings settings, NodesDependencies dependencies, SchemaPool pool, IActorContext context, IWithTimers timers)
 {
-    private const int MostTails = 64;
+    private const int MaxPendingTails = 64;
 
-    private readonly ExponentialBackoff _pause = new(settings.RetryFrom, settings.RetryTo);
-    private readonly SnapshotPolicy _snapshots = new(settings.SnapshotEvery);
-    private readonly List<BlockStored> _tails = [];
+    private readonly ExponentialBackoff _backoff = new(settings.MinRetryDelay, settings.MaxRetryDelay);
+    private readonly SnapshotPolicy _snapshotPolicy = new(settings.BlocksPerSnapshot);
+    private readonly List<BlockStored> _pendingTails = [];
     private readonly ILoggingAdapter _log = context.GetLogger();
     private NodeState _state = new(settings.Window, pool);
     private IActorRef? _journal;
-    private BlockJournalFailed? _failure;
-    private int _failures;
-    private bool _canOthersWrite = true;
-    private long? _readAt;
-    private int _underWay;
-    private IActorRef? _archivist;
+    private BlockJournalFailed? _lastFailure;
+    private int _failureCount;
+    private bool _isStorageWritable = true;
+    private long? _recoveredTimestamp;
+    private int _pendingWrites;
+    private IActorRef? _compactor;
 
-    /// <summary>The node's display name.</summary>
     public required string Name { get; set; }
 
-    /// <summary>The journal's state.</summary>
     public StorePhase Phase { get; private set; } = StorePhase.Failed;
 
-    /// <summary>Whether blocks are taken.</summary>
+    /// <summary>Whether the store accepts blocks.</summary>
     public bool IsOpen => Phase is StorePhase.Ready or StorePhase.Writing;
 
-    /// <summary>Whether the journal has been read, so that <see cref="Index"/> is complete.</summary>
-    public bool IsKnown => _readAt is not null;
+    /// <summary>Whether the journal has been recovered at least once, so that <see cref="Index"/> is complete.</summary>
+    public bool HasRecovered => _recoveredTimestamp is not null;
 
-    /// <summary>The schemas that samples and blocks name.</summary>
+    /// <summary>The schemas referenced by samples and blocks.</summary>
     public SchemaRegistry Schemas => _state.Schemas;
 
-    /// <summary>How far the agent's blocks have come.</summary>
-    public SequenceWatermarks Marks => _state.Marks;
+    public SequenceWatermarks Watermarks => _state.Watermarks;
 
-    /// <summary>Positions of the blocks in the journal.</summary>
     public HotIndex Index => _state.Index;
 
-    /// <summary>Sequence number of the newest event in the journal.</summary>
-    public long NewestNr => _snapshots.NewestNr;
+    /// <summary>The sequence number of the latest event in the journal.</summary>
+    public long LastSequenceNr => _snapshotPolicy.LastSequenceNr;
 
-    private long NowMs => needs.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+    private long NowMs => dependencies.Clock.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Whether this is the open journal; an older one may still send messages.</summary>
-    public bool IsJournal(IActorRef actor) => actor.Equals(_journal);
+    /// <summary>Returns true if the actor is the current journal. Messages from a previous journal actor may still arrive.</summary>
+    public bool IsCurrentJournal(IActorRef actor) => actor.Equals(_journal);
 
-    /// <summary>Opens the journal, unless it is.</summary>
+    /// <summary>Starts the journal actor if it is not already running.</summary>
     public void Open()
     {
         if (_journal is null)
         {
             Phase = StorePhase.Reading;
 
-            // A damaged snapshot is skipped: the agent sends again what was only there.
-            Start(_failure is { IsDamage: true } ? new Recovery(SnapshotSelectionCriteria.None) : Recovery.Default);
+            // Skip a corrupt snapshot. The agent resends any data that was only in the snapshot.
+            StartJournal(_lastFailure is { IsCorrupt: true } ? new Recovery(SnapshotSelectionCriteria.None) : Recovery.Default);
         }
     }
 
-    /// <summary>The journal is read.</summary>
-    public void Recovered(NodeRecovered recovered)
+    public void OnRecovered(NodeRecovered recovered)
     {
         if (Phase != StorePhase.Reading)
         {
             return;
         }
 
-        var before = _state;
+        var previousState = _state;
         _state = recovered.State;
-        _snapshots.Recovered(recovered.SequenceNr, recovered.SavedTo, recovered.Behind.Count);
-        _failure = null;
+        _snapshotPolicy.OnRecovered(recovered.SequenceNr, recovered.SnapshotSequenceNr, recovered.ReplayedBlocks.Count);
+        _lastFailure = null;
         Phase = StorePhase.Ready;
-        if (!IsKnown)
+        if (!HasRecovered)
         {
-            needs.Fleet.Tell(new HistoryReadable(nodeId), context.Self);
+            dependencies.Fleet.Tell(new HistoryReadable(nodeId), context.Self);
         }
 
-        _readAt = needs.Clock.GetTimestamp();
+        _recoveredTimestamp = dependencies.Clock.GetTimestamp();
 
-        // After a write that failed nobody knew whether it was kept. Now that is known, and what was not is written again.
-        foreach (var schema in before.Schemas.All.Values.Where(s => _state.Schemas.Find(s.Hash) is null))
+        // The outcome of a failed write is only known after recovery, so rewrite anything that was not persisted.
+        foreach (var schema in previousState.Schemas.All.Values.Where(s => _state.Schemas.Find(s.Hash) is null))
         {
-            Learn(schema.ToProto());
+            AddSchema(schema.ToProto());
         }
 
-        _tails.RemoveAll(t => recovered.Behind.Contains(BlockSpan.Of(t.Offered)));
-        _tails.ForEach(Write);
-        context.Parent.Tell(new NodeReady(nodeId, Wrote: false), context.Self);
+        _pendingTails.RemoveAll(t => recovered.ReplayedBlocks.Contains(BlockSpan.FromBlock(t.Offered)));
+        _pendingTails.ForEach(Write);
+        context.Parent.Tell(new NodeReady(nodeId, HasWritten: false), context.Self);
     }
 
-    /// <summary>The journal could not be read or written, and is about to end.</summary>
-    public void Failed(BlockJournalFailed failure)
+    /// <summary>Handles a read or write failure. The journal actor stops afterward.</summary>
+    public void OnJournalFailed(BlockJournalFailed failure)
     {
-        _failure = failure;
+        _lastFailure = failure;
         if (Phase is not (StorePhase.Removing or StorePhase.Clearing))
         {
             Phase = StorePhase.Failed;
         }
 
-        context.Parent.Tell(new NodeFailed(nodeId, failure.Writing, failure.Why), context.Self);
+        context.Parent.Tell(new NodeFailed(nodeId, failure.IsWriteFailure, failure.Reason), context.Self);
     }
 
-    /// <summary>The journal has ended: after a failure, or as all it had is deleted.</summary>
-    public void JournalEnded()
+    /// <summary>Handles termination of the journal actor after a failure or after its data has been deleted.</summary>
+    public void OnJournalTerminated()
     {
         _journal = null;
-        _underWay = 0;
-        _snapshots.NotSaved();
+        _pendingWrites = 0;
+        _snapshotPolicy.OnSnapshotFailed();
         switch (Phase)
         {
             case StorePhase.Removing:
@@ -128,41 +121,41 @@ internal sealed class NodeStore(
                 break;
             default:
                 Phase = StorePhase.Failed;
-                AllowCompaction(0);
+                SendCompactionLimit(0);
 
-                // One that would fail at its first block waits until somebody could write.
-                if (_canOthersWrite || _failure is not { Writing: true })
+                // After a write failure, do not retry until the storage is reported writable.
+                if (_isStorageWritable || _lastFailure is not { IsWriteFailure: true })
                 {
-                    timers.Timers.StartSingleTimer(nameof(OpeningDue), default(OpeningDue), _pause.After(++_failures));
+                    timers.Timers.StartSingleTimer(nameof(ReopenTimerElapsed), default(ReopenTimerElapsed), _backoff.GetDelay(++_failureCount));
                 }
 
                 break;
         }
     }
 
-    /// <summary>Membership, which writes to the same disk, reports whether it can.</summary>
-    public void OthersCanWrite(bool canWrite)
+    /// <summary>Updates the storage status reported by the membership actor, which writes to the same disk.</summary>
+    public void SetStorageWritable(bool canWrite)
     {
-        _canOthersWrite = canWrite;
+        _isStorageWritable = canWrite;
         if (canWrite && _journal is null)
         {
-            _failures = 0;
+            _failureCount = 0;
             Open();
         }
         else if (canWrite && IsOpen)
         {
-            // The journal was reopened before this was known, and may have nothing to write that would show it.
-            context.Parent.Tell(new NodeReady(nodeId, Wrote: false), context.Self);
+            // The journal was already reopened and may have nothing to write, so report the recovery explicitly.
+            context.Parent.Tell(new NodeReady(nodeId, HasWritten: false), context.Self);
         }
     }
 
-    /// <summary>The operator removed the node: all that is kept of it is deleted.</summary>
+    /// <summary>Deletes all stored data after an operator removes the node.</summary>
     public void Remove()
     {
-        if (_journal is { } open)
+        if (_journal is { } journal)
         {
             Phase = StorePhase.Removing;
-            open.Tell(new NodeRemoved(nodeId), context.Self);
+            journal.Tell(new NodeRemoved(nodeId), context.Self);
         }
         else
         {
@@ -170,20 +163,20 @@ internal sealed class NodeStore(
         }
     }
 
-    /// <summary>Takes a schema that is new, unless it is malformed.</summary>
-    public void Learn(SchemaAnnounced announced)
+    /// <summary>Registers and persists a new schema. Invalid schemas are logged and ignored.</summary>
+    public void AddSchema(SchemaAnnounced announced)
     {
         if (_state.Schemas.Find(announced.Hash) is not null)
         {
             return;
         }
 
-        var problem = HelloValidator.SchemaProblem(announced);
+        var error = HelloValidator.ValidateSchema(announced);
         try
         {
-            if (problem is null)
+            if (error is null)
             {
-                _state.Learn(announced, NowMs);
+                _state.AddSchema(announced, NowMs);
                 if (IsOpen)
                 {
                     Write(new SchemaStored { Schema = announced, TimeMs = NowMs });
@@ -192,153 +185,151 @@ internal sealed class NodeStore(
         }
         catch (InvalidDataException e)
         {
-            problem = e.Message;
+            error = e.Message;
         }
 
-        if (problem is not null)
+        if (error is not null)
         {
-            _log.Warning("A schema of node {Node} is not taken, nor are its samples: {Problem}", Name, problem);
+            _log.Warning("A schema of node {Node} is not taken, nor are its samples: {Problem}", Name, error);
         }
     }
 
-    /// <summary>Has a block written if it is the next one.</summary>
+    /// <summary>Writes the block if it is the next in sequence.</summary>
     public BlockDecision Offer(BlockOffered block, MetricSchema schema)
     {
-        var verdict = _state.Marks.Offer(block.Incarnation, block.Sequence);
-        if (verdict != BlockDecision.Store)
+        var decision = _state.Watermarks.Offer(block.Incarnation, block.Sequence);
+        if (decision != BlockDecision.Store)
         {
-            return verdict;
+            return decision;
         }
 
-        if (BlockValidator.Problem(block, schema) is { } problem)
+        if (BlockValidator.Validate(block, schema) is { } error)
         {
-            // The agent would offer it for ever: it is acked without being kept.
-            _log.Warning("Block {Block} of node {Node} is not kept: {Problem}", block.Sequence, Name, problem);
-            AfterWrites(block);
+            // Acknowledge the invalid block without storing it; otherwise, the agent would resend it indefinitely.
+            _log.Warning("Block {Block} of node {Node} is not kept: {Problem}", block.Sequence, Name, error);
+            EnqueueBarrier(block);
         }
         else
         {
             Write(new BlockStored { Offered = block, ReceivedMs = NowMs });
         }
 
-        return verdict;
+        return decision;
     }
 
-    /// <summary>Continues after blocks that the agent no longer has. False if a block before them is missing.</summary>
-    public bool PassOver(BlocksAbandoned abandoned)
+    /// <summary>Skips blocks that the agent has discarded. Returns false if an earlier block is still missing.</summary>
+    public bool TrySkipAbandoned(BlocksAbandoned abandoned)
     {
-        if (!_state.Marks.Skip(abandoned.Incarnation, abandoned.AfterSequence, abandoned.UpToSequence))
+        if (!_state.Watermarks.TrySkip(abandoned.Incarnation, abandoned.AfterSequence, abandoned.UpToSequence))
         {
             return false;
         }
 
-        AfterWrites(abandoned);
+        EnqueueBarrier(abandoned);
         return true;
     }
 
-    /// <summary>Keeps blocks that the seed made of live samples: now, or when something can be written.</summary>
-    public void KeepTail(IReadOnlyList<BlockOffered> blocks)
+    /// <summary>Stores blocks that the seed built from live samples. The write is deferred if the journal is unavailable.</summary>
+    public void StoreTail(IReadOnlyList<BlockOffered> blocks)
     {
         foreach (var block in blocks)
         {
             var tail = new BlockStored { Offered = block, ReceivedMs = NowMs, SealedBySeed = true };
-            _tails.Add(tail);
+            _pendingTails.Add(tail);
             if (IsOpen)
             {
                 Write(tail);
             }
         }
 
-        _tails.RemoveRange(0, Math.Max(0, _tails.Count - MostTails));
+        _pendingTails.RemoveRange(0, Math.Max(0, _pendingTails.Count - MaxPendingTails));
     }
 
-    /// <summary>The journal has committed what it was given.</summary>
-    public void Written(EventWritten written)
+    public void OnEventWritten(EventWritten written)
     {
-        _underWay--;
-        _snapshots.NewestNr = written.SequenceNr;
+        _pendingWrites--;
+        _snapshotPolicy.LastSequenceNr = written.SequenceNr;
         switch (written.Event)
         {
             case BlockStored stored:
                 _state.Apply(stored, written.SequenceNr);
-                _snapshots.Stored(stored.Offered.FirstMs);
-                _tails.Remove(stored);
-                HasWritten();
+                _snapshotPolicy.OnBlockStored(stored.Offered.FirstMs);
+                _pendingTails.Remove(stored);
+                OnWriteSucceeded();
                 break;
-            case BlockOffered unusable:
-                _state.Marks.Abandon(unusable.Incarnation, unusable.Sequence);
+            case BlockOffered invalidBlock:
+                _state.Watermarks.Abandon(invalidBlock.Incarnation, invalidBlock.Sequence);
                 break;
             case BlocksAbandoned abandoned:
-                _state.Marks.Abandon(abandoned.Incarnation, abandoned.UpToSequence);
+                _state.Watermarks.Abandon(abandoned.Incarnation, abandoned.UpToSequence);
                 break;
             default:
                 break;
         }
 
-        SaveIfDue();
+        SaveSnapshotIfDue();
     }
 
-    /// <summary>Answers the archivist how far it may take blocks out of the journal.</summary>
-    /// <param name="boundaryMs">It wants blocks that start before this.</param>
-    /// <param name="archivist">Gets the answer, at once or when a snapshot is saved.</param>
-    public void WantCompaction(long boundaryMs, IActorRef archivist)
+    /// <summary>Replies with the sequence number up to which the journal can be compacted.</summary>
+    /// <param name="boundaryMs">The exclusive upper bound on the start time of the blocks to compact.</param>
+    /// <param name="compactor">The actor that receives the reply, either immediately or after the next snapshot is saved.</param>
+    public void RequestCompaction(long boundaryMs, IActorRef compactor)
     {
-        _archivist = archivist;
+        _compactor = compactor;
 
-        // A block far ahead is of a clock that is wrong, and not of the hour that is open.
-        var isOnlyOpenHour = Index.FirstMs >= boundaryMs && (Index.Blocks == 0 || Index.FirstMs < NowMs + ArchiveTimes.HourMs);
-        if (!IsOpen || isOnlyOpenHour || _snapshots.IsArchived(boundaryMs))
+        // A block far in the future comes from an incorrect clock and does not belong to the current hour.
+        var isOnlyOpenHour = Index.FirstMs >= boundaryMs && (Index.BlockCount == 0 || Index.FirstMs < NowMs + ArchiveTimes.HourMs);
+        if (!IsOpen || isOnlyOpenHour || _snapshotPolicy.IsArchived(boundaryMs))
         {
-            AllowCompaction(0);
+            SendCompactionLimit(0);
             return;
         }
 
-        _snapshots.Want(boundaryMs);
-        if (_snapshots.HasAllWanted)
+        _snapshotPolicy.RequestCompaction(boundaryMs);
+        if (_snapshotPolicy.CoversRequestedBlocks)
         {
-            AllowCompaction(_snapshots.SavedTo);
+            SendCompactionLimit(_snapshotPolicy.SnapshotSequenceNr);
         }
         else
         {
-            SaveIfDue();
+            SaveSnapshotIfDue();
         }
     }
 
-    /// <summary>The archive has blocks: they may go from the journal.</summary>
-    public void Compacted(Compacted compacted)
+    /// <summary>Deletes blocks from the journal after they have been archived.</summary>
+    public void OnCompacted(CompactionCompleted compacted)
     {
-        _state.Compacted(compacted.ToSequenceNr);
-        _snapshots.Archived(compacted.BoundaryMs);
-        DeleteWhatIsSaved();
+        _state.MarkCompacted(compacted.ToSequenceNr);
+        _snapshotPolicy.OnArchived(compacted.BoundaryMs);
+        TruncateJournal();
     }
 
-    public void Saved(SaveSnapshotSuccess saved)
+    public void OnSnapshotSaved(SaveSnapshotSuccess saved)
     {
-        _snapshots.Saved(saved.Metadata.SequenceNr);
-        if (_snapshots.HasAllWanted)
+        _snapshotPolicy.OnSnapshotSaved(saved.Metadata.SequenceNr);
+        if (_snapshotPolicy.CoversRequestedBlocks)
         {
-            AllowCompaction(_snapshots.SavedTo);
+            SendCompactionLimit(_snapshotPolicy.SnapshotSequenceNr);
         }
 
-        DeleteWhatIsSaved();
-        SaveIfDue();
+        TruncateJournal();
+        SaveSnapshotIfDue();
     }
 
-    /// <summary>The snapshot could not be saved.</summary>
-    public void NotSaved(SaveSnapshotFailure failed)
+    public void OnSnapshotFailed(SaveSnapshotFailure failure)
     {
-        _snapshots.NotSaved();
-        AllowCompaction(_snapshots.SavedTo);
-        _log.Warning("The state of node {Node} could not be saved, recovery will take longer: {Why}", Name, failed.Cause.Message);
+        _snapshotPolicy.OnSnapshotFailed();
+        SendCompactionLimit(_snapshotPolicy.SnapshotSequenceNr);
+        _log.Warning("The state of node {Node} could not be saved, recovery will take longer: {Why}", Name, failure.Cause.Message);
     }
 
-    private void Start(Recovery recovery)
+    private void StartJournal(Recovery recovery)
     {
-        timers.Timers.Cancel(nameof(OpeningDue));
+        timers.Timers.Cancel(nameof(ReopenTimerElapsed));
         var id = nodeId;
         var window = settings.Window;
         var schemas = pool;
-        var clock = needs.Clock;
+        var clock = dependencies.Clock;
         _journal = context.ActorOf(Props.Create(() => new BlockJournal(id, window, schemas, clock, recovery)), "journal");
         context.Watch(_journal);
     }
@@ -346,67 +337,69 @@ internal sealed class NodeStore(
     private void Clear()
     {
         Phase = StorePhase.Clearing;
-        Start(Recovery.None);
+        StartJournal(Recovery.None);
         _journal!.Tell(new NodeRemoved(nodeId), context.Self);
     }
 
     private void Write(IMessage e)
     {
-        _underWay++;
+        _pendingWrites++;
         _journal!.Tell(new WriteEvent(e), context.Self);
     }
 
-    /// <summary>Gives this back as <see cref="EventWritten"/>, without writing it, when all before it is committed.</summary>
-    private void AfterWrites(IMessage e)
+    /// <summary>
+    /// Echoes the message as <see cref="EventWritten"/> after all preceding writes have been committed, without persisting it.
+    /// </summary>
+    private void EnqueueBarrier(IMessage e)
     {
-        _underWay++;
+        _pendingWrites++;
         _journal!.Tell(new Barrier(e), context.Self);
     }
 
-    private void HasWritten()
+    private void OnWriteSucceeded()
     {
         if (Phase == StorePhase.Ready)
         {
             Phase = StorePhase.Writing;
-            _failures = 0;
-            context.Parent.Tell(new NodeReady(nodeId, Wrote: true), context.Self);
+            _failureCount = 0;
+            context.Parent.Tell(new NodeReady(nodeId, HasWritten: true), context.Self);
         }
     }
 
-    /// <summary>A snapshot covers all events that the journal got before it, so it is made when all of them are committed.</summary>
-    private void SaveIfDue()
+    /// <summary>A snapshot must cover every event sent to the journal before it, so it is only taken when no writes are pending.</summary>
+    private void SaveSnapshotIfDue()
     {
-        if (!_snapshots.IsDue || _underWay > 0 || !IsOpen)
+        if (!_snapshotPolicy.IsDue || _pendingWrites > 0 || !IsOpen)
         {
             return;
         }
 
-        _snapshots.Saving();
-        if (needs.Clock.GetElapsedTime(_readAt!.Value) >= settings.ArchiveLag)
+        _snapshotPolicy.OnSnapshotStarted();
+        if (dependencies.Clock.GetElapsedTime(_recoveredTimestamp!.Value) >= settings.MaxArchiveLag)
         {
-            // Not right after a start: blocks that waited while there was no seed have to be archived first.
-            _state.Expire(NowMs - (long)((settings.SharedKeepRaw?.Invoke() ?? settings.KeepRaw) + settings.ArchiveLag).TotalMilliseconds);
+            // Expiration is delayed after startup so that blocks buffered during a seed outage are archived first.
+            _state.Expire(NowMs - (long)((settings.SharedRawRetention?.Invoke() ?? settings.RawRetention) + settings.MaxArchiveLag).TotalMilliseconds);
         }
 
-        _journal!.Tell(new SaveState(_state.ToSnapshot()), context.Self);
+        _journal!.Tell(new SaveNodeSnapshot(_state.ToSnapshot()), context.Self);
     }
 
-    private void AllowCompaction(long toSequenceNr)
+    private void SendCompactionLimit(long toSequenceNr)
     {
-        _archivist?.Tell(new CompactionLimit(nodeId, toSequenceNr, _state.Schemas.All), context.Self);
-        _archivist = null;
+        _compactor?.Tell(new CompactionLimit(nodeId, toSequenceNr, _state.Schemas.All), context.Self);
+        _compactor = null;
     }
 
-    /// <summary>Deletes events that a snapshot covers.</summary>
-    private void DeleteWhatIsSaved()
+    /// <summary>Deletes archived or expired events that are covered by a snapshot.</summary>
+    private void TruncateJournal()
     {
-        var to = Math.Min(_state.DeletedTo, _snapshots.SavedTo);
-        if (to > 0 && IsOpen)
+        var toSequenceNr = Math.Min(_state.DeletedToSequenceNr, _snapshotPolicy.SnapshotSequenceNr);
+        if (toSequenceNr > 0 && IsOpen)
         {
-            _journal!.Tell(new DeleteTo(to), context.Self);
+            _journal!.Tell(new DeleteJournalEvents(toSequenceNr), context.Self);
         }
     }
 
-    /// <summary>The journal is opened again.</summary>
-    internal readonly record struct OpeningDue;
+    /// <summary>The timer message that triggers an attempt to reopen the journal.</summary>
+    internal readonly record struct ReopenTimerElapsed;
 }

@@ -3,86 +3,82 @@ using ClusterMonitor.Seed.Nodes.Archive;
 namespace ClusterMonitor.Seed.Nodes;
 
 /// <summary>
-/// The exchange with a node's agent: its hello, live samples, blocks and their acks. Part of <see cref="NodeAggregate"/>, in whose
-/// messages it works.
+/// Implements the agent protocol for one node: the handshake, live samples, blocks and acknowledgments. Must only be used from within
+/// <see cref="NodeAggregate"/>.
 /// </summary>
-/// <param name="nodeId">The node's id.</param>
-/// <param name="needs">The actors that get its samples.</param>
-/// <param name="store">Stores the blocks.</param>
-/// <param name="context">The aggregate's context: parent, children, sender of the current message.</param>
-/// <param name="timers">The aggregate's timers.</param>
+/// <param name="context">The actor context of the owning aggregate.</param>
+/// <param name="timers">The timers of the owning aggregate.</param>
 internal sealed class NodeStream(
-    string nodeId, NodesSettings settings, NodesDependencies needs, NodeStore store, IActorContext context, IWithTimers timers)
+    string nodeId, NodesSettings settings, NodesDependencies dependencies, NodeStore store, IActorContext context, IWithTimers timers)
 {
-    private const long AskAgainMs = 1000;
+    private const long HelloRequestIntervalMs = 1000;
 
     private readonly LiveSampleBuffer _live = new();
     private readonly ILoggingAdapter _log = context.GetLogger();
-    private AgentAdmitted? _agent;
-    private bool _isAgentGone;
-    private (LiveSample Sample, IActorRef From)? _delayed;
-    private long? _helloWantedMs;
+    private AgentAdmitted? _admission;
+    private bool _isAgentDisconnected;
+    private (LiveSample Sample, IActorRef From)? _delayedSample;
+    private long? _lastHelloRequestMs;
 
-    /// <summary>The newest samples.</summary>
     public LiveSampleBuffer Live => _live;
 
-    /// <summary>The agent, while it is there.</summary>
-    public NodeHello? Hello => _agent?.Hello;
+    /// <summary>The handshake message of the admitted agent, or null if no agent has been admitted.</summary>
+    public NodeHello? Hello => _admission?.Hello;
 
-    public IActorRef? Agent => _isAgentGone ? null : _agent?.Agent;
+    public IActorRef? Agent => _isAgentDisconnected ? null : _admission?.Agent;
 
-    /// <summary>Live samples that were dropped because the agent sent too many.</summary>
-    public long Shed => _live.Shed;
+    /// <summary>The number of live samples dropped by rate limiting.</summary>
+    public long DroppedCount => _live.DroppedCount;
 
-    /// <summary>The process of the agent that is admitted; 0 before the first.</summary>
-    private ulong Incarnation => _agent?.Hello.Incarnation ?? 0;
+    /// <summary>The incarnation of the admitted agent, or 0 if no agent has been admitted.</summary>
+    private ulong Incarnation => _admission?.Hello.Incarnation ?? 0;
 
-    private long NowMs => needs.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+    private long NowMs => dependencies.Clock.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Membership has admitted the agent.</summary>
-    public void Admit(AgentAdmitted admitted)
+    public void Admit(AgentAdmitted admission)
     {
-        var hello = admitted.Hello;
+        var hello = admission.Hello;
         if (hello.Incarnation != Incarnation)
         {
             SealTail(Incarnation);
             _live.BeginIncarnation();
         }
 
-        _agent = admitted;
-        _isAgentGone = false;
+        _admission = admission;
+        _isAgentDisconnected = false;
         if (hello.Schema is not null)
         {
-            store.Learn(hello.Schema);
+            store.AddSchema(hello.Schema);
         }
 
         if (store.Phase == StorePhase.Reading)
         {
-            // The journal will soon know the last stored block; live samples need not wait longer than this.
-            timers.Timers.StartSingleTimer(nameof(GreetingDue), default(GreetingDue), settings.GreetWithin);
+            // Wait briefly for recovery to find the last stored block, but do not block live samples for longer than the timeout.
+            timers.Timers.StartSingleTimer(nameof(HandshakeTimerElapsed), default(HandshakeTimerElapsed), settings.MaxHandshakeDelay);
         }
         else
         {
-            Greet();
+            SendHelloAccepted();
         }
     }
 
     /// <summary>
-    /// Tells the agent how far its blocks have come and how many it may send: in answer to its hello, and whenever that changes.
+    /// Sends the acknowledged sequence numbers and the send window to the agent. Called in response to a handshake and whenever the window
+    /// changes.
     /// </summary>
-    public void Greet()
+    public void SendHelloAccepted()
     {
-        timers.Timers.Cancel(nameof(GreetingDue));
-        if (_agent is not { } admitted || _isAgentGone)
+        timers.Timers.Cancel(nameof(HandshakeTimerElapsed));
+        if (_admission is not { } admission || _isAgentDisconnected)
         {
             return;
         }
 
-        var hello = admitted.Hello;
+        var hello = admission.Hello;
         if (store.IsOpen && hello.OldestUnackedSequence > 1)
         {
-            // The agent has deleted the blocks before this one.
-            store.Marks.Abandon(hello.Incarnation, hello.OldestUnackedSequence - 1);
+            // The agent has already discarded all earlier blocks.
+            store.Watermarks.Abandon(hello.Incarnation, hello.OldestUnackedSequence - 1);
         }
 
         var accepted = new HelloAccepted
@@ -91,93 +87,90 @@ internal sealed class NodeStream(
             SeedName = settings.SeedName,
             Window = store.IsOpen ? settings.Window : 0,
             ClockMs = NowMs,
-            JoinAfterMs = (int)admitted.JoinAfter.TotalMilliseconds,
+            JoinAfterMs = (int)admission.JoinAfter.TotalMilliseconds,
         };
-        accepted.Acked.Add(store.Marks.All.Select(m => new AckedUpTo { Incarnation = m.Incarnation, Sequence = m.AckedSequence }));
-        context.Parent.Tell(new AgentHandshakeCompleted(admitted.Agent), context.Self);
-        admitted.Agent.Tell(accepted, context.Self);
+        accepted.Acked.Add(store.Watermarks.All.Select(m => new AckedUpTo { Incarnation = m.Incarnation, Sequence = m.AckedSequence }));
+        context.Parent.Tell(new AgentHandshakeCompleted(admission.Agent), context.Self);
+        admission.Agent.Tell(accepted, context.Self);
     }
 
-    /// <summary>A live sample came. An agent that sends more than its share has only the newest of them shown.</summary>
-    public void TakeLive(LiveSample live)
+    /// <summary>Processes a live sample. If the agent exceeds the rate limit, only its most recent sample is published.</summary>
+    public void HandleLiveSample(LiveSample sample)
     {
-        if (live.Incarnation != Incarnation || store.Schemas.Find(live.SchemaHash) is null)
+        if (sample.Incarnation != Incarnation || store.Schemas.Find(sample.SchemaHash) is null)
         {
-            WantHello();
+            RequestHello();
             return;
         }
 
-        if (!ArchiveTimes.IsDate(live.TimeMs))
+        if (!ArchiveTimes.IsValidTimestamp(sample.TimeMs))
         {
             return;
         }
 
-        if (_isAgentGone)
+        if (_isAgentDisconnected)
         {
-            // It was only out of sight, and may have missed how many blocks it may send.
-            _isAgentGone = false;
-            Greet();
+            // The agent was only temporarily unreachable and may have missed a window update.
+            _isAgentDisconnected = false;
+            SendHelloAccepted();
         }
 
         var now = NowMs;
-        if (_delayed is not null)
+        if (_delayedSample is not null)
         {
-            _live.CountShed();
+            _live.RecordDropped();
         }
-        else if (_live.TryPass(now))
+        else if (_live.TryAcquire(now))
         {
-            Show(live, context.Sender);
+            PublishSample(sample, context.Sender);
             return;
         }
         else
         {
             timers.Timers.StartSingleTimer(
-                nameof(DelayedSampleDue), default(DelayedSampleDue), TimeSpan.FromMilliseconds(Math.Max(1, _live.NextMs - now)));
+                nameof(DelayedSampleDue), default(DelayedSampleDue), TimeSpan.FromMilliseconds(Math.Max(1, _live.NextPermitMs - now)));
         }
 
-        _delayed = (live, context.Sender);
+        _delayedSample = (sample, context.Sender);
     }
 
-    /// <summary>The sample that had to wait is shown.</summary>
-    public void TakeDelayed()
+    public void PublishDelayedSample()
     {
-        if (_delayed is { } delayed)
+        if (_delayedSample is { } delayed)
         {
-            _delayed = null;
-            Show(delayed.Sample, delayed.From);
+            _delayedSample = null;
+            PublishSample(delayed.Sample, delayed.From);
         }
     }
 
-    /// <summary>Forwards the agent's results of checks.</summary>
-    public void PassOn(ChecksSeen seen)
+    public void ForwardCheckResults(ChecksSeen results)
     {
-        if (seen.Incarnation == Incarnation)
+        if (results.Incarnation == Incarnation)
         {
-            needs.Checks.Tell(seen, context.Self);
+            dependencies.Checks.Tell(results, context.Self);
         }
     }
 
-    /// <summary>The agent offers a block.</summary>
-    public void TakeBlock(BlockOffered block)
+    public void HandleBlock(BlockOffered block)
     {
         if (!store.IsOpen)
         {
-            // The agent keeps it until it is acked, and offers it again when it may send blocks.
+            // The agent retains unacknowledged blocks and resends them when the window reopens.
             return;
         }
 
         if (block.Incarnation != Incarnation || store.Schemas.Find(block.SchemaHash) is not { } schema)
         {
-            WantHello();
+            RequestHello();
         }
         else if (store.Offer(block, schema) is BlockDecision.Acked or BlockDecision.OutOfOrder)
         {
-            Ack(block.Incarnation);
+            SendAck(block.Incarnation);
         }
     }
 
-    /// <summary>The agent has deleted some blocks, and continues after them.</summary>
-    public void PassOver(BlocksAbandoned abandoned)
+    /// <summary>Advances the sequence past blocks that the agent has discarded.</summary>
+    public void HandleAbandonedBlocks(BlocksAbandoned abandoned)
     {
         if (abandoned.Incarnation != Incarnation || !store.IsOpen)
         {
@@ -189,106 +182,108 @@ internal sealed class NodeStream(
             _log.Warning("Node {Node} lost {Count} samples: its outbox was full", store.Name, abandoned.Samples);
         }
 
-        if (!store.PassOver(abandoned))
+        if (!store.TrySkipAbandoned(abandoned))
         {
-            // A block before them is missing: the ack makes the agent offer it again.
-            Ack(abandoned.Incarnation);
+            // An earlier block is missing. The acknowledgment causes the agent to resend it.
+            SendAck(abandoned.Incarnation);
         }
     }
 
-    /// <summary>The journal has committed an event: a block is acked now, and its samples leave the tail.</summary>
-    public void Written(object written)
+    /// <summary>Acknowledges a committed block and removes its samples from the live tail.</summary>
+    public void OnEventWritten(object journalEvent)
     {
-        switch (written)
+        switch (journalEvent)
         {
             case BlockStored stored:
-                _live.Tail.Cover(stored.Offered.Incarnation, stored.Offered.FirstMs, stored.Offered.LastMs);
+                _live.Tail.MarkStored(stored.Offered.Incarnation, stored.Offered.FirstMs, stored.Offered.LastMs);
                 if (!stored.SealedBySeed)
                 {
-                    Ack(stored.Offered.Incarnation);
+                    SendAck(stored.Offered.Incarnation);
                 }
 
                 break;
-            case BlockOffered unusable:
-                Ack(unusable.Incarnation);
+            case BlockOffered invalidBlock:
+                SendAck(invalidBlock.Incarnation);
                 break;
             case BlocksAbandoned abandoned:
-                Ack(abandoned.Incarnation);
+                SendAck(abandoned.Incarnation);
                 break;
             default:
                 break;
         }
     }
 
-    /// <summary>The journal was read, and has these blocks.</summary>
-    public void Covered(IReadOnlyList<BlockSpan> blocks)
+    /// <summary>Removes the samples of recovered blocks from the live tail.</summary>
+    public void MarkBlocksStored(IReadOnlyList<BlockSpan> blocks)
     {
         if (_live.Tail.Entries.Count > 0)
         {
             foreach (var block in blocks)
             {
-                _live.Tail.Cover(block.Incarnation, block.FirstMs, block.LastMs);
+                _live.Tail.MarkStored(block.Incarnation, block.FirstMs, block.LastMs);
             }
         }
     }
 
-    /// <summary>This process of the agent is down, left or was replaced.</summary>
-    public void AgentGone(ulong incarnation)
+    /// <summary>Handles an agent process that went down, shut down or was replaced.</summary>
+    public void OnAgentTerminated(ulong incarnation)
     {
         SealTail(incarnation);
-        _isAgentGone |= incarnation == Incarnation;
+        _isAgentDisconnected |= incarnation == Incarnation;
     }
 
-    /// <summary>The last seconds of an agent that is gone are known from its live samples only: they are stored as blocks.</summary>
+    /// <summary>
+    /// Stores the remaining live samples as blocks, because they are the only record of the last seconds before a disconnect.
+    /// </summary>
     public void SealTail(ulong incarnation)
     {
-        store.KeepTail(_live.Tail.Seal(nodeId, incarnation));
-        _live.Tail.Drop(incarnation);
+        store.StoreTail(_live.Tail.Seal(nodeId, incarnation));
+        _live.Tail.RemoveIncarnation(incarnation);
     }
 
-    private void Show(LiveSample live, IActorRef from)
+    private void PublishSample(LiveSample sample, IActorRef sender)
     {
-        if (live.Incarnation != Incarnation || store.Schemas.Find(live.SchemaHash) is not { } schema
-            || _live.Take(live, schema, store.Schemas.Vitals(live.SchemaHash)!) is not { } vitals)
+        if (sample.Incarnation != Incarnation || store.Schemas.Find(sample.SchemaHash) is not { } schema
+            || _live.Add(sample, schema, store.Schemas.GetVitalsReader(sample.SchemaHash)!) is not { } vitals)
         {
             return;
         }
 
         var now = NowMs;
-        vitals.TakenToSeedMs = now - live.TimeMs;
-        var sampled = new NodeSampled(nodeId, live.Incarnation, schema, _live.Newest!, vitals)
+        vitals.TakenToSeedMs = now - sample.TimeMs;
+        var sampled = new NodeSampled(nodeId, sample.Incarnation, schema, _live.Latest!, vitals)
         {
-            AtMs = now,
-            SkewMs = live.SentMs == 0 ? 0 : live.SentMs - now,
-            FailedCollectors = live.FailedCollectors,
-            Shed = Shed,
+            ReceivedAtMs = now,
+            SkewMs = sample.SentMs == 0 ? 0 : sample.SentMs - now,
+            FailedCollectors = sample.FailedCollectors,
+            DroppedSamples = DroppedCount,
         };
-        needs.Fleet.Tell(sampled, from);
-        needs.Membership.Tell(sampled, from);
-        needs.Alerts.Tell(sampled, from);
+        dependencies.Fleet.Tell(sampled, sender);
+        dependencies.Membership.Tell(sampled, sender);
+        dependencies.Alerts.Tell(sampled, sender);
     }
 
-    private void Ack(ulong incarnation)
+    private void SendAck(ulong incarnation)
     {
-        if (_agent is { } admitted && admitted.Hello.Incarnation == incarnation)
+        if (_admission is { } admission && admission.Hello.Incarnation == incarnation)
         {
-            admitted.Agent.Tell(new BlockAcked { Incarnation = incarnation, Sequence = store.Marks.Acked(incarnation) }, context.Self);
+            admission.Agent.Tell(new BlockAcked { Incarnation = incarnation, Sequence = store.Watermarks.GetAckedSequence(incarnation) }, context.Self);
         }
     }
 
-    /// <summary>Asks for a hello, at most once a second however much the agent sends.</summary>
-    private void WantHello()
+    /// <summary>Asks the agent to repeat the handshake, at most once per second.</summary>
+    private void RequestHello()
     {
-        if (_helloWantedMs is not { } last || NowMs - last is >= AskAgainMs or < 0)
+        if (_lastHelloRequestMs is not { } lastRequestMs || NowMs - lastRequestMs is >= HelloRequestIntervalMs or < 0)
         {
-            _helloWantedMs = NowMs;
+            _lastHelloRequestMs = NowMs;
             context.Sender.Tell(new HelloWanted { SeedIncarnation = settings.SeedIncarnation }, context.Self);
         }
     }
 
-    /// <summary>The hello is answered, whether the journal is read or not.</summary>
-    internal readonly record struct GreetingDue;
+    /// <summary>The timer message that completes the handshake even if journal recovery is still in progress.</summary>
+    internal readonly record struct HandshakeTimerElapsed;
 
-    /// <summary>The sample that had to wait may be shown.</summary>
+    /// <summary>The timer message that releases a rate-limited sample.</summary>
     internal readonly record struct DelayedSampleDue;
 }

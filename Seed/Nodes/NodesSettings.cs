@@ -2,67 +2,69 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Nodes;
 
-/// <summary>How nodes are kept.</summary>
-/// <param name="SeedName">The name by which agents know this seed.</param>
-/// <param name="SeedIncarnation">Tells this process of the seed from others.</param>
+/// <summary>Configures node ingestion and storage.</summary>
+/// <param name="SeedName">The name that identifies this seed to agents.</param>
+/// <param name="SeedIncarnation">The ID of the current seed process.</param>
 internal sealed record NodesSettings(string SeedName, ulong SeedIncarnation)
 {
-    /// <summary>Blocks that an agent may send ahead of the acks.</summary>
+    /// <summary>The maximum number of unacknowledged blocks that an agent may send.</summary>
     public int Window { get; init; } = 32;
 
-    /// <summary>How long samples are kept as they came.</summary>
-    public TimeSpan KeepRaw { get; init; } = TimeSpan.FromHours(24);
+    /// <summary>The retention period for full-resolution samples.</summary>
+    public TimeSpan RawRetention { get; init; } = TimeSpan.FromHours(24);
 
-    /// <summary>With a shared database: overrides <see cref="KeepRaw"/>, and may change while the seed runs.</summary>
-    public Func<TimeSpan>? SharedKeepRaw { get; init; }
-
-    /// <summary>
-    /// Blocks that the archive has not taken this long after their time are deleted all the same, so that its faults can't fill the disk.
-    /// </summary>
-    public TimeSpan ArchiveLag { get; init; } = TimeSpan.Zero;
+    /// <summary>Overrides <see cref="RawRetention"/> when the database is shared. The value can change at run time.</summary>
+    public Func<TimeSpan>? SharedRawRetention { get; init; }
 
     /// <summary>
-    /// After this many blocks the state is saved, and what is archived deleted: ten minutes. A seed that starts reads no more than these.
+    /// The grace period after which expired blocks are deleted even if they have not been archived, so that an archive failure cannot fill
+    /// the disk.
     /// </summary>
-    public int SnapshotEvery { get; init; } = 60;
+    public TimeSpan MaxArchiveLag { get; init; } = TimeSpan.Zero;
 
-    /// <summary>An agent's hello is answered after this, even if the last stored block is not known yet.</summary>
-    public TimeSpan GreetWithin { get; init; } = TimeSpan.FromMilliseconds(500);
+    /// <summary>
+    /// The number of blocks between snapshots, which bounds the replay at startup. The default corresponds to ten minutes of data.
+    /// </summary>
+    public int BlocksPerSnapshot { get; init; } = 60;
 
-    /// <summary>First pause before a journal that failed is opened again.</summary>
-    public TimeSpan RetryFrom { get; init; } = TimeSpan.FromSeconds(1);
+    /// <summary>The maximum time to delay the handshake response while waiting for journal recovery.</summary>
+    public TimeSpan MaxHandshakeDelay { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Longest such pause.</summary>
-    public TimeSpan RetryTo { get; init; } = TimeSpan.FromSeconds(10);
+    /// <summary>The initial delay before a failed journal is reopened.</summary>
+    public TimeSpan MinRetryDelay { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>The maximum delay before a failed journal is reopened.</summary>
+    public TimeSpan MaxRetryDelay { get; init; } = TimeSpan.FromSeconds(10);
 }
 
-/// <summary>Whom the registry and the aggregates talk to.</summary>
-/// <param name="Membership">Decides whether an agent may stream, and who is available.</param>
-/// <param name="Fleet">Shows the summaries of nodes to dashboards.</param>
-/// <param name="Journal">Reads blocks and archive, for questions about history.</param>
+/// <summary>The dependencies of the node registry and its aggregates.</summary>
+/// <param name="Membership">The actor that admits agents and tracks availability.</param>
+/// <param name="Fleet">The actor that publishes node summaries to dashboards.</param>
+/// <param name="Journal">Reads blocks and archive rows for history queries.</param>
 internal sealed record NodesDependencies(ICanTell Membership, ICanTell Fleet, INodeJournal Journal, TimeProvider Clock)
 {
-    /// <summary>Keeps the archive; null where there is none.</summary>
+    /// <summary>The actor that maintains the archive, or null if archiving is disabled.</summary>
     public ICanTell? Archive { get; init; }
 
-    /// <summary>Evaluates the rules of alerts on each sample.</summary>
+    /// <summary>The actor that evaluates alert rules on each sample.</summary>
     public ICanTell Alerts { get; init; } = ActorRefs.Nobody;
 
-    /// <summary>Judges what agents see of services.</summary>
+    /// <summary>The actor that evaluates check results reported by agents.</summary>
     public ICanTell Checks { get; init; } = ActorRefs.Nobody;
 
-    /// <summary>Makes the stand-in for an aggregate on another seed; null: all run here.</summary>
-    public Func<string, Props>? StandIn { get; init; }
+    /// <summary>Creates a proxy for an aggregate that may run on another seed. Null if all aggregates run locally.</summary>
+    public Func<string, Props>? ProxyFactory { get; init; }
 }
 
-/// <summary>registry -> aggregate: what people call the node.</summary>
-internal sealed record NodeNamed(string Name);
+/// <summary>Sent by the registry to update the display name of a node.</summary>
+internal sealed record SetNodeName(string Name);
 
-/// <summary>aggregate -> registry: the journal could not be read or written; it is tried again.</summary>
-/// <param name="NodeId">The node whose journal failed.</param>
-/// <param name="Writing">It failed at writing; else at reading.</param>
-/// <param name="Why">In words for the operator.</param>
-internal sealed record NodeFailed(string NodeId, bool Writing, string Why);
+/// <summary>Sent to the registry when a journal read or write fails. The aggregate retries automatically.</summary>
+/// <param name="IsWriteFailure">True if a write failed; false if a read failed.</param>
+/// <param name="Reason">A human-readable error message.</param>
+internal sealed record NodeFailed(string NodeId, bool IsWriteFailure, string Reason);
 
-/// <summary>aggregate -> registry: the journal is read (or, with <paramref name="Wrote"/>, has written for the first time since).</summary>
-internal sealed record NodeReady(string NodeId, bool Wrote);
+/// <summary>
+/// Sent to the registry after journal recovery, and again with <paramref name="HasWritten"/> set after the first successful write.
+/// </summary>
+internal sealed record NodeReady(string NodeId, bool HasWritten);

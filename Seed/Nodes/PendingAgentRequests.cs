@@ -1,67 +1,66 @@
 namespace ClusterMonitor.Seed.Nodes;
 
 /// <summary>
-/// -> nodes, which let the agent answer. Answered with the list of <see cref="ProcessesSeen"/> or <see cref="WorkloadsSeen"/>, with
-/// <see cref="OperatorDone"/> for a job that was reported, with what <see cref="ActionAnswered"/> has, or with <see cref="QueryRefused"/>.
+/// A request that is forwarded to a node's agent. The reply is the payload of <see cref="ProcessesSeen"/>, <see cref="WorkloadsSeen"/> or
+/// <see cref="ActionAnswered"/>, <see cref="OperatorDone"/> for a job report, or <see cref="QueryRefused"/> on failure.
 /// </summary>
-/// <param name="Wanted">Makes the request of its number.</param>
-internal sealed record AgentRequest(string NodeId, Func<ulong, IMessage> Wanted)
+/// <param name="CreateMessage">Creates the agent message for a request ID.</param>
+internal sealed record AgentRequest(string NodeId, Func<ulong, IMessage> CreateMessage)
 {
-    /// <summary>Whether an agent knows containers, units and jobs.</summary>
-    public static readonly Func<NodeHello, bool> HasWorkloads = hello => hello.ListsWorkloads;
+    /// <summary>Returns true if the agent can list containers, units and jobs.</summary>
+    public static readonly Func<NodeHello, bool> SupportsWorkloads = hello => hello.ListsWorkloads;
 
-    /// <summary>Whether an agent takes part in actions.</summary>
-    public static readonly Func<NodeHello, bool> HasActions = hello => hello.TakesActions;
+    public static readonly Func<NodeHello, bool> SupportsActions = hello => hello.TakesActions;
 
-    /// <summary>Whether an agent with this hello can answer. Older ones are not asked what they don't know.</summary>
-    public Func<NodeHello, bool> CanAnswer { get; init; } = _ => true;
+    /// <summary>
+    /// Determines from the handshake whether the agent supports the request. Unsupported requests are not sent to older agents.
+    /// </summary>
+    public Func<NodeHello, bool> IsSupported { get; init; } = _ => true;
 }
 
-/// <summary>
-/// Requests that only the agent can answer: it is asked over its link, and its answer is forwarded. There is no timeout here for an
-/// agent that does not answer.
-/// </summary>
+/// <summary>Correlates requests forwarded to an agent with their responses. Callers are responsible for timeouts.</summary>
 internal sealed class PendingAgentRequests
 {
-    /// <summary>More people than look at one node at a time; an older one has given up by then.</summary>
-    private const int Most = 50;
+    /// <summary>
+    /// Exceeds the expected number of concurrent requests per node, so an evicted request has most likely timed out already.
+    /// </summary>
+    private const int MaxPendingRequests = 50;
 
-    private readonly SortedDictionary<ulong, IActorRef> _open = [];
-    private ulong _last;
+    private readonly SortedDictionary<ulong, IActorRef> _pending = [];
+    private ulong _lastRequestId;
 
-    /// <summary>Passes a request on.</summary>
-    /// <param name="agent">Null: there is none now.</param>
-    /// <param name="hello">The agent's.</param>
-    /// <param name="self">The node's actor, to which the agent answers.</param>
-    public void Ask(AgentRequest asked, IActorRef? agent, NodeHello? hello, IActorRef asker, IActorRef self)
+    /// <summary>Forwards a request to the agent.</summary>
+    /// <param name="agent">The agent, or null if it is not connected.</param>
+    /// <param name="self">The node actor that receives the agent's response.</param>
+    public void Send(AgentRequest request, IActorRef? agent, NodeHello? hello, IActorRef replyTo, IActorRef self)
     {
         if (agent is null)
         {
-            asker.Tell(new QueryRefused { Reason = QueryRefusal.NoAgent, Text = "its agent is not there: nobody can look" }, self);
+            replyTo.Tell(new QueryRefused { Reason = QueryRefusal.NoAgent, Text = "its agent is not there: nobody can look" }, self);
             return;
         }
 
-        if (hello is not null && !asked.CanAnswer(hello))
+        if (hello is not null && !request.IsSupported(hello))
         {
-            asker.Tell(new QueryRefused { Text = "its agent is of an older version and can't do this: upgrade it" }, self);
+            replyTo.Tell(new QueryRefused { Text = "its agent is of an older version and can't do this: upgrade it" }, self);
             return;
         }
 
-        if (_open.Count >= Most)
+        if (_pending.Count >= MaxPendingRequests)
         {
-            _open.Remove(_open.Keys.First());
+            _pending.Remove(_pending.Keys.First());
         }
 
-        _open.Add(++_last, asker);
-        agent.Tell(asked.Wanted(_last), self);
+        _pending.Add(++_lastRequestId, replyTo);
+        agent.Tell(request.CreateMessage(_lastRequestId), self);
     }
 
-    /// <summary>The agent has looked.</summary>
-    public void Answer(ulong ask, IMessage list, IActorRef self)
+    /// <summary>Forwards the agent's response to the original sender.</summary>
+    public void Complete(ulong requestId, IMessage response, IActorRef self)
     {
-        if (_open.Remove(ask, out var asker))
+        if (_pending.Remove(requestId, out var replyTo))
         {
-            asker.Tell(list, self);
+            replyTo.Tell(response, self);
         }
     }
 }

@@ -1,40 +1,39 @@
 namespace ClusterMonitor.Seed.Nodes;
 
-/// <summary>aggregate -> registry: this agent's hello is answered.</summary>
+/// <summary>Sent to the registry after the handshake response has been sent to an agent.</summary>
 internal sealed record AgentHandshakeCompleted(IActorRef Agent);
 
 /// <summary>
-/// The hellos that are not answered yet. An agent repeats its own each second, and each has the whole schema: a seed that is slow for a
-/// moment, with a thousand agents waiting, must not queue repetitions, or it gets slower still.
+/// Deduplicates handshakes that are in progress. Agents retry every second and each attempt includes the full schema, so queuing the
+/// retries would further slow down an overloaded seed.
 /// </summary>
-/// <param name="clock">Only its steady time is used, so a clock that is set has no effect.</param>
+/// <param name="clock">The time provider. Only monotonic time is used.</param>
 internal sealed class PendingHandshakes(TimeProvider clock)
 {
-    /// <summary>After this an answer got lost, and the next hello is taken.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    /// <summary>After this timeout, the response is considered lost and the next handshake is accepted.</summary>
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Agents that come and go unanswered are forgotten at some point.</summary>
-    private const int Most = 20_000;
+    /// <summary>Bounds the memory used by agents that disconnect before their handshake completes.</summary>
+    private const int MaxPendingHandshakes = 20_000;
 
-    private readonly Dictionary<IActorRef, (ulong Incarnation, long Since)> _open = [];
+    private readonly Dictionary<IActorRef, (ulong Incarnation, long Since)> _pending = [];
 
-    /// <summary>False: the same hello is already being processed.</summary>
-    public bool Begin(IActorRef agent, ulong incarnation)
+    /// <summary>Returns false if the same handshake is already in progress.</summary>
+    public bool TryBegin(IActorRef agent, ulong incarnation)
     {
-        if (_open.TryGetValue(agent, out var open) && open.Incarnation == incarnation && clock.GetElapsedTime(open.Since) < Patience)
+        if (_pending.TryGetValue(agent, out var pending) && pending.Incarnation == incarnation && clock.GetElapsedTime(pending.Since) < HandshakeTimeout)
         {
             return false;
         }
 
-        if (_open.Count >= Most)
+        if (_pending.Count >= MaxPendingHandshakes)
         {
-            _open.Clear();
+            _pending.Clear();
         }
 
-        _open[agent] = (incarnation, clock.GetTimestamp());
+        _pending[agent] = (incarnation, clock.GetTimestamp());
         return true;
     }
 
-    /// <summary>It is answered.</summary>
-    public void End(IActorRef agent) => _open.Remove(agent);
+    public void Complete(IActorRef agent) => _pending.Remove(agent);
 }

@@ -3,26 +3,26 @@ using System.Collections.Concurrent;
 namespace ClusterMonitor.Seed.Nodes;
 
 /// <summary>
-/// Machines of one kind have one schema: it is stored once, not per node (some 50 KB each). Used by all aggregates at once;
-/// it frees schemas that none of them uses.
+/// Deduplicates schemas across nodes, because similar hosts share a schema and each one takes about 50 KB. The pool is thread-safe and
+/// holds weak references, so unused schemas are collected.
 /// </summary>
 internal sealed class SchemaPool
 {
-    private readonly ConcurrentDictionary<ulong, WeakReference<MetricSchema>> _shared = [];
+    private readonly ConcurrentDictionary<ulong, WeakReference<MetricSchema>> _schemas = [];
 
-    /// <summary>The schema that was announced, or the equal one that is there already.</summary>
-    /// <exception cref="InvalidDataException">It is malformed, or its hash is not that of its columns.</exception>
-    public MetricSchema Read(SchemaAnnounced announced)
+    /// <summary>Returns the pooled instance that equals the announced schema, adding the schema if necessary.</summary>
+    /// <exception cref="InvalidDataException">The schema is malformed or its hash does not match its content.</exception>
+    public MetricSchema GetOrAdd(SchemaAnnounced announced)
     {
         var schema = MetricSchema.FromProto(announced);
-        var slot = _shared.GetOrAdd(schema.Hash, _ => new WeakReference<MetricSchema>(schema));
-        if (!slot.TryGetTarget(out var there))
+        var reference = _schemas.GetOrAdd(schema.Hash, _ => new WeakReference<MetricSchema>(schema));
+        if (!reference.TryGetTarget(out var existing))
         {
-            slot.SetTarget(schema);
+            reference.SetTarget(schema);
             return schema;
         }
 
-        // A hash of 64 bits can be forged; then each keeps its own.
-        return there.Descriptors.AsSpan().SequenceEqual(schema.Descriptors.AsSpan()) ? there : schema;
+        // A 64-bit hash collision can be forged, so only share schemas that are actually equal.
+        return existing.Descriptors.AsSpan().SequenceEqual(schema.Descriptors.AsSpan()) ? existing : schema;
     }
 }

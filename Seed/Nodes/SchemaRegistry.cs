@@ -1,54 +1,53 @@
 namespace ClusterMonitor.Seed.Nodes;
 
-/// <summary>The schemas that a node's blocks name. Pure.</summary>
+/// <summary>Tracks the schemas referenced by a node's blocks.</summary>
 internal sealed class SchemaRegistry
 {
     /// <summary>
-    /// A machine whose devices come and go has a few dozen a day. Of more than this the one that was not used for longest goes: what it was
-    /// used for is archived.
+    /// A host with frequent device changes produces a few dozen schemas per day. Above this limit, the least recently used schema is
+    /// evicted; its blocks have been archived by then.
     /// </summary>
-    public const int Most = 512;
+    public const int MaxSchemas = 512;
 
     private readonly Dictionary<ulong, Entry> _entries = [];
 
-    /// <summary>All of them, by hash. The most recently used comes first.</summary>
+    /// <summary>All schemas keyed by hash, most recently used first.</summary>
     public IReadOnlyDictionary<ulong, MetricSchema> All => new OrderedDictionary<ulong, MetricSchema>(
-        _entries.Reverse().OrderByDescending(e => e.Value.UsedMs).Select(e => KeyValuePair.Create(e.Key, e.Value.Schema)));
+        _entries.Reverse().OrderByDescending(e => e.Value.LastUsedMs).Select(e => KeyValuePair.Create(e.Key, e.Value.Schema)));
 
     public MetricSchema? Find(ulong hash) => _entries.GetValueOrDefault(hash)?.Schema;
 
-    /// <summary>The summary's columns in the schema of this hash, or null.</summary>
-    public VitalsReader? Vitals(ulong hash) => _entries.GetValueOrDefault(hash)?.Vitals;
+    /// <summary>Returns the summary reader for a schema, or null if the hash is unknown.</summary>
+    public VitalsReader? GetVitalsReader(ulong hash) => _entries.GetValueOrDefault(hash)?.Vitals;
 
-    /// <summary>Takes a schema; false if it is known already.</summary>
-    public bool Add(MetricSchema schema, long nowMs)
+    /// <summary>Adds a schema. Returns false if the schema is already registered.</summary>
+    public bool TryAdd(MetricSchema schema, long nowMs)
     {
-        if (!_entries.TryAdd(schema.Hash, new Entry(schema) { UsedMs = nowMs }))
+        if (!_entries.TryAdd(schema.Hash, new Entry(schema) { LastUsedMs = nowMs }))
         {
             return false;
         }
 
-        if (_entries.Count > Most)
+        if (_entries.Count > MaxSchemas)
         {
-            _entries.Remove(_entries.Where(e => e.Key != schema.Hash).MinBy(e => e.Value.UsedMs).Key);
+            _entries.Remove(_entries.Where(e => e.Key != schema.Hash).MinBy(e => e.Value.LastUsedMs).Key);
         }
 
         return true;
     }
 
-    /// <summary>A block or sample of this schema came.</summary>
-    public void Use(ulong hash, long nowMs)
+    public void MarkUsed(ulong hash, long nowMs)
     {
         if (_entries.TryGetValue(hash, out var entry))
         {
-            entry.UsedMs = Math.Max(entry.UsedMs, nowMs);
+            entry.LastUsedMs = Math.Max(entry.LastUsedMs, nowMs);
         }
     }
 
-    /// <summary>Drops those that nothing has used since: their blocks are deleted too.</summary>
-    public void Forget(long usedBeforeMs)
+    /// <summary>Removes the schemas that have not been used since the cutoff. Their blocks expire at the same time.</summary>
+    public void RemoveUnused(long cutoffMs)
     {
-        foreach (var hash in _entries.Where(e => e.Value.UsedMs < usedBeforeMs).Select(e => e.Key).ToList())
+        foreach (var hash in _entries.Where(e => e.Value.LastUsedMs < cutoffMs).Select(e => e.Key).ToList())
         {
             _entries.Remove(hash);
         }
@@ -60,8 +59,8 @@ internal sealed class SchemaRegistry
 
         public MetricSchema Schema { get; } = schema;
 
-        public VitalsReader Vitals => _vitals ??= VitalsReader.Of(Schema);
+        public VitalsReader Vitals => _vitals ??= VitalsReader.ForSchema(Schema);
 
-        public long UsedMs { get; set; }
+        public long LastUsedMs { get; set; }
     }
 }

@@ -1,149 +1,148 @@
 namespace ClusterMonitor.Seed.Nodes;
 
-/// <summary>The decision about an offered block.</summary>
+/// <summary>Specifies how to handle a block offered by an agent.</summary>
 internal enum BlockDecision
 {
-    /// <summary>It is the next one: store it.</summary>
+    /// <summary>The block is the next in sequence and should be stored.</summary>
     Store,
 
-    /// <summary>It is stored: ack it again.</summary>
+    /// <summary>The block is already stored and should be acknowledged again.</summary>
     Acked,
 
-    /// <summary>It is being stored: its ack is on the way.</summary>
+    /// <summary>The block is being written and will be acknowledged when the write completes.</summary>
     InFlight,
 
-    /// <summary>One before it is missing, or too many are in flight: the agent will offer it again.</summary>
+    /// <summary>An earlier block is missing or the window is full. The agent will resend the block.</summary>
     OutOfOrder,
 }
 
 /// <summary>
-/// The last stored block of each incarnation of a node. Blocks are taken strictly in sequence, so one number per incarnation
-/// shows which are stored, and a repeated one is never stored twice. Pure.
+/// Tracks the last stored block for each incarnation of a node. Blocks are accepted strictly in order, so a single sequence number per
+/// incarnation is enough to detect duplicates.
 /// </summary>
 internal sealed class SequenceWatermarks(int window)
 {
-    private const int Kept = 16;
+    private const int MaxIncarnations = 16;
 
-    private readonly Dictionary<ulong, Mark> _marks = [];
-    private readonly List<ulong> _order = [];
+    private readonly Dictionary<ulong, Watermark> _watermarks = [];
+    private readonly List<ulong> _incarnationOrder = [];
 
-    /// <summary>Per incarnation, oldest first.</summary>
+    /// <summary>The watermark of each incarnation, oldest first.</summary>
     public IEnumerable<SequenceMark> All =>
-        _order.Select(i => new SequenceMark { Incarnation = i, AckedSequence = _marks[i].Acked, LastSampleMs = _marks[i].LastSampleMs });
+        _incarnationOrder.Select(i => new SequenceMark { Incarnation = i, AckedSequence = _watermarks[i].Acked, LastSampleMs = _watermarks[i].LastSampleMs });
 
-    /// <summary>The highest sequence that is stored; 0 for an incarnation that has none.</summary>
-    public long Acked(ulong incarnation) => _marks.TryGetValue(incarnation, out var mark) ? mark.Acked : 0;
+    /// <summary>Returns the highest acknowledged sequence number, or 0 if the incarnation has none.</summary>
+    public long GetAckedSequence(ulong incarnation) => _watermarks.TryGetValue(incarnation, out var watermark) ? watermark.Acked : 0;
 
-    /// <summary>Goes on from a snapshot.</summary>
-    public void Restore(IEnumerable<SequenceMark> marks)
+    public void Restore(IEnumerable<SequenceMark> watermarks)
     {
-        foreach (var mark in marks)
+        foreach (var watermark in watermarks)
         {
-            Of(mark.Incarnation).Stored(mark.AckedSequence, mark.LastSampleMs);
+            GetOrAdd(watermark.Incarnation).MarkStored(watermark.AckedSequence, watermark.LastSampleMs);
         }
     }
 
     /// <summary>
-    /// The agent no longer has the blocks up to this one, and will offer the next one. They count as acked only with
-    /// <see cref="Abandon"/>, once the blocks before them are stored: an ack covers everything before it.
+    /// Skips blocks that the agent has discarded. Acknowledgments are cumulative, so the skipped blocks are only acknowledged by
+    /// <see cref="Abandon"/> after all earlier blocks are stored.
     /// </summary>
-    /// <param name="incarnation">The process of the agent whose blocks they are.</param>
-    /// <param name="after">The last block that was offered before them.</param>
-    /// <param name="upTo">The last block that is gone.</param>
-    /// <returns>False if one before them has not come: then nothing is skipped, or that one would be lost silently.</returns>
-    public bool Skip(ulong incarnation, long after, long upTo)
+    /// <param name="afterSequence">The last block offered before the discarded range.</param>
+    /// <param name="upToSequence">The last discarded block.</param>
+    /// <returns>False if an earlier block has not been received, because skipping would silently lose that block.</returns>
+    public bool TrySkip(ulong incarnation, long afterSequence, long upToSequence)
     {
-        var mark = Of(incarnation);
-        if (after > mark.Accepted)
+        var watermark = GetOrAdd(incarnation);
+        if (afterSequence > watermark.Accepted)
         {
             return false;
         }
 
-        if (upTo > mark.Accepted)
+        if (upToSequence > watermark.Accepted)
         {
-            mark.Skipped += upTo - mark.Accepted;
-            mark.Accepted = upTo;
-            mark.SkippedTo = upTo;
+            watermark.SkippedCount += upToSequence - watermark.Accepted;
+            watermark.Accepted = upToSequence;
+            watermark.SkippedToSequence = upToSequence;
         }
 
         return true;
     }
 
-    /// <summary>The blocks up to this one are stored or gone for good.</summary>
-    public void Abandon(ulong incarnation, long upTo)
+    /// <summary>Acknowledges all blocks up to the specified sequence number, which are either stored or permanently lost.</summary>
+    public void Abandon(ulong incarnation, long upToSequence)
     {
-        var mark = Of(incarnation);
-        mark.Acked = Math.Max(mark.Acked, upTo);
-        mark.Accepted = Math.Max(mark.Accepted, upTo);
-        mark.Settle();
+        var watermark = GetOrAdd(incarnation);
+        watermark.Acked = Math.Max(watermark.Acked, upToSequence);
+        watermark.Accepted = Math.Max(watermark.Accepted, upToSequence);
+        watermark.ResetSkippedIfAcked();
     }
 
-    /// <summary>Decides about this block; one to store counts as in flight from this moment.</summary>
+    /// <summary>Determines how to handle a block. A block that should be stored is immediately counted as in flight.</summary>
     public BlockDecision Offer(ulong incarnation, long sequence)
     {
-        var mark = Of(incarnation);
-        if (sequence <= mark.Acked)
+        var watermark = GetOrAdd(incarnation);
+        if (sequence <= watermark.Acked)
         {
             return BlockDecision.Acked;
         }
 
-        if (sequence <= mark.Accepted)
+        if (sequence <= watermark.Accepted)
         {
             return BlockDecision.InFlight;
         }
 
-        if (sequence != mark.Accepted + 1 || mark.Accepted - mark.Acked - mark.Skipped >= window)
+        if (sequence != watermark.Accepted + 1 || watermark.Accepted - watermark.Acked - watermark.SkippedCount >= window)
         {
             return BlockDecision.OutOfOrder;
         }
 
-        mark.Accepted = sequence;
+        watermark.Accepted = sequence;
         return BlockDecision.Store;
     }
 
-    /// <summary>The block is in the journal.</summary>
-    public void Stored(ulong incarnation, long sequence, long lastSampleMs) => Of(incarnation).Stored(sequence, lastSampleMs);
+    public void MarkStored(ulong incarnation, long sequence, long lastSampleMs) => GetOrAdd(incarnation).MarkStored(sequence, lastSampleMs);
 
-    private Mark Of(ulong incarnation)
+    private Watermark GetOrAdd(ulong incarnation)
     {
-        if (_marks.TryGetValue(incarnation, out var mark))
+        if (_watermarks.TryGetValue(incarnation, out var watermark))
         {
-            return mark;
+            return watermark;
         }
 
-        // An agent keeps its outbox only as long as it lives, so old incarnations never come back.
-        if (_order.Count == Kept)
+        // The outbox does not survive an agent restart, so old incarnations can be evicted safely.
+        if (_incarnationOrder.Count == MaxIncarnations)
         {
-            _marks.Remove(_order[0]);
-            _order.RemoveAt(0);
+            _watermarks.Remove(_incarnationOrder[0]);
+            _incarnationOrder.RemoveAt(0);
         }
 
-        _order.Add(incarnation);
-        _marks.Add(incarnation, mark = new Mark());
-        return mark;
+        _incarnationOrder.Add(incarnation);
+        _watermarks.Add(incarnation, watermark = new Watermark());
+        return watermark;
     }
 
-    private sealed class Mark
+    private sealed class Watermark
     {
         public long Acked { get; set; }
 
         public long Accepted { get; set; }
 
-        /// <summary>So many of those between the two will never come: they take no place in the window.</summary>
-        public long Skipped { get; set; }
+        /// <summary>
+        /// The number of skipped blocks between <see cref="Acked"/> and <see cref="Accepted"/>. They do not count toward the window.
+        /// </summary>
+        public long SkippedCount { get; set; }
 
-        public long SkippedTo { get; set; }
+        public long SkippedToSequence { get; set; }
 
         public long LastSampleMs { get; set; }
 
-        public void Stored(long sequence, long lastSampleMs)
+        public void MarkStored(long sequence, long lastSampleMs)
         {
             Acked = Math.Max(Acked, sequence);
             Accepted = Math.Max(Accepted, sequence);
-            Settle();
+            ResetSkippedIfAcked();
             LastSampleMs = Math.Max(LastSampleMs, lastSampleMs);
         }
 
-        public void Settle() => Skipped = Acked >= SkippedTo ? 0 : Skipped;
+        public void ResetSkippedIfAcked() => SkippedCount = Acked >= SkippedToSequence ? 0 : SkippedCount;
     }
 }

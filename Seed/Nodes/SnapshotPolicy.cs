@@ -1,84 +1,82 @@
 namespace ClusterMonitor.Seed.Nodes;
 
 /// <summary>
-/// Decides when to save a node's state as a snapshot, and knows whether its journal has blocks that the archive lacks. The archive may only
-/// take blocks that a snapshot covers, as they are deleted from the journal afterwards. Pure.
+/// Determines when to snapshot a node's state and whether its journal contains unarchived blocks. Only blocks covered by a snapshot can be
+/// archived, because they are deleted from the journal afterward.
 /// </summary>
-/// <param name="every">A snapshot is due after this many blocks.</param>
-internal sealed class SnapshotPolicy(int every)
+/// <param name="blocksPerSnapshot">The number of blocks after which a snapshot is due.</param>
+internal sealed class SnapshotPolicy(int blocksPerSnapshot)
 {
-    private int _blocks;
+    private int _blocksSinceSnapshot;
     private bool _isSaving;
-    private long _wantedBeforeMs = long.MinValue;
-    private long _wantedNr;
-    private long _archivedBeforeMs = long.MinValue;
+    private long _requestedBoundaryMs = long.MinValue;
+    private long _requestedSequenceNr;
+    private long _archivedBoundaryMs = long.MinValue;
     private bool _hasLateBlock;
 
-    /// <summary>Sequence number of the newest event in the journal.</summary>
-    public long NewestNr { get; set; }
+    /// <summary>The sequence number of the latest event in the journal.</summary>
+    public long LastSequenceNr { get; set; }
 
-    /// <summary>The newest snapshot covers all events up to this sequence number.</summary>
-    public long SavedTo { get; private set; }
+    /// <summary>The last sequence number covered by the latest snapshot.</summary>
+    public long SnapshotSequenceNr { get; private set; }
 
-    /// <summary>Whether to make a snapshot as soon as nothing is being written.</summary>
-    public bool IsDue => _blocks >= every && !_isSaving;
+    /// <summary>Whether a snapshot should be taken as soon as no writes are pending.</summary>
+    public bool IsDue => _blocksSinceSnapshot >= blocksPerSnapshot && !_isSaving;
 
-    /// <summary>The journal was read.</summary>
-    /// <param name="newestNr">Its newest sequence number.</param>
-    /// <param name="savedTo">The snapshot covers everything up to here.</param>
-    /// <param name="blocksBehind">Blocks after the snapshot.</param>
-    public void Recovered(long newestNr, long savedTo, int blocksBehind)
+    /// <summary>Resets the policy after journal recovery.</summary>
+    /// <param name="snapshotSequenceNr">The last sequence number covered by the snapshot.</param>
+    /// <param name="replayedBlockCount">The number of blocks written after the snapshot.</param>
+    public void OnRecovered(long lastSequenceNr, long snapshotSequenceNr, int replayedBlockCount)
     {
-        NewestNr = newestNr;
-        SavedTo = savedTo;
-        _blocks = blocksBehind;
+        LastSequenceNr = lastSequenceNr;
+        SnapshotSequenceNr = snapshotSequenceNr;
+        _blocksSinceSnapshot = replayedBlockCount;
         _isSaving = false;
     }
 
-    /// <summary>A block was stored whose first sample is of this time.</summary>
-    public void Stored(long firstMs)
+    /// <param name="firstMs">The timestamp of the first sample in the block.</param>
+    public void OnBlockStored(long firstMs)
     {
-        _blocks++;
-        _hasLateBlock |= firstMs < _wantedBeforeMs;
+        _blocksSinceSnapshot++;
+        _hasLateBlock |= firstMs < _requestedBoundaryMs;
     }
 
-    /// <summary>A snapshot of all up to <see cref="NewestNr"/> is being saved.</summary>
-    public void Saving()
+    public void OnSnapshotStarted()
     {
-        _blocks = 0;
+        _blocksSinceSnapshot = 0;
         _isSaving = true;
     }
 
-    public void Saved(long toSequenceNr)
+    public void OnSnapshotSaved(long toSequenceNr)
     {
         _isSaving = false;
-        SavedTo = toSequenceNr;
+        SnapshotSequenceNr = toSequenceNr;
     }
 
-    /// <summary>The snapshot could not be saved; the next one is due as after any other.</summary>
-    public void NotSaved() => _isSaving = false;
+    /// <summary>Records a failed snapshot. The next snapshot is taken at the regular interval.</summary>
+    public void OnSnapshotFailed() => _isSaving = false;
 
-    /// <summary>Whether the newest snapshot covers all blocks that existed when the archive last asked.</summary>
-    public bool HasAllWanted => SavedTo >= _wantedNr;
+    /// <summary>Whether the latest snapshot covers all blocks that existed at the last compaction request.</summary>
+    public bool CoversRequestedBlocks => SnapshotSequenceNr >= _requestedSequenceNr;
 
-    /// <summary>Whether the archive has all blocks that start before this time, late ones too.</summary>
-    public bool IsArchived(long boundaryMs) => boundaryMs <= _archivedBeforeMs && !_hasLateBlock;
+    /// <summary>Returns true if all blocks that start before the boundary have been archived, including late blocks.</summary>
+    public bool IsArchived(long boundaryMs) => boundaryMs <= _archivedBoundaryMs && !_hasLateBlock;
 
     /// <summary>
-    /// The archive wants all blocks that start before this time. A snapshot is due at once if the newest one does not cover all of
-    /// them.
+    /// Records a request to archive all blocks that start before the boundary. A snapshot becomes due immediately if the latest one does
+    /// not cover them.
     /// </summary>
-    public void Want(long boundaryMs)
+    public void RequestCompaction(long boundaryMs)
     {
         _hasLateBlock = false;
-        _wantedBeforeMs = boundaryMs;
-        _wantedNr = NewestNr;
-        if (!HasAllWanted)
+        _requestedBoundaryMs = boundaryMs;
+        _requestedSequenceNr = LastSequenceNr;
+        if (!CoversRequestedBlocks)
         {
-            _blocks = every;
+            _blocksSinceSnapshot = blocksPerSnapshot;
         }
     }
 
-    /// <summary>The archive has all blocks that start before this time, except late ones.</summary>
-    public void Archived(long boundaryMs) => _archivedBeforeMs = boundaryMs;
+    /// <summary>Records that all blocks that start before the boundary have been archived, except for late blocks.</summary>
+    public void OnArchived(long boundaryMs) => _archivedBoundaryMs = boundaryMs;
 }

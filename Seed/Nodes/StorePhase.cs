@@ -1,26 +1,26 @@
 namespace ClusterMonitor.Seed.Nodes;
 
-/// <summary>States of a node's journal; see <see cref="NodeStore"/>.</summary>
+/// <summary>The lifecycle states of the journal managed by <see cref="NodeStore"/>.</summary>
 internal enum StorePhase
 {
-    /// <summary>It is being read.</summary>
+    /// <summary>Recovery is in progress.</summary>
     Reading,
 
-    /// <summary>It is read, and nothing has been written since: whether it can be is not known yet.</summary>
+    /// <summary>Recovery has completed, but no write has succeeded yet.</summary>
     Ready,
 
-    /// <summary>Blocks are written.</summary>
+    /// <summary>At least one block has been written since recovery.</summary>
     Writing,
 
-    /// <summary>It could not be read or written. It is opened again after a pause, or as soon as something can be written.</summary>
+    /// <summary>A read or write failed. The journal is reopened after a delay or as soon as the storage becomes writable.</summary>
     Failed,
 
-    /// <summary>The node was removed: the journal that was open deletes all it has, and ends.</summary>
+    /// <summary>The node was removed, and the open journal is deleting its data before it stops.</summary>
     Removing,
 
-    /// <summary>The node was removed: a journal that reads nothing deletes what is left, whatever became of the one before it.</summary>
+    /// <summary>The node was removed, and a new journal actor is deleting any remaining data without running recovery.</summary>
     Clearing,
 
-    /// <summary>Nothing of the node is left.</summary>
+    /// <summary>All data for the node has been deleted.</summary>
     Removed,
 }

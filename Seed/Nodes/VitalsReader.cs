@@ -3,45 +3,45 @@ using ClusterMonitor.Seed.Nodes.Archive;
 
 namespace ClusterMonitor.Seed.Nodes;
 
-/// <summary>Reads the summary of a node out of samples of one schema. Knows which columns count; pure.</summary>
+/// <summary>Computes node summaries from samples that share a schema.</summary>
 internal sealed class VitalsReader
 {
-    // Machines of one kind have one schema.
+    // Readers are cached because similar hosts share a schema.
     private static readonly ConditionalWeakTable<MetricSchema, VitalsReader> s_readers = [];
 
     private readonly MetricSchema _schema;
 
-    /// <summary>Of each column of the summary, the columns of the schema that it is made of.</summary>
-    private readonly int[][] _columns;
-    private readonly int[] _busy;
-    private readonly int[] _all;
-    private readonly int[] _containers;
+    /// <summary>The schema columns that contribute to each summary column.</summary>
+    private readonly int[][] _sourceColumns;
+    private readonly int[] _cpuColumns;
+    private readonly int[] _allColumns;
+    private readonly int[] _containerColumns;
 
     private VitalsReader(MetricSchema schema)
     {
         _schema = schema;
-        _columns = [.. SummaryColumn.All.Select(c => c.ColumnsOf(schema))];
-        _busy = SummaryColumn.Cpu.ColumnsOf(schema);
-        _containers = [.. Enumerable.Range(0, schema.Count).Where(i => schema.Descriptors[i].Name == "container.cpu.time")];
-        _all = [.. _columns.SelectMany(c => c).Distinct().Order()];
+        _sourceColumns = [.. SummaryColumn.All.Select(c => c.ColumnsOf(schema))];
+        _cpuColumns = SummaryColumn.Cpu.ColumnsOf(schema);
+        _containerColumns = [.. Enumerable.Range(0, schema.Count).Where(i => schema.Descriptors[i].Name == "container.cpu.time")];
+        _allColumns = [.. _sourceColumns.SelectMany(c => c).Distinct().Order()];
     }
 
-    public static VitalsReader Of(MetricSchema schema) => s_readers.GetValue(schema, s => new VitalsReader(s));
+    public static VitalsReader ForSchema(MetricSchema schema) => s_readers.GetValue(schema, s => new VitalsReader(s));
 
-    /// <summary>The summary of a sample.</summary>
-    /// <param name="previous">The one before it, of the same schema, or null: then there are no rates.</param>
+    /// <summary>Computes the summary of a sample.</summary>
+    /// <param name="previous">The preceding sample with the same schema, or null if rates cannot be calculated.</param>
     public NodeVitals Read(Sample sample, Sample? previous)
     {
         var vitals = new NodeVitals
         {
             TimeMs = sample.TimeMs,
-            Containers = _containers.Count(column => sample.Values[column] != MetricValue.Missing),
+            Containers = _containerColumns.Count(column => sample.Values[column] != MetricValue.Missing),
         };
-        for (var i = 0; i < _columns.Length; i++)
+        for (var i = 0; i < _sourceColumns.Length; i++)
         {
             var column = SummaryColumn.All[i];
-            var columns = _columns[i];
-            var value = column.Unit.EndsWith("/s", StringComparison.Ordinal) ? Rate(columns, sample, previous)
+            var columns = _sourceColumns[i];
+            var value = column.Unit.EndsWith("/s", StringComparison.Ordinal) ? SumRates(columns, sample, previous)
                 : column.IsHighest ? Max(columns, sample.Values)
                 : Sum(columns, sample.Values);
             column.Set(vitals, column.Unit == "1" ? Clamp(value) : value);
@@ -50,30 +50,30 @@ internal sealed class VitalsReader
         return vitals;
     }
 
-    /// <summary>Calls <paramref name="each"/> for each sample with its time and busy CPU (0 to 1).</summary>
-    public void ReadBusy(SampleRun run, Action<long, double> each)
+    /// <summary>Invokes <paramref name="callback"/> with the timestamp and CPU utilization (0 to 1) of each sample.</summary>
+    public void ReadCpuUsage(SampleRun run, Action<long, double> callback)
     {
-        long[][] values = [.. _busy.Select(run.Values)];
+        long[][] values = [.. _cpuColumns.Select(run.GetValues)];
         for (var i = 0; i < run.Count; i++)
         {
-            var sum = new LevelSum();
+            var sum = new GaugeSum();
             for (var c = 0; c < values.Length; c++)
             {
-                sum.Add(_schema.Descriptors[_busy[c]], values[c][i]);
+                sum.Add(_schema.Descriptors[_cpuColumns[c]], values[c][i]);
             }
 
-            each(run.Samples.Times[i], Clamp(sum.Value));
+            callback(run.Samples.Times[i], Clamp(sum.Value));
         }
     }
 
-    /// <summary>All columns that it reads, ascending.</summary>
-    public int[] Columns() => _all;
+    /// <summary>Returns the indexes of all columns that contribute to the summary, in ascending order.</summary>
+    public int[] GetColumns() => _allColumns;
 
     private static double Clamp(double fraction) => double.IsNaN(fraction) ? fraction : Math.Clamp(fraction, 0, 1);
 
     private double Sum(int[] columns, ReadOnlySpan<long> values)
     {
-        var sum = new LevelSum();
+        var sum = new GaugeSum();
         foreach (var column in columns)
         {
             sum.Add(_schema.Descriptors[column], values[column]);
@@ -97,7 +97,7 @@ internal sealed class VitalsReader
         return max;
     }
 
-    private double Rate(int[] columns, Sample sample, Sample? previous)
+    private double SumRates(int[] columns, Sample sample, Sample? previous)
     {
         if (previous is null)
         {

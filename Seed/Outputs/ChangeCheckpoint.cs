@@ -1,56 +1,63 @@
 namespace ClusterMonitor.Seed.Outputs;
 
-/// <summary>The last change of a node or service that the other side has confirmed. Pure.</summary>
-/// <param name="TimeMs">Its time, Unix milliseconds.</param>
-/// <param name="Count">How many changes of that time are confirmed: several may share a millisecond.</param>
+/// <summary>The last state change of a node or check that the destination has confirmed.</summary>
+/// <param name="TimeMs">The Unix time of the change in milliseconds.</param>
+/// <param name="Count">
+/// The number of confirmed changes with this timestamp, since multiple changes can occur in the same millisecond.
+/// </param>
 internal sealed record ChangeCheckpoint(long TimeMs, int Count)
 {
-    /// <summary>The changes after this one, each with its mark.</summary>
-    /// <param name="ledger">Changes of one node, oldest first, with all from <see cref="TimeMs"/> on.</param>
-    public IEnumerable<(StateChanged Change, ChangeCheckpoint Mark)> After(IEnumerable<StateChanged> ledger)
+    /// <summary>Returns the changes after this checkpoint, each with the checkpoint to store once it is confirmed.</summary>
+    /// <param name="history">The changes of one node, oldest first, including all changes since <see cref="TimeMs"/>.</param>
+    public IEnumerable<(StateChanged Change, ChangeCheckpoint Mark)> GetUnconfirmed(IEnumerable<StateChanged> history)
     {
-        var mark = this;
-        var known = Count;
-        foreach (var change in ledger)
+        var checkpoint = this;
+        var remainingToSkip = Count;
+        foreach (var change in history)
         {
-            if (change.TimeMs < TimeMs || (change.TimeMs == TimeMs && known-- > 0))
+            if (change.TimeMs < TimeMs || (change.TimeMs == TimeMs && remainingToSkip-- > 0))
             {
                 continue;
             }
 
-            mark = change.TimeMs == mark.TimeMs ? mark with { Count = mark.Count + 1 } : new ChangeCheckpoint(change.TimeMs, 1);
-            yield return (change, mark);
+            checkpoint = change.TimeMs == checkpoint.TimeMs ? checkpoint with { Count = checkpoint.Count + 1 } : new ChangeCheckpoint(change.TimeMs, 1);
+            yield return (change, checkpoint);
         }
     }
 }
 
-/// <summary>The last state of an alert that the other side has confirmed. Pure.</summary>
-/// <param name="FiredMs">Another database gives the same ids again; this time distinguishes them.</param>
-/// <param name="Count">How many states of it are confirmed.</param>
+/// <summary>The last state of an alert that the destination has confirmed.</summary>
+/// <param name="FiredMs">
+/// The time at which the alert fired. Distinguishes alerts whose IDs are reused after the database is replaced.
+/// </param>
+/// <param name="Count">The number of confirmed states.</param>
 internal sealed record AlertCheckpoint(long FiredMs, string State, int Count)
 {
-    /// <summary>The unconfirmed states, each with its mark. An alert that began and ended in between has two.</summary>
-    /// <param name="mark">Null: nothing of this alert is confirmed.</param>
-    public static IEnumerable<(AlertInfo Alert, AlertCheckpoint Mark)> After(AlertCheckpoint? mark, AlertInfo alert)
+    /// <summary>
+    /// Returns the unconfirmed states of an alert with their checkpoints. An alert that fired and resolved since the last checkpoint yields
+    /// two states.
+    /// </summary>
+    /// <param name="checkpoint">The last checkpoint, or null if no state has been confirmed.</param>
+    public static IEnumerable<(AlertInfo Alert, AlertCheckpoint Mark)> GetUnconfirmed(AlertCheckpoint? checkpoint, AlertInfo alert)
     {
-        if (mark?.FiredMs != alert.FiredMs)
+        if (checkpoint?.FiredMs != alert.FiredMs)
         {
-            mark = new AlertCheckpoint(alert.FiredMs, "", 0);
+            checkpoint = new AlertCheckpoint(alert.FiredMs, "", 0);
             if (alert.State != AlertState.Firing)
             {
                 var firing = alert.Clone();
                 firing.State = AlertState.Firing;
                 firing.ResolvedMs = 0;
                 firing.Ended = "";
-                yield return (firing, mark = Next(firing));
+                yield return (firing, checkpoint = Advance(firing));
             }
         }
 
-        if (mark.State != alert.State.Word())
+        if (checkpoint.State != alert.State.Word())
         {
-            yield return (alert, Next(alert));
+            yield return (alert, Advance(alert));
         }
 
-        AlertCheckpoint Next(AlertInfo to) => mark with { State = to.State.Word(), Count = mark.Count + 1 };
+        AlertCheckpoint Advance(AlertInfo to) => checkpoint with { State = to.State.Word(), Count = checkpoint.Count + 1 };
     }
 }

@@ -1,133 +1,133 @@
 namespace ClusterMonitor.Seed.Outputs;
 
-/// <param name="Membership">Has the ledgers of nodes.</param>
-/// <param name="Checks">Has the ledgers of services.</param>
-/// <param name="Alerts">Has the book of alerts.</param>
+/// <param name="Membership">The actor that stores node availability history.</param>
+/// <param name="Checks">The actor that stores check history.</param>
+/// <param name="Alerts">The actor that stores alert history.</param>
 internal sealed record OutputEventSources(ICanTell Membership, ICanTell Checks, ICanTell Alerts);
 
 /// <summary>
-/// Reads the events that the other side has not confirmed from the seed's ledgers. These are the buffer while it is away; only marks are
-/// stored for an output.
+/// Reads unconfirmed events from the seed's history. The history acts as the buffer while a destination is unavailable, so each output only
+/// needs to store checkpoints.
 /// </summary>
-internal sealed class EventFeed(OutputSource source, OutputEventSources ledgers, OutputProgress progress, TimeProvider time)
+internal sealed class EventFeed(OutputSource source, OutputEventSources eventSources, OutputProgress progress, TimeProvider time)
 {
-    private const string Node = "node:";
-    private const string Service = "service:";
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
+    private const string NodeSubjectPrefix = "node:";
+    private const string CheckSubjectPrefix = "service:";
+    private static readonly TimeSpan s_queryTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Alerts that ended shortly before the last reading are read again: the wall clock may be set back.</summary>
-    private const long SlackMs = 60_000;
+    /// <summary>Recently resolved alerts are read again in case the wall clock was set back.</summary>
+    private const long AlertOverlapMs = 60_000;
 
-    /// <summary>State and start at the last reading of a ledger, by subject.</summary>
-    private readonly Dictionary<string, (long SinceMs, AvailabilityState State)> _read = new(StringComparer.Ordinal);
-    private readonly Lock _gate = new();
-    private long _alertsMs = progress.AlertsMs;
+    /// <summary>The state and its start time as of the last history query, keyed by subject.</summary>
+    private readonly Dictionary<string, (long SinceMs, AvailabilityState State)> _lastSeenStatus = new(StringComparer.Ordinal);
+    private readonly Lock _lock = new();
+    private long _alertsFromMs = progress.AlertsMs;
 
     public OutputProgress Progress { get; private set; } = progress;
 
-    /// <summary>For another attempt: unconfirmed events are read again.</summary>
-    public void Restart() => _read.Clear();
+    /// <summary>Causes all unconfirmed events to be read again on the next attempt.</summary>
+    public void Reset() => _lastSeenStatus.Clear();
 
-    /// <summary>All unconfirmed events, oldest first.</summary>
-    public async Task<IReadOnlyList<OutputEvent>> NextAsync(CancellationToken token)
+    /// <summary>Returns all unconfirmed events, oldest first.</summary>
+    public async Task<IReadOnlyList<OutputEvent>> ReadPendingAsync(CancellationToken cancellationToken)
     {
         try
         {
-            return await ReadAllAsync(token).ConfigureAwait(false);
+            return await ReadAllAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {
-            // The seed is busy, which is no fault of the other side: the next call reads everything again.
-            Restart();
+            // A busy seed is not an output failure. The next call reads everything again.
+            Reset();
             return [];
         }
     }
 
-    /// <summary>The other side has taken this event.</summary>
-    public void Confirm(OutputEvent done)
+    /// <summary>Records that the destination has accepted an event.</summary>
+    public void Confirm(OutputEvent outputEvent)
     {
-        // Confirmations of several events may come at the same time.
-        lock (_gate)
+        // Multiple events can be confirmed concurrently.
+        lock (_lock)
         {
-            Progress = done.Confirm(Progress);
+            Progress = outputEvent.Confirm(Progress);
         }
     }
 
-    private async Task<IReadOnlyList<OutputEvent>> ReadAllAsync(CancellationToken token)
+    private async Task<IReadOnlyList<OutputEvent>> ReadAllAsync(CancellationToken cancellationToken)
     {
         var events = new List<OutputEvent>();
-        ForgetRemoved();
+        PruneRemovedNodes();
         foreach (var (id, node) in source.Nodes)
         {
-            await ReadAsync(Node, id, node.Standing, ledgers.Membership, events, token).ConfigureAwait(false);
+            await ReadChangesAsync(NodeSubjectPrefix, id, node.Status, eventSources.Membership, events, cancellationToken).ConfigureAwait(false);
         }
 
-        foreach (var (name, standing) in source.Services)
+        foreach (var (name, status) in source.Checks)
         {
-            await ReadAsync(Service, name, standing, ledgers.Checks, events, token).ConfigureAwait(false);
+            await ReadChangesAsync(CheckSubjectPrefix, name, status, eventSources.Checks, events, cancellationToken).ConfigureAwait(false);
         }
 
-        await ReadAlertsAsync(events, token).ConfigureAwait(false);
+        await ReadAlertsAsync(events, cancellationToken).ConfigureAwait(false);
         return [.. events.OrderBy(e => e.TimeMs)];
     }
 
-    private async Task ReadAsync(
-        string kind, string id, NodeStanding? standing, ICanTell ledger, List<OutputEvent> events, CancellationToken token)
+    private async Task ReadChangesAsync(
+        string subjectPrefix, string id, NodeStanding? status, ICanTell historyActor, List<OutputEvent> events, CancellationToken cancellationToken)
     {
-        var subject = kind + id;
-        var mark = Progress.MarkOf(subject);
-        if (standing is null || standing.SinceMs < mark.TimeMs
-            || _read.GetValueOrDefault(subject) == (standing.SinceMs, standing.State))
+        var subject = subjectPrefix + id;
+        var checkpoint = Progress.GetCheckpoint(subject);
+        if (status is null || status.SinceMs < checkpoint.TimeMs
+            || _lastSeenStatus.GetValueOrDefault(subject) == (status.SinceMs, status.State))
         {
             return;
         }
 
-        var query = new EventsQuery { Node = id, FromMs = mark.TimeMs, ToMs = long.MaxValue, Limit = int.MaxValue };
-        if (await ledger.Ask<object>(query, s_patience, token).ConfigureAwait(false) is EventsAnswer answer)
+        var query = new EventsQuery { Node = id, FromMs = checkpoint.TimeMs, ToMs = long.MaxValue, Limit = int.MaxValue };
+        if (await historyActor.Ask<object>(query, s_queryTimeout, cancellationToken).ConfigureAwait(false) is EventsAnswer response)
         {
-            // Each ledger fills its own list.
-            var isService = answer.Services.Count > 0;
-            var changes = isService ? answer.Services : answer.Transitions;
-            events.AddRange(mark.After(changes).Select(c => OutputEvent.Of(subject, c.Change, c.Mark, isService)));
-            _read[subject] = (standing.SinceMs, standing.State);
+            // Checks and nodes report their changes in different fields of the response.
+            var isCheck = response.Services.Count > 0;
+            var changes = isCheck ? response.Services : response.Transitions;
+            events.AddRange(checkpoint.GetUnconfirmed(changes).Select(c => OutputEvent.Create(subject, c.Change, c.Mark, isCheck)));
+            _lastSeenStatus[subject] = (status.SinceMs, status.State);
         }
     }
 
-    /// <summary>Deletes the marks of nodes that an operator removed.</summary>
-    private void ForgetRemoved()
+    /// <summary>Deletes the checkpoints of removed nodes.</summary>
+    private void PruneRemovedNodes()
     {
-        var gone = _read.Keys.Where(s => s.StartsWith(Node, StringComparison.Ordinal) && !source.Has(s[Node.Length..])).ToList();
-        foreach (var subject in gone)
+        var removedSubjects = _lastSeenStatus.Keys.Where(s => s.StartsWith(NodeSubjectPrefix, StringComparison.Ordinal) && !source.ContainsNode(s[NodeSubjectPrefix.Length..])).ToList();
+        foreach (var subject in removedSubjects)
         {
-            _read.Remove(subject);
+            _lastSeenStatus.Remove(subject);
             Progress = Progress with { Changes = Progress.Changes.Remove(subject) };
         }
     }
 
-    private async Task ReadAlertsAsync(List<OutputEvent> events, CancellationToken token)
+    private async Task ReadAlertsAsync(List<OutputEvent> events, CancellationToken cancellationToken)
     {
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        var query = new AlertsQuery { FromMs = _alertsMs, ToMs = long.MaxValue, Limit = int.MaxValue };
-        if (await ledgers.Alerts.Ask<object>(query, s_patience, token).ConfigureAwait(false) is not AlertsAnswer answer)
+        var query = new AlertsQuery { FromMs = _alertsFromMs, ToMs = long.MaxValue, Limit = int.MaxValue };
+        if (await eventSources.Alerts.Ask<object>(query, s_queryTimeout, cancellationToken).ConfigureAwait(false) is not AlertsAnswer response)
         {
             return;
         }
 
-        var news = answer.Alerts
+        var alertEvents = response.Alerts
             .Where(a => a.FiredMs >= Progress.SinceMs)
-            .SelectMany(a => AlertCheckpoint.After(Progress.Alerts.GetValueOrDefault(a.Id), a))
-            .Select(n => OutputEvent.Of(n.Alert, n.Mark))
+            .SelectMany(a => AlertCheckpoint.GetUnconfirmed(Progress.Alerts.GetValueOrDefault(a.Id), a))
+            .Select(n => OutputEvent.Create(n.Alert, n.Mark))
             .ToList();
-        events.AddRange(news);
-        if (news.Count == 0)
+        events.AddRange(alertEvents);
+        if (alertEvents.Count == 0)
         {
-            // All is confirmed, so older alerts need no marks.
-            var known = answer.Alerts.Select(a => a.Id).ToHashSet(StringComparer.Ordinal);
-            _alertsMs = Math.Max(_alertsMs, nowMs - SlackMs);
+            // All events are confirmed, so the checkpoints of older alerts can be discarded.
+            var currentAlertIds = response.Alerts.Select(a => a.Id).ToHashSet(StringComparer.Ordinal);
+            _alertsFromMs = Math.Max(_alertsFromMs, nowMs - AlertOverlapMs);
             Progress = Progress with
             {
-                AlertsMs = _alertsMs,
-                Alerts = Progress.Alerts.RemoveRange(Progress.Alerts.Keys.Where(k => !known.Contains(k))),
+                AlertsMs = _alertsFromMs,
+                Alerts = Progress.Alerts.RemoveRange(Progress.Alerts.Keys.Where(k => !currentAlertIds.Contains(k))),
             };
         }
     }

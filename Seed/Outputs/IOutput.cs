@@ -2,25 +2,27 @@ using ClusterMonitor.Seed.Alerts.Notify;
 
 namespace ClusterMonitor.Seed.Outputs;
 
-/// <summary>A system that gets samples, changes of state and alerts: a message bus, a collector.</summary>
+/// <summary>An external destination for samples, state changes and alerts, such as a message broker or a metrics collector.</summary>
 internal interface IOutput
 {
-    /// <summary>Where it leads, for people, without secrets: <c>RabbitMQ at mq.example.org:5671</c>.</summary>
-    string Where { get; }
+    /// <summary>A description of the destination without secrets, for example <c>RabbitMQ at mq.example.org:5671</c>.</summary>
+    string Description { get; }
 
-    /// <summary>Interval of samples; null: it gets none.</summary>
-    TimeSpan? SampleEvery { get; }
+    /// <summary>The interval at which samples are sent, or null if samples are disabled.</summary>
+    TimeSpan? SampleInterval { get; }
 
-    /// <summary>Sends until it is cancelled or fails. An exception is the reason; the runner calls this again after a pause.</summary>
-    Task RunAsync(OutputRun run, CancellationToken token);
+    /// <summary>
+    /// Sends data until canceled. If an exception is thrown, the runner reports it and calls this method again after a delay.
+    /// </summary>
+    Task RunAsync(OutputRun run, CancellationToken cancellationToken);
 
-    /// <summary>Sends an empty message to test the settings.</summary>
-    Task TryAsync(SecretRedactor vault, CancellationToken token);
+    /// <summary>Sends an empty message to verify the configuration.</summary>
+    Task TestAsync(SecretRedactor redactor, CancellationToken cancellationToken);
 }
 
-/// <summary>A failure with a message for operators.</summary>
+/// <summary>An output failure whose message is suitable for display to operators.</summary>
 internal sealed class OutputException(string message, Exception? inner = null) : Exception(message, inner)
 {
-    /// <summary>The text for operators.</summary>
-    public static string Reason(Exception e) => e is OutputException ? e.Message : Receiver.Reason(e);
+    /// <summary>Returns a user-facing message for an exception.</summary>
+    public static string GetMessage(Exception e) => e is OutputException ? e.Message : Receiver.GetErrorMessage(e);
 }

@@ -2,21 +2,21 @@ using ClusterMonitor.Seed.Alerts.Notify;
 
 namespace ClusterMonitor.Seed.Outputs;
 
-/// <summary>An output as the operator named it.</summary>
-internal sealed record Output(string Name, IOutput Kind)
+/// <summary>A named output from the configuration.</summary>
+internal sealed record Output(string Name, IOutput Destination)
 {
-    private const string Key = "monitor.seed.outputs";
+    private const string ConfigPath = "monitor.seed.outputs";
     private const string TypeKey = "type";
 
-    /// <summary>Reads <c>monitor.seed.outputs { NAME { type = …, … } … }</c>.</summary>
-    /// <exception cref="UserError">Names file, line, column and key, what is wrong, and what to write instead.</exception>
-    public static ImmutableArray<Output> ReadAll(MonitorSettings settings, ChannelDependencies needs)
+    /// <summary>Loads the outputs configured in <c>monitor.seed.outputs</c>.</summary>
+    /// <exception cref="UserError">The configuration is invalid. The message includes the location and key of the error.</exception>
+    public static ImmutableArray<Output> LoadAll(MonitorSettings settings, ChannelDependencies dependencies)
     {
         try
         {
-            return [.. settings.Group("monitor.seed.outputs").Fields
+            return [.. settings.GetObject("monitor.seed.outputs").Fields
                 .Where(f => f.Value is not HoconScalar { IsNull: true })
-                .Select(f => ReadOne(f.Key, f.Value, needs))];
+                .Select(f => Load(f.Key, f.Value, dependencies))];
         }
         catch (HoconException e)
         {
@@ -24,25 +24,25 @@ internal sealed record Output(string Name, IOutput Kind)
         }
     }
 
-    private static Output ReadOne(string name, HoconValue value, ChannelDependencies needs)
+    private static Output Load(string name, HoconValue value, ChannelDependencies dependencies)
     {
         var block = value as HoconObject
-            ?? throw new HoconException(value.Origin, $"{Key}.{name} is {value.Kind}; write {name} {{ {TypeKey} = rabbitmq … }}");
+            ?? throw new HoconException(value.Origin, $"{ConfigPath}.{name} is {value.Kind}; write {name} {{ {TypeKey} = rabbitmq … }}");
         if (!NodeName.IsValid(name))
         {
             throw new HoconException(block.Origin, $"\"{name}\" can't name an output: a name is {NodeName.Hint}");
         }
 
-        var fields = new ReceiverFields(name, block, $"{Key}.{name}");
-        var type = fields.Text(TypeKey);
-        if (!OutputCatalog.Types.TryGetValue(type, out var read))
+        var fields = new ReceiverFields(name, block, $"{ConfigPath}.{name}");
+        var type = fields.GetString(TypeKey);
+        if (!OutputCatalog.Factories.TryGetValue(type, out var factory))
         {
-            throw fields.Wrong(
-                TypeKey, $"one of {string.Join(", ", OutputCatalog.Types.Keys)}{DidYouMean.Hint(type, OutputCatalog.Types.Keys)}");
+            throw fields.InvalidValueError(
+                TypeKey, $"one of {string.Join(", ", OutputCatalog.Factories.Keys)}{DidYouMean.FormatHint(type, OutputCatalog.Factories.Keys)}");
         }
 
-        var output = new Output(name, read(fields, needs));
-        fields.NoOthers();
+        var output = new Output(name, factory(fields, dependencies));
+        fields.RejectUnknownKeys();
         return output;
     }
 }

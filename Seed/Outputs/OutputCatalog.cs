@@ -4,13 +4,13 @@ using ClusterMonitor.Seed.Outputs.Kinds;
 
 namespace ClusterMonitor.Seed.Outputs;
 
-/// <summary>The only list of outputs, by the word behind <c>type =</c>. Each reads the rest of its block.</summary>
+/// <summary>Maps each value of the <c>type</c> setting to a factory that reads the remaining settings of the output.</summary>
 internal static class OutputCatalog
 {
-    public static FrozenDictionary<string, Func<ReceiverFields, ChannelDependencies, IOutput>> Types { get; } =
+    public static FrozenDictionary<string, Func<ReceiverFields, ChannelDependencies, IOutput>> Factories { get; } =
         new Dictionary<string, Func<ReceiverFields, ChannelDependencies, IOutput>>
         {
-            ["rabbitmq"] = RabbitMqOutput.Read,
-            ["otlp"] = OtlpOutput.Read,
+            ["rabbitmq"] = RabbitMqOutput.FromConfig,
+            ["otlp"] = OtlpOutput.FromConfig,
         }.ToFrozenDictionary(StringComparer.Ordinal);
 }

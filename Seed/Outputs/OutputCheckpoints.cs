@@ -3,44 +3,43 @@ using System.Text.Json.Serialization;
 
 namespace ClusterMonitor.Seed.Outputs;
 
-/// <summary>Progress and health of an output.</summary>
-/// <param name="SinceMs">Its first start, Unix milliseconds. Older events are not sent.</param>
-/// <param name="AlertsMs">All alerts that were over before are confirmed.</param>
-/// <param name="Changes">The last confirmed change, by <c>node:ID</c> or <c>service:NAME</c>.</param>
-/// <param name="Alerts">The last confirmed state, by the alert's id.</param>
+/// <summary>The delivery progress and health of an output.</summary>
+/// <param name="SinceMs">The Unix time in milliseconds at which the output first started. Older events are not sent.</param>
+/// <param name="AlertsMs">The time before which all resolved alerts have been confirmed.</param>
+/// <param name="Changes">The last confirmed state change, keyed by <c>node:ID</c> or <c>service:NAME</c>.</param>
+/// <param name="Alerts">The last confirmed alert state, keyed by alert ID.</param>
 internal sealed record OutputProgress(
     long SinceMs, long AlertsMs, ImmutableDictionary<string, ChangeCheckpoint> Changes, ImmutableDictionary<string, AlertCheckpoint> Alerts)
 {
-    /// <summary>Why nothing is sent now; empty: it works.</summary>
+    /// <summary>The current error, or an empty string if the output is healthy.</summary>
     public string Trouble { get; init; } = "";
 
-    /// <summary>Time of the last change of <see cref="Trouble"/>, Unix milliseconds.</summary>
+    /// <summary>The Unix time in milliseconds at which <see cref="Trouble"/> last changed.</summary>
     public long TroubleMs { get; init; }
 
-    /// <summary>Samples that were dropped since the seed's start.</summary>
+    /// <summary>The number of samples dropped since the seed started.</summary>
     public long Dropped { get; init; }
 
-    public static OutputProgress From(long nowMs) =>
+    public static OutputProgress StartingAt(long nowMs) =>
         new(nowMs, nowMs, ImmutableDictionary<string, ChangeCheckpoint>.Empty, ImmutableDictionary<string, AlertCheckpoint>.Empty);
 
-    public ChangeCheckpoint MarkOf(string subject) => Changes.GetValueOrDefault(subject) ?? new ChangeCheckpoint(SinceMs, 0);
+    public ChangeCheckpoint GetCheckpoint(string subject) => Changes.GetValueOrDefault(subject) ?? new ChangeCheckpoint(SinceMs, 0);
 }
 
-/// <summary>All outputs by name, in <c>DATA/seed/outputs.json</c> or the database that seeds share.</summary>
+/// <summary>The progress of all outputs, keyed by name. Stored in <c>DATA/seed/outputs.json</c> or in the shared database.</summary>
 internal sealed record OutputCheckpoints(ImmutableSortedDictionary<string, OutputProgress> Outputs) : IVersionedDocument
 {
     public int Version { get; init; } = 1;
 
     private static OutputCheckpoints Empty => new(ImmutableSortedDictionary<string, OutputProgress>.Empty);
 
-    public static JsonFileStore<OutputCheckpoints> In(DataFolder folder) => new(
-        Path.Combine(folder.Seed, "outputs.json"),
+    public static JsonFileStore<OutputCheckpoints> CreateStore(DataFolder folder) => new(
+        Path.Combine(folder.SeedDirectory, "outputs.json"),
         OutputJson.Default.OutputCheckpoints,
         Empty,
         "move it away and restart the seed; outputs then send only what happens from that time on");
 
-    /// <param name="open">Opens a connection to the database.</param>
-    public static SqlDocumentStore<OutputCheckpoints> In(Func<DbConnection> open) => new(open, "outputs", OutputJson.Default.OutputCheckpoints, Empty);
+    public static SqlDocumentStore<OutputCheckpoints> CreateStore(Func<DbConnection> openConnection) => new(openConnection, "outputs", OutputJson.Default.OutputCheckpoints, Empty);
 }
 
 [JsonSourceGenerationOptions(

@@ -3,160 +3,162 @@ using ClusterMonitor.Seed.Alerts.Notify;
 
 namespace ClusterMonitor.Seed.Outputs;
 
-/// <summary>The parts of the seed that outputs use.</summary>
-/// <param name="Door">Answers the questions of programs.</param>
-/// <param name="Fleet">Shows warnings to operators.</param>
+/// <summary>The seed components that outputs depend on.</summary>
+/// <param name="QueryRouter">The actor that handles API queries.</param>
+/// <param name="Fleet">The actor that displays warnings to operators.</param>
 internal sealed record OutputDependencies(
-    OutputSource Source, OutputEventSources Ledgers, IActorRef Door, ICanTell Fleet, IDocumentStore<OutputCheckpoints> Book, ChannelDependencies Channels)
+    OutputSource Source, OutputEventSources EventSources, IActorRef QueryRouter, ICanTell Fleet, IDocumentStore<OutputCheckpoints> CheckpointStore, ChannelDependencies Channels)
 {
-    /// <summary>Writes to the log; the first argument is true for a warning.</summary>
+    /// <summary>Writes a log message. The first argument is true for warnings.</summary>
     public Action<bool, string> Log { get; init; } = (_, _) => { };
 
-    /// <summary>From the first failure on.</summary>
-    public ExponentialBackoff Pause { get; init; } = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
+    /// <summary>The backoff between attempts after a failure.</summary>
+    public ExponentialBackoff RetryBackoff { get; init; } = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
 }
 
-/// <summary>One attempt of an output, with its data.</summary>
-internal sealed class OutputRun(OutputRunner runner, SecretRedactor vault)
+/// <summary>The context for a single connection attempt of an output.</summary>
+internal sealed class OutputRun(OutputRunner runner, SecretRedactor redactor)
 {
-    private volatile string _degraded = "";
+    private volatile string _degradedError = "";
 
-    public SecretRedactor Vault => vault;
+    public SecretRedactor Redactor => redactor;
     public SampleFeed Samples => runner.Samples;
     public EventFeed Events => runner.Events;
     public TimeProvider Time => runner.Time;
 
-    /// <summary>Asks the door for dashboards.</summary>
-    public Task<object> AskAsync(object question, CancellationToken token) => runner.AskAsync(question, token);
+    /// <summary>Sends a query to the same router that serves dashboards.</summary>
+    public Task<object> QueryAsync(object request, CancellationToken cancellationToken) => runner.QueryAsync(request, cancellationToken);
 
-    /// <summary>The other side has taken something.</summary>
-    public void Works() => runner.Report(_degraded, vault);
+    /// <summary>Reports that the destination accepted data.</summary>
+    public void ReportSuccess() => runner.UpdateStatus(_degradedError, redactor);
 
-    /// <summary>Reports an error that remains while sending works. An empty one clears it.</summary>
-    public void SetDegraded(string error) => runner.Report(_degraded = error, vault);
+    /// <summary>Reports an error that persists even while sending succeeds. Pass an empty string to clear the error.</summary>
+    public void SetDegraded(string error) => runner.UpdateStatus(_degradedError = error, redactor);
 
-    /// <summary>Reports trouble that does not end this attempt.</summary>
-    public void Warn(string trouble) => runner.Report(trouble, vault);
+    /// <summary>Reports an error without ending the current attempt.</summary>
+    public void ReportError(string error) => runner.UpdateStatus(error, redactor);
 
-    /// <summary>Stores which events are confirmed.</summary>
-    public void Save() => runner.Save();
+    /// <summary>Persists the checkpoints of confirmed events.</summary>
+    public void SaveProgress() => runner.SaveProgress();
 }
 
-/// <summary>Runs an output: restarts it after failures, stores its progress, and reports its trouble to operators.</summary>
+/// <summary>Runs an output, restarts it after failures, persists its progress, and reports errors to operators.</summary>
 internal sealed class OutputRunner
 {
-    private const int LongestReason = 300;
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
+    private const int MaxErrorLength = 300;
+    private static readonly TimeSpan s_queryTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_droppedSaveInterval = TimeSpan.FromSeconds(2);
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private readonly Output _output;
-    private readonly OutputDependencies _needs;
-    private string _trouble = "";
-    private long _troubleMs;
-    private int _failures;
-    private long _savedDropped;
+    private readonly OutputDependencies _dependencies;
+    private string _error = "";
+    private long _errorChangedMs;
+    private int _failureCount;
+    private long _savedDroppedCount;
 
-    public OutputRunner(Output output, OutputDependencies needs)
+    public OutputRunner(Output output, OutputDependencies dependencies)
     {
         _output = output;
-        _needs = needs;
-        var known = needs.Book.Read().Outputs.GetValueOrDefault(output.Name) ?? OutputProgress.From(NowMs);
-        Events = new EventFeed(needs.Source, needs.Ledgers, known, Time);
-        Samples = new SampleFeed(needs.Source, output.Kind.SampleEvery ?? TimeSpan.FromMinutes(1), Time);
-        Save();
+        _dependencies = dependencies;
+        var savedProgress = dependencies.CheckpointStore.Read().Outputs.GetValueOrDefault(output.Name) ?? OutputProgress.StartingAt(NowMs);
+        Events = new EventFeed(dependencies.Source, dependencies.EventSources, savedProgress, Time);
+        Samples = new SampleFeed(dependencies.Source, output.Destination.SampleInterval ?? TimeSpan.FromMinutes(1), Time);
+        SaveProgress();
     }
 
     public SampleFeed Samples { get; }
     public EventFeed Events { get; }
-    public TimeProvider Time => _needs.Channels.Clock;
+    public TimeProvider Time => _dependencies.Channels.Clock;
 
     private long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Runs until it is cancelled.</summary>
-    public async Task RunAsync(CancellationToken stop)
+    /// <summary>Runs the output until cancellation is requested.</summary>
+    public async Task RunAsync(CancellationToken stoppingToken)
     {
-        var collecting = _output.Kind.SampleEvery is null
+        var collectTask = _output.Destination.SampleInterval is null
             ? Task.CompletedTask
-            : Task.WhenAll(Samples.CollectAsync(stop), SaveDroppedAsync(stop));
-        while (!stop.IsCancellationRequested)
+            : Task.WhenAll(Samples.CollectAsync(stoppingToken), SaveDroppedAsync(stoppingToken));
+        while (!stoppingToken.IsCancellationRequested)
         {
-            await TryAsync(stop).ConfigureAwait(false);
-            await Task.Delay(_needs.Pause.After(_failures), Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await RunAttemptAsync(stoppingToken).ConfigureAwait(false);
+            await Task.Delay(_dependencies.RetryBackoff.GetDelay(_failureCount), Time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await collecting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await collectTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    public Task<object> AskAsync(object question, CancellationToken token) => _needs.Door.Ask<object>(question, s_patience, token);
+    public Task<object> QueryAsync(object request, CancellationToken cancellationToken) => _dependencies.QueryRouter.Ask<object>(request, s_queryTimeout, cancellationToken);
 
-    /// <param name="trouble">Empty: it works.</param>
-    public void Report(string trouble, SecretRedactor vault)
+    /// <param name="error">The current error, or an empty string if the output is healthy.</param>
+    public void UpdateStatus(string error, SecretRedactor redactor)
     {
-        _failures = trouble.Length == 0 ? 0 : _failures;
-        var text = TextSanitizer.Line(vault.Scrub(trouble), LongestReason);
-        if (text == _trouble)
+        _failureCount = error.Length == 0 ? 0 : _failureCount;
+        var text = TextSanitizer.ToSingleLine(redactor.Scrub(error), MaxErrorLength);
+        if (text == _error)
         {
             return;
         }
 
-        _trouble = text;
-        _troubleMs = NowMs;
-        var isBroken = text.Length > 0;
-        var dropped = Samples.Dropped > 0 ? $"; {Samples.Dropped} samples were dropped since the seed's start" : "";
-        _needs.Log(isBroken, $"{_output.Name}: {(isBroken ? text : $"{_output.Kind.Where} works again{dropped}")}");
+        _error = text;
+        _errorChangedMs = NowMs;
+        var isFailing = text.Length > 0;
+        var droppedSuffix = Samples.Dropped > 0 ? $"; {Samples.Dropped} samples were dropped since the seed's start" : "";
+        _dependencies.Log(isFailing, $"{_output.Name}: {(isFailing ? text : $"{_output.Destination.Description} works again{droppedSuffix}")}");
         var source = $"output {_output.Name}";
-        _needs.Fleet.Tell(new WarningRaised(source, isBroken ? $"{source}: {text}" : ""), ActorRefs.NoSender);
-        Save();
+        _dependencies.Fleet.Tell(new WarningRaised(source, isFailing ? $"{source}: {text}" : ""), ActorRefs.NoSender);
+        SaveProgress();
     }
 
-    /// <summary>Stores the progress. On a full disk sending goes on, and a restart repeats the events since.</summary>
-    public void Save()
+    /// <summary>
+    /// Persists the progress. If saving fails, delivery continues, and events since the last save are resent after a restart.
+    /// </summary>
+    public void SaveProgress()
     {
-        lock (_gate)
+        lock (_lock)
         {
-            _savedDropped = Samples.Dropped;
-            var progress = Events.Progress with { Trouble = _trouble, TroubleMs = _troubleMs, Dropped = _savedDropped };
+            _savedDroppedCount = Samples.Dropped;
+            var progress = Events.Progress with { Trouble = _error, TroubleMs = _errorChangedMs, Dropped = _savedDroppedCount };
             try
             {
-                _needs.Book.Update(book => (book with { Outputs = book.Outputs.SetItem(_output.Name, progress) }, true));
+                _dependencies.CheckpointStore.Update(checkpoints => (checkpoints with { Outputs = checkpoints.Outputs.SetItem(_output.Name, progress) }, true));
             }
             catch (UserError e)
             {
-                _needs.Log(true, $"{_output.Name}: its progress can't be stored: {e.Message}");
+                _dependencies.Log(true, $"{_output.Name}: its progress can't be stored: {e.Message}");
             }
         }
     }
 
-    /// <summary>Keeps the count that <c>Seed output list</c> reads up to date during an outage.</summary>
-    private async Task SaveDroppedAsync(CancellationToken stop)
+    /// <summary>Periodically saves the dropped sample count so that <c>Seed output list</c> stays current during an outage.</summary>
+    private async Task SaveDroppedAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(s_droppedSaveInterval, Time);
-        while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
+        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
         {
-            if (Samples.Dropped != Interlocked.Read(ref _savedDropped))
+            if (Samples.Dropped != Interlocked.Read(ref _savedDroppedCount))
             {
-                Save();
+                SaveProgress();
             }
         }
     }
 
-    private async Task TryAsync(CancellationToken stop)
+    private async Task RunAttemptAsync(CancellationToken stoppingToken)
     {
-        var vault = new SecretRedactor(_needs.Channels.Environment);
-        _failures++;
-        Events.Restart();
+        var redactor = new SecretRedactor(_dependencies.Channels.GetEnvironmentVariable);
+        _failureCount++;
+        Events.Reset();
         try
         {
-            await _output.Kind.RunAsync(new OutputRun(this, vault), stop).ConfigureAwait(false);
+            await _output.Destination.RunAsync(new OutputRun(this, redactor), stoppingToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (!stop.IsCancellationRequested)
+        catch (Exception e) when (!stoppingToken.IsCancellationRequested)
         {
-            // All exceptions: an unforeseen one must not end the output.
-            Report($"{_output.Kind.Where}: {OutputException.Reason(e)}", vault);
+            // Catch all exceptions so that an unexpected error does not stop the output permanently.
+            UpdateStatus($"{_output.Destination.Description}: {OutputException.GetMessage(e)}", redactor);
         }
-        catch (Exception) when (stop.IsCancellationRequested)
+        catch (Exception) when (stoppingToken.IsCancellationRequested)
         {
-            // The seed stops.
+            // Exceptions are expected during shutdown.
         }
     }
 }

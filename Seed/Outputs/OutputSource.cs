@@ -2,46 +2,49 @@ using System.Collections.Concurrent;
 
 namespace ClusterMonitor.Seed.Outputs;
 
-/// <summary>The current state of a node; null: not known yet.</summary>
-internal sealed record OutputNode(NodeIdentity? Identity, NodeStanding? Standing, NodeSampled? Sampled);
+/// <summary>The current state of a node. Each property is null until its first update.</summary>
+internal sealed record OutputNode(NodeIdentity? Identity, NodeStanding? Status, NodeSampled? LatestSample);
 
-/// <summary>The newest sample, identity and standing of each node and service. Actors write it while outputs read it.</summary>
+/// <summary>
+/// Caches the latest sample, identity and status of each node, and the status of each check. Thread-safe, because actors write to it while
+/// outputs read from it.
+/// </summary>
 internal sealed class OutputSource : ICanTell
 {
     private readonly ConcurrentDictionary<string, OutputNode> _nodes = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, NodeStanding> _services = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, NodeStanding> _checks = new(StringComparer.Ordinal);
 
-    /// <summary>All nodes by id.</summary>
+    /// <summary>All nodes, keyed by node ID.</summary>
     public IEnumerable<KeyValuePair<string, OutputNode>> Nodes => _nodes;
 
-    public bool Has(string nodeId) => _nodes.ContainsKey(nodeId);
+    public bool ContainsNode(string nodeId) => _nodes.ContainsKey(nodeId);
 
-    /// <summary>Standings of services by name.</summary>
-    public IEnumerable<KeyValuePair<string, NodeStanding>> Services => _services;
+    /// <summary>The status of each check, keyed by name.</summary>
+    public IEnumerable<KeyValuePair<string, NodeStanding>> Checks => _checks;
 
     public void Tell(object message, IActorRef? sender)
     {
         switch (message)
         {
             case NodeSampled sampled:
-                Change(sampled.NodeId, node => node with { Sampled = sampled });
+                UpdateNode(sampled.NodeId, node => node with { LatestSample = sampled });
                 break;
             case NodeStatusChanged change:
-                Change(change.NodeId, node => node with
+                UpdateNode(change.NodeId, node => node with
                 {
                     Identity = change.Identity ?? node.Identity,
-                    Standing = change.Standing ?? node.Standing,
+                    Status = change.Status ?? node.Status,
                 });
                 break;
             case NodeRemoved removed:
                 _nodes.TryRemove(removed.NodeId, out _);
                 break;
-            case ServiceStatusChanged service:
-                _services[service.Name] = service.Standing;
+            case ServiceStatusChanged check:
+                _checks[check.Name] = check.Status;
                 break;
         }
     }
 
-    private void Change(string nodeId, Func<OutputNode, OutputNode> change) =>
-        _nodes.AddOrUpdate(nodeId, _ => change(new OutputNode(null, null, null)), (_, node) => change(node));
+    private void UpdateNode(string nodeId, Func<OutputNode, OutputNode> update) =>
+        _nodes.AddOrUpdate(nodeId, _ => update(new OutputNode(null, null, null)), (_, node) => update(node));
 }

@@ -2,120 +2,120 @@ using System.Threading.Channels;
 
 namespace ClusterMonitor.Seed.Outputs;
 
-/// <summary>The newest sample of a node, with the one of the round before.</summary>
-/// <param name="Before">Null: there is none from the same process of the agent.</param>
-internal sealed record OutputSample(NodeIdentity Node, NodeSampled Newest, NodeSampled? Before)
+/// <summary>The latest sample of a node, paired with the sample from the previous batch.</summary>
+/// <param name="Previous">The previous sample, or null if there is none from the same agent process.</param>
+internal sealed record OutputSample(NodeIdentity Node, NodeSampled Latest, NodeSampled? Previous)
 {
     /// <summary>
-    /// A gauge's value, or a counter's mean rate per second since the sample before. For a slow counter, the rate between its last two
-    /// readings. NaN: not known.
+    /// Returns the value of a gauge or the average per-second rate of a counter since the previous sample, or NaN if unknown. For an
+    /// infrequently sampled counter, returns the rate between its last two readings.
     /// </summary>
-    public double ValueOf(int column)
+    public double GetValue(int column)
     {
-        var metric = Newest.Schema.Descriptors[column];
-        var value = Newest.Sample.Values[column];
+        var metric = Latest.Schema.Descriptors[column];
+        var value = Latest.Sample.Values[column];
         if (metric.Kind == MetricKind.Gauge || value == MetricValue.Missing)
         {
             return metric.ToDouble(value);
         }
 
-        if (Newest.Schema.Rates.Of(column) is >= 0 and var rate)
+        if (Latest.Schema.Rates.Of(column) is >= 0 and var rate)
         {
-            return ValueOf(rate);
+            return GetValue(rate);
         }
 
-        var index = Before is null ? -1 : Before.Schema.Hash == Newest.Schema.Hash ? column : Before.Schema.IndexOf(metric);
-        var (before, seconds) = index < 0
+        var index = Previous is null ? -1 : Previous.Schema.Hash == Latest.Schema.Hash ? column : Previous.Schema.IndexOf(metric);
+        var (previous, seconds) = index < 0
             ? (MetricValue.Missing, 0)
-            : (Before!.Sample.Values[index], (Newest.Sample.TimeMs - Before.Sample.TimeMs) / 1000.0);
+            : (Previous!.Sample.Values[index], (Latest.Sample.TimeMs - Previous.Sample.TimeMs) / 1000.0);
 
-        // A lower value means that the counter was reset.
-        return before == MetricValue.Missing || value < before || seconds <= 0
+        // A lower value indicates a counter reset.
+        return previous == MetricValue.Missing || value < previous || seconds <= 0
             ? double.NaN
-            : metric.ToDouble(value - before) / seconds;
+            : metric.ToDouble(value - previous) / seconds;
     }
 }
 
 /// <summary>
-/// The newest sample of each node, a round at a time. While the other side is away, rounds of a minute wait; older ones are dropped and
-/// counted.
+/// Collects the latest sample of each node into periodic batches. While the destination is unavailable, up to one minute of batches is
+/// buffered; older batches are dropped and counted.
 /// </summary>
 internal sealed class SampleFeed
 {
-    private static readonly TimeSpan s_window = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_bufferDuration = TimeSpan.FromMinutes(1);
 
     private readonly OutputSource _source;
-    private readonly TimeSpan _every;
+    private readonly TimeSpan _interval;
     private readonly TimeProvider _time;
-    private readonly Channel<IReadOnlyList<OutputSample>> _waiting;
-    private readonly Dictionary<string, NodeSampled> _had = new(StringComparer.Ordinal);
-    private IReadOnlyList<OutputSample>? _current;
+    private readonly Channel<IReadOnlyList<OutputSample>> _pendingBatches;
+    private readonly Dictionary<string, NodeSampled> _lastCollected = new(StringComparer.Ordinal);
+    private IReadOnlyList<OutputSample>? _currentBatch;
     private long _dropped;
 
-    public SampleFeed(OutputSource source, TimeSpan every, TimeProvider time)
+    public SampleFeed(OutputSource source, TimeSpan interval, TimeProvider time)
     {
         _source = source;
-        _every = every;
+        _interval = interval;
         _time = time;
-        var rounds = new BoundedChannelOptions(Math.Max(1, (int)(s_window / every))) { FullMode = BoundedChannelFullMode.DropOldest };
-        _waiting = Channel.CreateBounded<IReadOnlyList<OutputSample>>(rounds, Drop);
+        var options = new BoundedChannelOptions(Math.Max(1, (int)(s_bufferDuration / interval))) { FullMode = BoundedChannelFullMode.DropOldest };
+        _pendingBatches = Channel.CreateBounded<IReadOnlyList<OutputSample>>(options, RecordDropped);
     }
 
-    /// <summary>Samples that were never sent, since the seed's start.</summary>
+    /// <summary>The number of samples dropped since the seed started.</summary>
     public long Dropped => Interlocked.Read(ref _dropped);
 
-    /// <summary>Makes a round at each interval.</summary>
-    public async Task CollectAsync(CancellationToken stop)
+    /// <summary>Collects a batch at each interval until cancellation is requested.</summary>
+    public async Task CollectAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(_every, _time);
-        while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
+        using var timer = new PeriodicTimer(_interval, _time);
+        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
         {
             Collect();
         }
     }
 
-    /// <summary>Makes a round of the samples since the last one.</summary>
+    /// <summary>Enqueues a batch of the samples that have changed since the previous batch.</summary>
     public void Collect()
     {
-        var round = new List<OutputSample>();
+        var batch = new List<OutputSample>();
         foreach (var (id, node) in _source.Nodes)
         {
-            if (node is { Identity: { } identity, Sampled: { } newest })
+            if (node is { Identity: { } identity, LatestSample: { } latest })
             {
-                var before = _had.GetValueOrDefault(id);
-                if (!ReferenceEquals(before, newest))
+                var previous = _lastCollected.GetValueOrDefault(id);
+                if (!ReferenceEquals(previous, latest))
                 {
-                    round.Add(new OutputSample(identity, newest, before?.Incarnation == newest.Incarnation ? before : null));
-                    _had[id] = newest;
+                    batch.Add(new OutputSample(identity, latest, previous?.Incarnation == latest.Incarnation ? previous : null));
+                    _lastCollected[id] = latest;
                 }
             }
         }
 
-        foreach (var removed in _had.Keys.Where(id => !_source.Has(id)).ToList())
+        foreach (var removed in _lastCollected.Keys.Where(id => !_source.ContainsNode(id)).ToList())
         {
-            _had.Remove(removed);
+            _lastCollected.Remove(removed);
         }
 
-        if (round.Count > 0)
+        if (batch.Count > 0)
         {
-            _waiting.Writer.TryWrite(round);
+            _pendingBatches.Writer.TryWrite(batch);
         }
     }
 
-    /// <summary>The oldest round; the same one until <see cref="Done"/>.</summary>
-    public async Task<IReadOnlyList<OutputSample>> NextAsync(CancellationToken token) =>
-        _current ??= await _waiting.Reader.ReadAsync(token).ConfigureAwait(false);
+    /// <summary>Returns the oldest pending batch. The same batch is returned until <see cref="CompleteBatch"/> is called.</summary>
+    public async Task<IReadOnlyList<OutputSample>> PeekBatchAsync(CancellationToken cancellationToken) =>
+        _currentBatch ??= await _pendingBatches.Reader.ReadAsync(cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Ends a round: it was sent, or refused for good.</summary>
-    public void Done(bool isSent = true)
+    /// <summary>Completes the current batch after it has been sent or permanently rejected.</summary>
+    public void CompleteBatch(bool isSent = true)
     {
         if (!isSent)
         {
-            Drop(_current!);
+            RecordDropped(_currentBatch!);
         }
 
-        _current = null;
+        _currentBatch = null;
     }
 
-    private void Drop(IReadOnlyList<OutputSample> round) => Interlocked.Add(ref _dropped, round.Count);
+    private void RecordDropped(IReadOnlyList<OutputSample> batch) => Interlocked.Add(ref _dropped, batch.Count);
 }

@@ -1,161 +1,161 @@
 namespace ClusterMonitor.Seed.Peers;
 
 /// <summary>
-/// The other seeds of the cluster: greets each of them every second, knows which of them are alive, and carries the messages between
-/// the seeds' actors. It decides nothing about nodes. A single seed does nothing here.
+/// Tracks the liveness of peer seeds through heartbeats sent every second, and relays messages between the actors of different seeds. Idle
+/// in single-seed deployments.
 /// </summary>
 internal sealed class SeedPeers : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan HelloEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// Time without the seed that sends notifications before another one takes over: a link that breaks for a moment must not make two
-    /// send.
+    /// How long the leader must be unreachable before another seed takes over notifications. Prevents duplicate notifications during brief
+    /// link failures.
     /// </summary>
-    private static readonly TimeSpan SpeakerPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(10);
 
     private readonly SeedIdentity _self;
     private readonly SeedList _seeds;
-    private readonly PeersDependencies _needs;
+    private readonly PeersDependencies _dependencies;
     private readonly TimeProvider _clock;
-    private readonly Dictionary<string, Peer> _living = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, long> _otherModeHeardAt = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Peer> _activePeers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _modeMismatchLastSeen = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly long _since;
-    private IReadOnlyList<string> _gone = [];
-    private string _speaker = "";
-    private ulong? _checks;
-    private IReadOnlyList<string> _differing = [];
-    private long _speakerHeardAt;
+    private readonly long _startTimestamp;
+    private IReadOnlyList<string> _removedSeeds = [];
+    private string _leaderName = "";
+    private ulong? _checksHash;
+    private IReadOnlyList<string> _peersWithDifferentChecks = [];
+    private long _leaderLastSeen;
 
-    /// <param name="seeds">All that are known; it is completed here.</param>
-    public SeedPeers(SeedIdentity self, SeedList seeds, PeersDependencies needs, TimeProvider clock)
+    /// <param name="seeds">The list of known seeds, which this actor updates as it discovers peers.</param>
+    public SeedPeers(SeedIdentity self, SeedList seeds, PeersDependencies dependencies, TimeProvider clock)
     {
         _self = self;
         _seeds = seeds;
-        _needs = needs;
+        _dependencies = dependencies;
         _clock = clock;
-        _since = clock.GetTimestamp();
+        _startTimestamp = clock.GetTimestamp();
         Receive<Tick>(_ => OnTick());
-        Receive<SeedHello>(Heard);
-        Receive<DisassociatedEvent>(e => Lose(p => p.Speaks.Path.Address.Equals(e.RemoteAddress), "the link is broken"));
-        Receive<SeedsGone>(gone =>
+        Receive<SeedHello>(HandleHello);
+        Receive<DisassociatedEvent>(e => RemovePeers(p => p.Actor.Path.Address.Equals(e.RemoteAddress), "the link is broken"));
+        Receive<SeedsGone>(removed =>
         {
-            _gone = gone.Names;
-            _seeds.Learn(seeds => seeds.Told([], _gone));
-            Lose(p => _gone.Contains(p.Name), "it was taken out of the cluster");
-            Known();
+            _removedSeeds = removed.Names;
+            _seeds.Update(seeds => seeds.Merge([], _removedSeeds));
+            RemovePeers(p => _removedSeeds.Contains(p.Name), "it was taken out of the cluster");
+            PublishSeedList();
         });
-        Receive<ToPeers>(news =>
+        Receive<ToPeers>(message =>
         {
-            foreach (var peer in _living.Values.Where(p => news.Only is null || news.Only == p.Name))
+            foreach (var peer in _activePeers.Values.Where(p => message.TargetSeed is null || message.TargetSeed == p.Name))
             {
-                peer.Speaks.Tell(news.Message, Self);
+                peer.Actor.Tell(message.Message, Self);
             }
         });
-        Receive<ChecksRead>(read => _checks = read.Hash);
-        Said<NodesSeen>(needs.Membership);
-        Said<OperatorsSaid>(needs.Membership);
-        Said<CertificatesNoted>(needs.Trust);
-        Said<AlertsSaid>(needs.Alerts);
-        Said<KeepRule>(needs.Setup);
-        Said<KeepReceiver>(needs.Setup);
-        Said<KeepMaintenance>(needs.Setup);
+        Receive<ChecksRead>(read => _checksHash = read.Hash);
+        ForwardFromPeers<NodesSeen>(dependencies.Membership);
+        ForwardFromPeers<OperatorsSaid>(dependencies.Membership);
+        ForwardFromPeers<CertificatesNoted>(dependencies.Trust);
+        ForwardFromPeers<AlertsSaid>(dependencies.Alerts);
+        ForwardFromPeers<KeepRule>(dependencies.Setup);
+        ForwardFromPeers<KeepReceiver>(dependencies.Setup);
+        ForwardFromPeers<KeepMaintenance>(dependencies.Setup);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private IEnumerable<KnownSeed> Others => _seeds.Now.Seeds.Where(s => s.Name != _self.Name);
+    private IEnumerable<KnownSeed> OtherSeeds => _seeds.Current.Seeds.Where(s => s.Name != _self.Name);
 
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
-        if (HostPort.TryParse(_self.Address, null, out var own, out _))
+        if (HostPort.TryParse(_self.Address, null, out var selfAddress, out _))
         {
-            _seeds.Learn(seeds => seeds.Told([(_self.Name, own)], []));
+            _seeds.Update(seeds => seeds.Merge([(_self.Name, selfAddress)], []));
         }
 
-        _needs.Trust.Tell(new SeedsGoneQuery(), Self);
-        Known();
+        _dependencies.Trust.Tell(new SeedsGoneQuery(), Self);
+        PublishSeedList();
     }
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
-    private void Said<T>(ICanTell listener)
+    private void ForwardFromPeers<T>(ICanTell target)
         where T : IMessage => Receive<T>(message =>
     {
-        // A seed without a hello is heard after its hello: it then repeats everything.
-        if (_living.Values.FirstOrDefault(p => p.Speaks.Path.Address.Equals(Sender.Path.Address)) is { } peer)
+        // Messages that arrive before the handshake can be dropped, because the peer resends its state afterward.
+        if (_activePeers.Values.FirstOrDefault(p => p.Actor.Path.Address.Equals(Sender.Path.Address)) is { } peer)
         {
-            listener.Tell(new PeerMessage(peer.Name, message), Self);
+            target.Tell(new PeerMessage(peer.Name, message), Self);
         }
     });
 
     private void OnTick()
     {
-        var hello = Hello();
-        foreach (var address in Others.SelectMany(s => s.Addresses))
+        var hello = CreateHello();
+        foreach (var address in OtherSeeds.SelectMany(s => s.Addresses))
         {
-            Context.ActorSelection(SeedActorPaths.Of(Context.System, address, SeedPaths.Peers)).Tell(hello, Self);
+            Context.ActorSelection(SeedActorPaths.GetPath(Context.System, address, SeedPaths.Peers)).Tell(hello, Self);
         }
 
-        Lose(p => _clock.GetElapsedTime(p.HeardAt) > Patience, "it is silent");
-        ChooseSpeaker();
+        RemovePeers(p => _clock.GetElapsedTime(p.LastSeenTimestamp) > PeerTimeout, "it is silent");
+        ElectLeader();
         CompareChecks();
-        foreach (var (name, _) in _otherModeHeardAt.Where(p => _clock.GetElapsedTime(p.Value) > SpeakerPatience).ToList())
+        foreach (var (name, _) in _modeMismatchLastSeen.Where(p => _clock.GetElapsedTime(p.Value) > LeaderTimeout).ToList())
         {
-            _otherModeHeardAt.Remove(name);
-            _needs.Fleet.Tell(new WarningRaised($"mode of {name}", ""), Self);
+            _modeMismatchLastSeen.Remove(name);
+            _dependencies.Fleet.Tell(new WarningRaised($"mode of {name}", ""), Self);
         }
     }
 
-    /// <summary>Each seed has a file of its own, and people forget to copy it.</summary>
+    /// <summary>Detects configuration drift, because each seed has a separate checks file that must be synchronized manually.</summary>
     private void CompareChecks()
     {
-        List<string> differing = [.. _living.Values
-            .Where(p => p.Checks is { } theirs && _checks is { } own && theirs != own)
+        List<string> mismatchedPeers = [.. _activePeers.Values
+            .Where(p => p.ChecksHash is { } peerHash && _checksHash is { } localHash && peerHash != localHash)
             .Select(p => p.Name)
             .Order(StringComparer.Ordinal)];
-        if (!differing.SequenceEqual(_differing))
+        if (!mismatchedPeers.SequenceEqual(_peersWithDifferentChecks))
         {
-            _differing = differing;
-            _needs.Checks.Tell(new ChecksDiffer(differing), Self);
+            _peersWithDifferentChecks = mismatchedPeers;
+            _dependencies.Checks.Tell(new ChecksDiffer(mismatchedPeers), Self);
         }
     }
 
     /// <summary>
-    /// The one that has lived longest speaks to people. It is waited for when it is away, and one that has just started waits to hear of an
-    /// older one.
+    /// Elects the longest-running seed as the leader that sends notifications. An unreachable leader gets a grace period, and a newly
+    /// started seed first waits to discover older peers.
     /// </summary>
-    private void ChooseSpeaker()
+    private void ElectLeader()
     {
-        var starts = _speaker.Length == 0;
-        if (_living.TryGetValue(_speaker, out var speaks))
+        var isFirstElection = _leaderName.Length == 0;
+        if (_activePeers.TryGetValue(_leaderName, out var leader))
         {
-            _speakerHeardAt = speaks.HeardAt;
+            _leaderLastSeen = leader.LastSeenTimestamp;
         }
-        else if (_speaker != _self.Name
-            && !(starts && _living.Count > 0)
-            && _clock.GetElapsedTime(starts ? _since : _speakerHeardAt) < (starts ? Patience : SpeakerPatience))
+        else if (_leaderName != _self.Name
+            && !(isFirstElection && _activePeers.Count > 0)
+            && _clock.GetElapsedTime(isFirstElection ? _startTimestamp : _leaderLastSeen) < (isFirstElection ? PeerTimeout : LeaderTimeout))
         {
             return;
         }
 
-        var oldest = _living.Values.OrderBy(p => p.StartedMs).ThenBy(p => p.Name, StringComparer.Ordinal).FirstOrDefault();
-        var chosen = oldest is not null && (oldest.StartedMs, oldest.Name).CompareTo((_self.StartedMs, _self.Name)) < 0
-            ? new LeaderElected(oldest.Name, oldest.Speaks.Path.Address)
+        var oldest = _activePeers.Values.OrderBy(p => p.StartedMs).ThenBy(p => p.Name, StringComparer.Ordinal).FirstOrDefault();
+        var elected = oldest is not null && (oldest.StartedMs, oldest.Name).CompareTo((_self.StartedMs, _self.Name)) < 0
+            ? new LeaderElected(oldest.Name, oldest.Actor.Path.Address)
             : new LeaderElected(_self.Name, null);
-        if (chosen.Name != _speaker)
+        if (elected.Name != _leaderName)
         {
-            _speaker = chosen.Name;
-            _speakerHeardAt = _clock.GetTimestamp();
-            _needs.Alerts.Tell(chosen, Self);
+            _leaderName = elected.Name;
+            _leaderLastSeen = _clock.GetTimestamp();
+            _dependencies.Alerts.Tell(elected, Self);
         }
     }
 
-    private SeedHello Hello()
+    private SeedHello CreateHello()
     {
         var hello = new SeedHello
         {
@@ -163,61 +163,64 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
             Address = _self.Address,
             Incarnation = _self.Incarnation,
             StartedMs = _self.StartedMs,
-            SharesDatabase = _needs.SharesDatabase,
-            HasAuthority = _needs.HasAuthority,
+            SharesDatabase = _dependencies.SharesDatabase,
+            HasAuthority = _dependencies.HasCaKey,
         };
-        hello.Others.Add(Others.Where(s => s.Name.Length > 0).Select(PlaceOf));
-        if (_checks is { } checks)
+        hello.Others.Add(OtherSeeds.Where(s => s.Name.Length > 0).Select(GetLatestEndpoint));
+        if (_checksHash is { } checksHash)
         {
-            hello.Checks = checks;
+            hello.Checks = checksHash;
         }
 
         return hello;
     }
 
-    private void Heard(SeedHello hello)
+    private void HandleHello(SeedHello hello)
     {
-        if (hello.Name == _self.Name || _gone.Contains(hello.Name) || !HostPort.TryParse(hello.Address, null, out var address, out _))
+        if (hello.Name == _self.Name || _removedSeeds.Contains(hello.Name) || !HostPort.TryParse(hello.Address, null, out var address, out _))
         {
             return;
         }
 
-        // With a shared database, the table of seeds is the source of the other addresses.
-        var others = SeedRoster.Places(hello.Others.Where(o => o.Name != _self.Name && !_needs.SharesDatabase));
-        var before = _seeds.Now;
-        _seeds.Learn(seeds => seeds.Told([(hello.Name, address), .. others], _gone));
-        if (!ReferenceEquals(before, _seeds.Now) || !Timers.IsTimerActive(nameof(Tick)))
+        // With a shared database, the addresses of other seeds come from the seeds table.
+        var others = SeedRoster.ParseAddresses(hello.Others.Where(o => o.Name != _self.Name && !_dependencies.SharesDatabase));
+        var previousSeeds = _seeds.Current;
+        _seeds.Update(seeds => seeds.Merge([(hello.Name, address), .. others], _removedSeeds));
+        if (!ReferenceEquals(previousSeeds, _seeds.Current) || !Timers.IsTimerActive(nameof(Tick)))
         {
-            Known();
+            PublishSeedList();
         }
 
-        if (hello.HasSharesDatabase && hello.SharesDatabase != _needs.SharesDatabase)
+        if (hello.HasSharesDatabase && hello.SharesDatabase != _dependencies.SharesDatabase)
         {
-            RejectOtherMode(hello);
+            HandleModeMismatch(hello);
             return;
         }
 
-        var isNew = !_living.TryGetValue(hello.Name, out var peer) || peer.Incarnation != hello.Incarnation || !peer.Speaks.Equals(Sender);
-        _living[hello.Name] = new Peer(hello.Name, Sender, hello.Incarnation, hello.StartedMs, _clock.GetTimestamp())
+        var isNew = !_activePeers.TryGetValue(hello.Name, out var peer) || peer.Incarnation != hello.Incarnation || !peer.Actor.Equals(Sender);
+        _activePeers[hello.Name] = new Peer(hello.Name, Sender, hello.Incarnation, hello.StartedMs, _clock.GetTimestamp())
         {
-            Checks = hello.HasChecks ? hello.Checks : null,
+            ChecksHash = hello.HasChecks ? hello.Checks : null,
         };
         if (isNew)
         {
             _log.Info("Seed {Seed} at {Address} is there", hello.Name, hello.Address);
-            ChooseSpeaker();
-            Tell(new PeerAppeared(hello.Name));
+            ElectLeader();
+            NotifySubscribers(new PeerAppeared(hello.Name));
 
-            // It may have been started just now, and wait for a second otherwise.
-            Sender.Tell(Hello(), Self);
+            // Reply immediately so that a newly started peer does not have to wait for the next heartbeat.
+            Sender.Tell(CreateHello(), Self);
         }
     }
 
-    /// <summary>Seeds with and without a shared database would each send every notification. The seed with the CA decides.</summary>
-    private void RejectOtherMode(SeedHello hello)
+    /// <summary>
+    /// Handles a peer with a different database mode, which would cause duplicate notifications. The seed that holds the CA key takes
+    /// precedence.
+    /// </summary>
+    private void HandleModeMismatch(SeedHello hello)
     {
-        var isNew = !_otherModeHeardAt.ContainsKey(hello.Name);
-        _otherModeHeardAt[hello.Name] = _clock.GetTimestamp();
+        var isNew = !_modeMismatchLastSeen.ContainsKey(hello.Name);
+        _modeMismatchLastSeen[hello.Name] = _clock.GetTimestamp();
         if (!isNew)
         {
             return;
@@ -227,59 +230,58 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
         var text = $"seed {shared} uses a shared database and seed {standby} keeps its own, so both would notify: give them the same "
             + $"{SeedStorage.StoreKey}, or remove one with Seed cert revoke";
         _log.Warning("{Text}", text);
-        _needs.Fleet.Tell(new WarningRaised($"mode of {hello.Name}", text), Self);
-        Sender.Tell(Hello(), Self);
-        if (hello.HasAuthority && !_needs.HasAuthority)
+        _dependencies.Fleet.Tell(new WarningRaised($"mode of {hello.Name}", text), Self);
+        Sender.Tell(CreateHello(), Self);
+        if (hello.HasAuthority && !_dependencies.HasCaKey)
         {
             _ = CoordinatedShutdown.Get(Context.System).Run(new SeedRejected(text));
         }
     }
 
-    private void Lose(Func<Peer, bool> which, string why)
+    private void RemovePeers(Func<Peer, bool> predicate, string reason)
     {
-        foreach (var peer in _living.Values.Where(which).ToList())
+        foreach (var peer in _activePeers.Values.Where(predicate).ToList())
         {
-            _living.Remove(peer.Name);
-            _log.Warning("Seed {Seed} is gone: {Why}", peer.Name, why);
-            Tell(new PeerLost(peer.Name));
+            _activePeers.Remove(peer.Name);
+            _log.Warning("Seed {Seed} is gone: {Why}", peer.Name, reason);
+            NotifySubscribers(new PeerLost(peer.Name));
         }
     }
 
-    private void Tell(object news)
+    private void NotifySubscribers(object message)
     {
-        _needs.Membership.Tell(news, Self);
-        _needs.Trust.Tell(news, Self);
-        _needs.Alerts.Tell(news, Self);
-        _needs.Setup.Tell(news, Self);
+        _dependencies.Membership.Tell(message, Self);
+        _dependencies.Trust.Tell(message, Self);
+        _dependencies.Alerts.Tell(message, Self);
+        _dependencies.Setup.Tell(message, Self);
     }
 
-    private void Known()
+    private void PublishSeedList()
     {
-        if (!Others.Any() && _gone.Count == 0)
+        if (!OtherSeeds.Any() && _removedSeeds.Count == 0)
         {
             return;
         }
 
         if (!Timers.IsTimerActive(nameof(Tick)))
         {
-            Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.Zero, HelloEvery);
+            Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.Zero, HeartbeatInterval);
         }
 
-        var known = new SeedsKnown();
-        known.Others.Add(Others.Where(s => s.Name.Length > 0).Select(PlaceOf));
-        known.Gone.Add(_gone);
-        _needs.Nodes.Tell(known, Self);
-        _needs.Door.Tell(known, Self);
-        _needs.Setup.Tell(known, Self);
+        var seedList = new SeedsKnown();
+        seedList.Others.Add(OtherSeeds.Where(s => s.Name.Length > 0).Select(GetLatestEndpoint));
+        seedList.Gone.Add(_removedSeeds);
+        _dependencies.Nodes.Tell(seedList, Self);
+        _dependencies.QueryRouter.Tell(seedList, Self);
+        _dependencies.Setup.Tell(seedList, Self);
     }
 
-    /// <summary>The seed's most recent address.</summary>
-    private static SeedPlace PlaceOf(KnownSeed seed) => new() { Name = seed.Name, Address = seed.Addresses[^1].ToString() };
+    private static SeedPlace GetLatestEndpoint(KnownSeed seed) => new() { Name = seed.Name, Address = seed.Addresses[^1].ToString() };
 
-    private sealed record Peer(string Name, IActorRef Speaks, ulong Incarnation, long StartedMs, long HeardAt)
+    private sealed record Peer(string Name, IActorRef Actor, ulong Incarnation, long StartedMs, long LastSeenTimestamp)
     {
-        /// <summary>Hash of the services that it checks; null: unknown.</summary>
-        public ulong? Checks { get; init; }
+        /// <summary>The hash of the peer's check configuration, or null if unknown.</summary>
+        public ulong? ChecksHash { get; init; }
     }
 
     private sealed record Tick;

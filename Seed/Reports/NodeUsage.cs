@@ -4,125 +4,127 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Reports;
 
-/// <param name="Disks">Without their node.</param>
-/// <param name="Received">Bytes; NaN = not measured.</param>
-internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Received, double Sent)
+/// <param name="Disks">The disk usage entries, with the node name left unset.</param>
+/// <param name="ReceivedBytes">The number of bytes received, or NaN if not measured.</param>
+internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double ReceivedBytes, double SentBytes)
 {
-    private const string Used = "system.filesystem.utilization";
-    private const string Traffic = "system.network.io";
-    private const string Mountpoint = "mountpoint";
+    private const string DiskUsageMetric = "system.filesystem.utilization";
+    private const string NetworkIoMetric = "system.network.io";
+    private const string MountpointAttribute = "mountpoint";
 
-    /// <summary>How far a trend reaches: later than this is no forecast.</summary>
-    private const long FarMs = 366L * 24 * ArchiveTimes.HourMs;
+    /// <summary>The forecast horizon. Disks that would fill up later are not given a date.</summary>
+    private const long MaxForecastMs = 366L * 24 * ArchiveTimes.HourMs;
 
-    /// <summary>A shorter past makes no trend.</summary>
-    private const long LeastMs = 24 * ArchiveTimes.HourMs;
+    /// <summary>The minimum amount of history required to calculate a trend.</summary>
+    private const long MinTrendDurationMs = 24 * ArchiveTimes.HourMs;
 
-    /// <summary>Rates are rounded, so their sum can differ from the increase without a reset. Reports show whole MB.</summary>
+    /// <summary>
+    /// Rates are rounded, so their sum can differ from the counter increase even without a reset. Reports are only precise to 1 MB.
+    /// </summary>
     private const double ToleranceBytes = 1e6;
 
-    /// <summary>Reads a node's disks and traffic from its history of hours.</summary>
-    public static NodeUsage Of(NodeHistoryReader past, long fromMs, long toMs, CancellationToken cancel)
+    /// <summary>Calculates the disk usage and network traffic of a node from its hourly rollups.</summary>
+    public static NodeUsage FromHistory(NodeHistoryReader history, long fromMs, long toMs, CancellationToken cancellationToken)
     {
-        var columns = past.Schemas
+        var columns = history.Schemas
             .SelectMany(s => s.Descriptors)
-            .Where(d => d.Name == Traffic || (d.Name == Used && SummaryColumn.Disk.Counts(d)))
-            .DistinctBy(Key)
+            .Where(d => d.Name == NetworkIoMetric || (d.Name == DiskUsageMetric && SummaryColumn.Disk.Counts(d)))
+            .DistinctBy(GetSeriesKey)
             .ToList();
         if (columns.Count == 0)
         {
             return new NodeUsage([], double.NaN, double.NaN);
         }
 
-        // Counters grow from the last reading before.
-        var begin = ArchiveTimes.Floor(fromMs, ArchiveTimes.HourMs);
-        var end = ArchiveTimes.Floor(toMs + ArchiveTimes.HourMs - 1, ArchiveTimes.HourMs);
-        var series = columns.ConvertAll(c => new SeriesSelection(Columns(Key(c)), c) { WithReadings = c.Kind == MetricKind.Counter });
-        var points = past.Read(series, begin - ArchiveTimes.HourMs, end, ArchiveTimes.HourMs, cancel);
-        var read = columns.Zip(points).ToList();
+        // Read one extra hour before the range to get the baseline for counters.
+        var alignedFromMs = ArchiveTimes.Floor(fromMs, ArchiveTimes.HourMs);
+        var alignedToMs = ArchiveTimes.Floor(toMs + ArchiveTimes.HourMs - 1, ArchiveTimes.HourMs);
+        var series = columns.ConvertAll(c => new SeriesSelection(CreateColumnSelector(GetSeriesKey(c)), c) { IncludeLastValue = c.Kind == MetricKind.Counter });
+        var points = history.Read(series, alignedFromMs - ArchiveTimes.HourMs, alignedToMs, ArchiveTimes.HourMs, cancellationToken);
+        var seriesPoints = columns.Zip(points).ToList();
         return new NodeUsage(
-            [.. read.Where(r => r.First.Name == Used).Select(r => Disk(r.First, r.Second, fromMs, toMs)).OfType<ReportedDisk>()],
-            Sum("receive"),
-            Sum("transmit"));
+            [.. seriesPoints.Where(r => r.First.Name == DiskUsageMetric).Select(r => CreateDiskForecast(r.First, r.Second, fromMs, toMs)).OfType<ReportedDisk>()],
+            SumTraffic("receive"),
+            SumTraffic("transmit"));
 
-        double Sum(string direction)
+        double SumTraffic(string direction)
         {
-            var grown = read
-                .Where(r => r.First.Name == Traffic && r.First.Attribute("direction") == direction)
-                .Select(r => Growth(r.Second, fromMs, toMs))
+            var increases = seriesPoints
+                .Where(r => r.First.Name == NetworkIoMetric && r.First.Attribute("direction") == direction)
+                .Select(r => CalculateIncrease(r.Second, fromMs, toMs))
                 .Where(bytes => !double.IsNaN(bytes))
                 .ToList();
-            return grown.Count == 0 ? double.NaN : grown.Sum();
+            return increases.Count == 0 ? double.NaN : increases.Sum();
         }
     }
 
     /// <summary>
-    /// How much a counter grew in a range, by its last reading of each hour: so what it counted while nobody read it is in it. One that
-    /// starts over, as after a reboot, has grown from 0, and the hour's rates supply what it counted before the reset. Of an hour that
-    /// is only partly in the range, that part counts.
+    /// Calculates the increase of a counter from its last value in each hour, which includes increases during gaps in sampling. After a
+    /// reset, the counter is assumed to start at 0, and the hour's rates account for the increase before the reset. Partial hours are
+    /// prorated.
     /// </summary>
-    /// <returns>NaN: it was not read.</returns>
-    public static double Growth(IReadOnlyList<HistoryPoint> hours, long fromMs, long toMs)
+    /// <returns>The increase, or NaN if there is no data.</returns>
+    public static double CalculateIncrease(IReadOnlyList<HistoryPoint> hours, long fromMs, long toMs)
     {
         var sum = 0.0;
-        var before = double.NaN;
-        var found = false;
-        var beforeMs = 0L;
+        var previousValue = double.NaN;
+        var hasData = false;
+        var previousTimeMs = 0L;
         var excess = 0.0;
         foreach (var hour in hours.Where(h => !double.IsNaN(h.Last)))
         {
             var hourEnd = hour.TimeMs + ArchiveTimes.HourMs;
-            var share = (double)(Math.Min(hourEnd, toMs) - Math.Max(hour.TimeMs, fromMs)) / ArchiveTimes.HourMs;
+            var overlapFraction = (double)(Math.Min(hourEnd, toMs) - Math.Max(hour.TimeMs, fromMs)) / ArchiveTimes.HourMs;
 
-            // Without a reading before, its rates of this hour are all that is known. An hour with several schemas keeps its highest
-            // reading, so its reset shows only in the next hour, whose reading includes the excess that was already counted.
-            var sampled = hour.Mean * hour.Count;
-            var read = double.IsNaN(before) ? sampled : hour.Last >= before ? hour.Last - before : Math.Max(0, hour.Last - excess);
-            var growth = sampled > read + ToleranceBytes ? sampled : read;
-            excess = hour.Last >= before ? growth - read : 0;
-            if (share > 0)
+            // Without a previous value, the increase is estimated from the rates. An hour with multiple schemas keeps its highest value, so
+            // a reset only appears in the next hour, whose value includes the excess that was already counted.
+            var rateEstimate = hour.Mean * hour.Count;
+            var counterDelta = double.IsNaN(previousValue) ? rateEstimate : hour.Last >= previousValue ? hour.Last - previousValue : Math.Max(0, hour.Last - excess);
+            var increase = rateEstimate > counterDelta + ToleranceBytes ? rateEstimate : counterDelta;
+            excess = hour.Last >= previousValue ? increase - counterDelta : 0;
+            if (overlapFraction > 0)
             {
-                var isAfterGap = !double.IsNaN(before) && hour.TimeMs > beforeMs + ArchiveTimes.HourMs;
-                sum += isAfterGap ? growth : growth * Math.Min(1, share);
-                found = true;
+                var isAfterGap = !double.IsNaN(previousValue) && hour.TimeMs > previousTimeMs + ArchiveTimes.HourMs;
+                sum += isAfterGap ? increase : increase * Math.Min(1, overlapFraction);
+                hasData = true;
             }
 
-            before = hour.Last;
-            beforeMs = hour.TimeMs;
+            previousValue = hour.Last;
+            previousTimeMs = hour.TimeMs;
         }
 
-        return found ? sum : double.NaN;
+        return hasData ? sum : double.NaN;
     }
 
-    /// <summary>A level and its direction; null: it was not measured in the last day of the range.</summary>
-    private static ReportedDisk? Disk(MetricDescriptor metric, IReadOnlyList<HistoryPoint> hours, long fromMs, long toMs)
+    /// <summary>Returns the usage and forecast of a disk, or null if the disk was not measured during the last day of the range.</summary>
+    private static ReportedDisk? CreateDiskForecast(MetricDescriptor metric, IReadOnlyList<HistoryPoint> hours, long fromMs, long toMs)
     {
-        var within = hours.Where(h => h.TimeMs >= ArchiveTimes.Floor(fromMs, ArchiveTimes.HourMs)).ToList();
-        if (within.Count == 0 || within[^1].TimeMs < toMs - LeastMs)
+        var hoursInRange = hours.Where(h => h.TimeMs >= ArchiveTimes.Floor(fromMs, ArchiveTimes.HourMs)).ToList();
+        if (hoursInRange.Count == 0 || hoursInRange[^1].TimeMs < toMs - MinTrendDurationMs)
         {
             return null;
         }
 
         var trend = new Trend(toMs - fromMs);
-        foreach (var hour in within)
+        foreach (var hour in hoursInRange)
         {
             trend.Add(hour.TimeMs, hour.Mean);
         }
 
-        var seconds = trend.SpanMs >= LeastMs ? trend.SecondsTo(1, within[^1].Mean) : double.NaN;
+        var secondsUntilFull = trend.SpanMs >= MinTrendDurationMs ? trend.SecondsTo(1, hoursInRange[^1].Mean) : double.NaN;
         return new ReportedDisk
         {
-            Mountpoint = metric.Attribute(Mountpoint) ?? "",
-            Used = within[^1].Mean,
-            Before = within[0].Mean,
-            FullMs = seconds * 1000 <= FarMs ? toMs + (long)(seconds * 1000) : 0,
+            Mountpoint = metric.Attribute(MountpointAttribute) ?? "",
+            Used = hoursInRange[^1].Mean,
+            Before = hoursInRange[0].Mean,
+            FullMs = secondsUntilFull * 1000 <= MaxForecastMs ? toMs + (long)(secondsUntilFull * 1000) : 0,
         };
     }
 
-    private static (string Name, string Attributes) Key(MetricDescriptor metric) => metric.Name == Used
-        ? (Used, metric.Attribute(Mountpoint) ?? "")
+    private static (string Name, string Attributes) GetSeriesKey(MetricDescriptor metric) => metric.Name == DiskUsageMetric
+        ? (DiskUsageMetric, metric.Attribute(MountpointAttribute) ?? "")
         : (metric.Name, string.Join('\n', metric.Attributes.Select(a => $"{a.Key}={a.Value}")));
 
-    private static Func<MetricSchema, int[]> Columns((string, string) key) => schema =>
-        [.. Enumerable.Range(0, schema.Count).Where(c => Key(schema.Descriptors[c]) == key).Take(1)];
+    private static Func<MetricSchema, int[]> CreateColumnSelector((string, string) key) => schema =>
+        [.. Enumerable.Range(0, schema.Count).Where(c => GetSeriesKey(schema.Descriptors[c]) == key).Take(1)];
 }

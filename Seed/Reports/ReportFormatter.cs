@@ -1,33 +1,38 @@
 namespace ClusterMonitor.Seed.Reports;
 
-/// <summary>Numbers and times of reports as people read them.</summary>
+/// <summary>Formats numbers, durations and timestamps for reports.</summary>
 internal static class ReportFormatter
 {
-    /// <summary>0 to 1; NaN when nothing counts.</summary>
-    public static double Availability(ReportedThing thing) => Share(thing.UpMs, thing.DownMs);
+    /// <summary>Returns the availability from 0 to 1, or NaN if there is no recorded uptime or downtime.</summary>
+    public static double GetAvailability(ReportedThing subject) => GetUptimeRatio(subject.UpMs, subject.DownMs);
 
-    public static double Availability(IEnumerable<ReportedThing> things)
+    public static double GetAvailability(IEnumerable<ReportedThing> subjects)
     {
-        var (up, down) = things.Aggregate((Up: 0L, Down: 0L), (sum, t) => (sum.Up + t.UpMs, sum.Down + t.DownMs));
-        return Share(up, down);
+        var (upMs, downMs) = subjects.Aggregate((Up: 0L, Down: 0L), (sum, t) => (sum.Up + t.UpMs, sum.Down + t.DownMs));
+        return GetUptimeRatio(upMs, downMs);
     }
 
-    /// <summary>Rounded down, so that only all of the time is 100%; two digits, or as many as a short outage needs.</summary>
-    public static string Percent(double share)
+    /// <summary>
+    /// Formats a ratio as a percentage, rounded down so that any downtime shows as less than 100%. Uses two decimal places, or up to four
+    /// for very short outages.
+    /// </summary>
+    public static string FormatPercent(double ratio)
     {
-        if (!double.IsFinite(share))
+        if (!double.IsFinite(ratio))
         {
             return "–";
         }
 
-        // The small number makes up for what doubles can't hold.
-        var (digits, format) = share >= 1 ? (0, "0") : share >= 0.9999 ? (4, "0.00##") : (2, "0.00");
+        // The epsilon compensates for floating-point representation error.
+        var (digits, format) = ratio >= 1 ? (0, "0") : ratio >= 0.9999 ? (4, "0.00##") : (2, "0.00");
         var scale = Math.Pow(10, digits);
-        return (Math.Floor((share * 100 * scale) + 1e-6) / scale).ToString(format, CultureInfo.InvariantCulture) + "%";
+        return (Math.Floor((ratio * 100 * scale) + 1e-6) / scale).ToString(format, CultureInfo.InvariantCulture) + "%";
     }
 
-    /// <summary><c>2 min</c>, <c>3 h 12 min</c>, <c>2 d 4 h</c>; to the nearest minute, and less than one in seconds.</summary>
-    public static string Length(long ms)
+    /// <summary>
+    /// Formats a duration to the nearest minute, for example <c>3 h 12 min</c>. Durations under one minute are shown in seconds.
+    /// </summary>
+    public static string FormatDuration(long ms)
     {
         if (ms < 60_000)
         {
@@ -43,41 +48,40 @@ internal static class ReportFormatter
         };
     }
 
-    /// <summary><c>2026-11-01 00:00 to 2026-12-01 00:00, Europe/Berlin</c>.</summary>
-    public static string Range(ReportAnswer report, TimeZoneInfo zone) =>
-        $"{Time(report.FromMs, zone)} to {Time(report.ToMs, zone)}, {zone.Id}";
+    /// <summary>Formats the report period, for example <c>2026-11-01 00:00 to 2026-12-01 00:00, Europe/Berlin</c>.</summary>
+    public static string FormatRange(ReportAnswer report, TimeZoneInfo zone) =>
+        $"{FormatTime(report.FromMs, zone)} to {FormatTime(report.ToMs, zone)}, {zone.Id}";
 
-    public static string Time(long unixMs, TimeZoneInfo zone) =>
-        Local(unixMs, zone).ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
+    public static string FormatTime(long unixMs, TimeZoneInfo zone) =>
+        ToLocalTime(unixMs, zone).ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
 
-    public static string Day(long unixMs, TimeZoneInfo zone) => Local(unixMs, zone).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+    public static string FormatDate(long unixMs, TimeZoneInfo zone) => ToLocalTime(unixMs, zone).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
 
-    /// <summary>Of a day in short: <c>Tue 3 Nov, 02:15</c>.</summary>
-    public static string ShortTime(long unixMs, TimeZoneInfo zone) =>
-        Local(unixMs, zone).ToString("ddd d MMM, HH:mm", CultureInfo.InvariantCulture);
+    /// <summary>Formats a timestamp without the year, for example <c>Tue 3 Nov, 02:15</c>.</summary>
+    public static string FormatShortTime(long unixMs, TimeZoneInfo zone) =>
+        ToLocalTime(unixMs, zone).ToString("ddd d MMM, HH:mm", CultureInfo.InvariantCulture);
 
-    /// <summary>When a disk is full: <c>now</c>, <c>about 2026-12-18</c>, <c>not within a year</c>.</summary>
-    public static string Full(ReportedDisk disk, TimeZoneInfo zone) =>
-        disk.Used >= 0.995 ? "now" : disk.FullMs == 0 ? "not within a year" : $"about {Day(disk.FullMs, zone)}";
+    /// <summary>Formats the date on which a disk is projected to be full.</summary>
+    public static string FormatFullDate(ReportedDisk disk, TimeZoneInfo zone) =>
+        disk.Used >= 0.995 ? "now" : disk.FullMs == 0 ? "not within a year" : $"about {FormatDate(disk.FullMs, zone)}";
 
-    /// <summary>Traffic, in powers of 1000 as quotas are.</summary>
-    public static string Bytes(double bytes) =>
+    /// <summary>Formats a byte count in decimal units, which are the units used for traffic quotas.</summary>
+    public static string FormatBytes(double bytes) =>
         double.IsFinite(bytes) ? Quantity.Rate(bytes, new char[Quantity.BufferSize]).ToString() : "–";
 
-    /// <summary><c>no outages</c>, <c>1 outage</c>, <c>1,200 outages</c>.</summary>
-    public static string Count(int count, string one) =>
-        $"{(count == 0 ? "no" : count.ToString("N0", CultureInfo.InvariantCulture))} {one}{(count == 1 ? "" : "s")}";
+    /// <summary>Formats a count with a pluralized noun, for example <c>no outages</c>, <c>1 outage</c> or <c>1,200 outages</c>.</summary>
+    public static string FormatCount(int count, string singularNoun) =>
+        $"{(count == 0 ? "no" : count.ToString("N0", CultureInfo.InvariantCulture))} {singularNoun}{(count == 1 ? "" : "s")}";
 
-    /// <param name="one">What one of them is called.</param>
-    public static string Counts(IReadOnlyList<ReportedThing> things, string one) =>
-        $"{Count(things.Count, one)}, {Count(things.Sum(t => t.Outages), "outage")}, {Count(things.Sum(t => t.Alerts), "alert")}";
+    public static string FormatTotals(IReadOnlyList<ReportedThing> subjects, string singularNoun) =>
+        $"{FormatCount(subjects.Count, singularNoun)}, {FormatCount(subjects.Sum(t => t.Outages), "outage")}, {FormatCount(subjects.Sum(t => t.Alerts), "alert")}";
 
-    private static DateTimeOffset Local(long unixMs, TimeZoneInfo zone) =>
+    private static DateTimeOffset ToLocalTime(long unixMs, TimeZoneInfo zone) =>
         TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(unixMs), zone);
 
-    private static double Share(long up, long down) => up + down == 0 ? double.NaN : (double)up / (up + down);
+    private static double GetUptimeRatio(long upMs, long downMs) => upMs + downMs == 0 ? double.NaN : (double)upMs / (upMs + downMs);
 
-    public static string OutagesLeftOut(ReportAnswer report) => string.Create(
+    public static string FormatOmittedOutages(ReportAnswer report) => string.Create(
         CultureInfo.InvariantCulture,
         $"The table of outages lists the {report.Outages.Count:N0} longest and omits {report.OutagesLeftOut:N0}. The totals include all.");
 }

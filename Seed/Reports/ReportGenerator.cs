@@ -6,18 +6,18 @@ using ClusterMonitor.Seed.Nodes.History;
 namespace ClusterMonitor.Seed.Reports;
 
 /// <summary>
-/// Makes reports, for who asks and for mails, one at a time. A mail's that can't be made now is tried again: alerts know that it is due,
-/// also after a restart.
+/// Generates on-demand and scheduled reports, one at a time. Failed scheduled reports are retried, and the alerts actor tracks pending
+/// reports across restarts.
 /// </summary>
 internal sealed class ReportGenerator : ReceiveActor, IWithTimers
 {
-    private const int MostWaiting = 20;
-    private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
+    private const int MaxQueuedJobs = 20;
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(1);
 
     private readonly ReportReader _reader;
     private readonly TimeProvider _clock;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Queue<Job> _waiting = new();
+    private readonly Queue<Job> _queue = new();
     private ImmutableArray<TrafficQuota> _quotas = [];
     private bool _isBusy;
 
@@ -25,95 +25,95 @@ internal sealed class ReportGenerator : ReceiveActor, IWithTimers
     {
         _reader = new ReportReader(sources);
         _clock = sources.Clock;
-        Receive<QuotasKnown>(known => _quotas = known.Quotas);
+        Receive<QuotasUpdated>(message => _quotas = message.Quotas);
         Receive<ReportQuery>(query =>
         {
-            if (_waiting.Count >= MostWaiting)
+            if (_queue.Count >= MaxQueuedJobs)
             {
                 Sender.Tell(new QueryRefused { Reason = QueryRefusal.TooLarge, Text = "others wait for reports: try again in a minute" });
             }
             else
             {
-                Add(new Job(query, null, Sender));
+                Enqueue(new Job(query, null, Sender));
             }
         });
         Receive<ServicesQuery>(query => _reader.ReadAsync(query).PipeTo(
-            Sender, Self, failure: e => RefusalOf(e, "the past of services can't be read")));
-        Receive<GenerateReport>(wanted =>
+            Sender, Self, failure: e => ToErrorResponse(e, "the past of services can't be read")));
+        Receive<GenerateReport>(request =>
         {
-            if (!_waiting.Any(j => j.Mail?.Notification.Key == wanted.Notification.Key))
+            if (!_queue.Any(j => j.EmailRequest?.Notification.Key == request.Notification.Key))
             {
-                Add(new Job(wanted.Report, wanted, Sender));
+                Enqueue(new Job(request.Report, request, Sender));
             }
         });
-        Receive<Job>(Add);
-        Receive<Made>(Take);
+        Receive<Job>(Enqueue);
+        Receive<JobResult>(OnJobCompleted);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private void Add(Job job)
+    private void Enqueue(Job job)
     {
-        _waiting.Enqueue(job);
-        Next();
+        _queue.Enqueue(job);
+        ProcessNext();
     }
 
-    private void Next()
+    private void ProcessNext()
     {
-        if (_isBusy || !_waiting.TryDequeue(out var job))
+        if (_isBusy || !_queue.TryDequeue(out var job))
         {
             return;
         }
 
         _isBusy = true;
-        if (!ReportPeriod.TryZone(job.Query.Zone, _clock.LocalTimeZone, out var zone))
+        if (!ReportPeriod.TryFindTimeZone(job.Query.Zone, _clock.LocalTimeZone, out var zone))
         {
-            Refuse(job, $"there is no time zone \"{job.Query.Zone}\"; write one such as Europe/Berlin");
+            Reject(job, $"there is no time zone \"{job.Query.Zone}\"; write one such as Europe/Berlin");
         }
         else if (!ReportPeriod.TryParse(job.Query.Period, zone, out var period))
         {
-            Refuse(job, $"\"{job.Query.Period}\" is no period; write {ReportPeriod.Hint}");
+            Reject(job, $"\"{job.Query.Period}\" is no period; write {ReportPeriod.Hint}");
         }
         else
         {
             _reader.ReadAsync(period, _quotas).PipeTo(
                 Self,
                 Self,
-                answer => new Made(job, answer),
-                e => new Made(job, RefusalOf(e, "the report can't be made")));
+                report => new JobResult(job, report),
+                e => new JobResult(job, ToErrorResponse(e, "the report can't be made")));
         }
 
-        void Refuse(Job refused, string text) =>
-            Self.Tell(new Made(refused, new QueryRefused { Reason = QueryRefusal.BadRange, Text = text }));
+        void Reject(Job rejectedJob, string text) =>
+            Self.Tell(new JobResult(rejectedJob, new QueryRefused { Reason = QueryRefusal.BadRange, Text = text }));
     }
 
-    private static QueryRefused RefusalOf(Exception e, string text) =>
+    private static QueryRefused ToErrorResponse(Exception e, string text) =>
         (e as QueryRefusedException)?.Refusal ?? new QueryRefused { Text = $"{text}: {e.Message}" };
 
-    private void Take(Made made)
+    private void OnJobCompleted(JobResult result)
     {
         _isBusy = false;
-        if (made.For.Mail is not { } wanted)
+        if (result.Job.EmailRequest is not { } request)
         {
-            made.For.Asker.Tell(made.Answer);
+            result.Job.ReplyTo.Tell(result.Response);
         }
-        else if (made.Answer is ReportAnswer answer)
+        else if (result.Response is ReportAnswer report)
         {
-            var written = ReportMail.Write(answer, _clock.LocalTimeZone, made.For.Query.DecimalComma);
-            made.For.Asker.Tell(new SendNotification(wanted.Notification with { Report = written }));
+            var rendered = ReportMail.RenderEmail(report, _clock.LocalTimeZone, result.Job.Query.DecimalComma);
+            result.Job.ReplyTo.Tell(new SendNotification(request.Notification with { Report = rendered }));
         }
         else
         {
-            var why = (made.Answer as QueryRefused)?.Text;
-            _log.Warning("The report {Key} can't be made now, and is tried again each minute: {Why}", wanted.Notification.Key, why);
-            Timers.StartSingleTimer(wanted.Notification.Key, made.For, Pause);
+            var error = (result.Response as QueryRefused)?.Text;
+            _log.Warning("The report {Key} can't be made now, and is tried again each minute: {Why}", request.Notification.Key, error);
+            Timers.StartSingleTimer(request.Notification.Key, result.Job, RetryDelay);
         }
 
-        Next();
+        ProcessNext();
     }
 
-    /// <param name="Mail">The notification that it is for; null: somebody asked.</param>
-    private sealed record Job(ReportQuery Query, GenerateReport? Mail, IActorRef Asker);
+    /// <param name="EmailRequest">The scheduled email request, or null for an on-demand report.</param>
+    private sealed record Job(ReportQuery Query, GenerateReport? EmailRequest, IActorRef ReplyTo);
 
-    private sealed record Made(Job For, IMessage Answer);
+    private sealed record JobResult(Job Job, IMessage Response);
 }

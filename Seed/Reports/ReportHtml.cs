@@ -3,88 +3,88 @@ using System.Web;
 namespace ClusterMonitor.Seed.Reports;
 
 /// <summary>
-/// A report as a page for mail readers, browsers and printers: tables with styles of their own, as many mail readers know nothing else. Its
-/// charts are cells with a colour. No script, no image; every text is encoded. Pure.
+/// Renders a report as HTML for email clients, browsers and print. Uses tables and inline styles because many email clients support nothing
+/// else. Charts are drawn with colored cells, without scripts or images, and all text is HTML-encoded.
 /// </summary>
-/// <param name="most">Rows of a list.</param>
-/// <param name="links">Links above it in a browser, as HTML.</param>
-internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int most, string links = "")
+/// <param name="maxRows">The maximum number of rows per table.</param>
+/// <param name="navigationHtml">The HTML for the navigation links shown above the report in a browser.</param>
+internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int maxRows, string navigationHtml = "")
 {
-    private const string Good = "#2f9e5b";
-    private const string Fair = "#e0a100";
-    private const string Bad = "#c9352b";
-    private const string None = "#d5d9de";
-    private const string Grey = "color:#5c6670";
+    private const string GoodColor = "#2f9e5b";
+    private const string WarningColor = "#e0a100";
+    private const string CriticalColor = "#c9352b";
+    private const string NoDataColor = "#d5d9de";
+    private const string MutedStyle = "color:#5c6670";
 
-    /// <summary>Browsers print no colours unless they are told to.</summary>
-    private const string Body = "margin:0;padding:16px;background:#fff;color:#1c2126;"
+    /// <summary>Browsers omit background colors when printing unless print-color-adjust is set.</summary>
+    private const string BodyStyle = "margin:0;padding:16px;background:#fff;color:#1c2126;"
         + "font:15px/1.45 system-ui,-apple-system,'Segoe UI',Roboto,Arial,sans-serif;"
         + "-webkit-print-color-adjust:exact;print-color-adjust:exact";
 
-    private const string Number = "font-size:26px;font-weight:600;white-space:nowrap;padding-right:14px";
-    private const string Cell = "padding:5px 12px 5px 0;border-top:1px solid #e3e6ea;vertical-align:top";
+    private const string HeadlineStyle = "font-size:26px;font-weight:600;white-space:nowrap;padding-right:14px";
+    private const string CellStyle = "padding:5px 12px 5px 0;border-top:1px solid #e3e6ea;vertical-align:top";
 
     private readonly StringBuilder _html = new();
-    private readonly ReportParts _parts = new(report, most);
+    private readonly ReportSections _sections = new(report, maxRows);
 
     private TimeZoneInfo Zone => period.Zone;
 
-    public string Write()
+    public string Render()
     {
         _html.Append(
             $"""
             <!DOCTYPE html>
             <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-            <meta name="color-scheme" content="light"><title>Report about {Text(period.Name)}</title></head>
-            <body style="{Body}">
-            <div role="main" style="max-width:720px;margin:0 auto">{links}
-            <h1 style="font-size:22px;margin:0 0 2px">Report about {Text(period.Name)}</h1>
-            <p style="margin:0 0 14px;{Grey}">{ReportFormatter.Range(report, Zone)}</p>
+            <meta name="color-scheme" content="light"><title>Report about {Encode(period.Name)}</title></head>
+            <body style="{BodyStyle}">
+            <div role="main" style="max-width:720px;margin:0 auto">{navigationHtml}
+            <h1 style="font-size:22px;margin:0 0 2px">Report about {Encode(period.Name)}</h1>
+            <p style="margin:0 0 14px;{MutedStyle}">{ReportFormatter.FormatRange(report, Zone)}</p>
 
             """);
-        Summary("node", report.Nodes);
-        Summary("service", report.Services);
-        foreach (var remark in _parts.Remarks(Zone))
+        AppendSummary("node", report.Nodes);
+        AppendSummary("service", report.Services);
+        foreach (var note in _sections.GetNotes(Zone))
         {
-            _html.Append($"<p style=\"margin:4px 0;{Grey}\">{Text(remark)}</p>\n");
+            _html.Append($"<p style=\"margin:4px 0;{MutedStyle}\">{Encode(note)}</p>\n");
         }
 
-        List("Availability", _parts.Down, ["Name", "Down", "Available", "Each day"], t =>
+        AppendTable("Availability", _sections.Downtime, ["Name", "Down", "Available", "Each day"], t =>
             [
-                Text(t.Name), $"{Length(t.DownMs)}<br>{Small(ReportFormatter.Count(t.Outages, "outage"))}",
-                ReportFormatter.Percent(ReportFormatter.Availability(t)), Days([.. t.Days], 3),
+                Encode(t.Name), $"{FormatDuration(t.DownMs)}<br>{RenderSecondaryText(ReportFormatter.FormatCount(t.Outages, "outage"))}",
+                ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(t)), RenderDailyAvailability([.. t.Days], 3),
             ],
             "Nothing was down.");
-        List("Longest outages", _parts.Outages, ["Name", "Lasted", "Began"], o =>
+        AppendTable("Longest outages", _sections.Outages, ["Name", "Lasted", "Began"], o =>
             [
-                Text(o.Name), Length(o.ToMs - o.FromMs) + (o.Lasts ? report.Lasts ? ", still down" : ", and on" : ""),
-                $"{ReportFormatter.ShortTime(o.FromMs, Zone)}<br>{Small(o.Reason)}",
+                Encode(o.Name), FormatDuration(o.ToMs - o.FromMs) + (o.Lasts ? report.Lasts ? ", still down" : ", and on" : ""),
+                $"{ReportFormatter.FormatShortTime(o.FromMs, Zone)}<br>{RenderSecondaryText(o.Reason)}",
             ]);
-        List("Alerts", _parts.Rules, ["Rule", "Severity", "Alerts", "On", "Longest"], r =>
-            [Text(r.Rule), ((Severity)r.Severity).Word(), $"{r.Alerts:N0}", $"{r.Nodes:N0}", Length(r.LongestMs)], "There were no alerts.");
-        List("Disks that fill", _parts.Disks, ["Node", "Disk", "Used", "Full"], d =>
-            [Text(d.Node), Text(d.Mountpoint), Bar(d.Used), ReportFormatter.Full(d, Zone)],
+        AppendTable("Alerts", _sections.Rules, ["Rule", "Severity", "Alerts", "On", "Longest"], r =>
+            [Encode(r.Rule), ((Severity)r.Severity).Word(), $"{r.Alerts:N0}", $"{r.Nodes:N0}", FormatDuration(r.LongestMs)], "There were no alerts.");
+        AppendTable("Disks that fill", _sections.Disks, ["Node", "Disk", "Used", "Full"], d =>
+            [Encode(d.Node), Encode(d.Mountpoint), RenderBar(d.Used), ReportFormatter.FormatFullDate(d, Zone)],
             "None will be full within a year.");
-        if (_parts.HasQuotas)
+        if (_sections.HasQuotas)
         {
-            List("Traffic against the quota", _parts.Traffic, ["Node", "Counted", "Quota", "Used"], n =>
+            AppendTable("Traffic against the quota", _sections.Traffic, ["Node", "Counted", "Quota", "Used"], n =>
                 [
-                    Text(n.Name), ReportFormatter.Bytes(n.CountedBytes), ReportFormatter.Bytes(n.QuotaBytes),
-                    Bar(n.CountedBytes / n.QuotaBytes),
+                    Encode(n.Name), ReportFormatter.FormatBytes(n.CountedBytes), ReportFormatter.FormatBytes(n.QuotaBytes),
+                    RenderBar(n.CountedBytes / n.QuotaBytes),
                 ]);
         }
         else
         {
-            List("Most traffic", _parts.Traffic, ["Node", "Received", "Sent"], n =>
-                [Text(n.Name), ReportFormatter.Bytes(n.ReceivedBytes), ReportFormatter.Bytes(n.SentBytes)]);
+            AppendTable("Most traffic", _sections.Traffic, ["Node", "Received", "Sent"], n =>
+                [Encode(n.Name), ReportFormatter.FormatBytes(n.ReceivedBytes), ReportFormatter.FormatBytes(n.SentBytes)]);
         }
 
         return _html.Append("</div></body></html>\n").ToString();
     }
 
-    private void Summary(string what, IReadOnlyList<ReportedThing> things)
+    private void AppendSummary(string singularNoun, IReadOnlyList<ReportedThing> subjects)
     {
-        if (things.Count == 0)
+        if (subjects.Count == 0)
         {
             return;
         }
@@ -92,39 +92,39 @@ internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int m
         _html.Append(
             $"""
             <table role="presentation" cellpadding="0" cellspacing="0" width="100%" style="margin:0 0 10px"><tr>
-            <td style="{Number}">{ReportFormatter.Percent(ReportFormatter.Availability(things))}</td>
-            <td width="100%" style="{Grey}">{ReportFormatter.Counts(things, what)}</td>
+            <td style="{HeadlineStyle}">{ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(subjects))}</td>
+            <td width="100%" style="{MutedStyle}">{ReportFormatter.FormatTotals(subjects, singularNoun)}</td>
             </tr></table>
-            {Days(ReportParts.Days(things), 0)}
+            {RenderDailyAvailability(ReportSections.GetDailyAvailability(subjects), 0)}
 
             """);
     }
 
-    /// <summary>A cell for each day, green without an outage. Not everybody sees colours, so each has its number as title.</summary>
-    /// <param name="width">Of a day in pixels; 0: all of the page, with the numbers of the days.</param>
-    private string Days(IReadOnlyList<double> days, int width)
+    /// <summary>Renders one colored cell per day. Each cell has its percentage as a tooltip for accessibility.</summary>
+    /// <param name="cellWidth">The cell width in pixels, or 0 for a full-width chart with day labels.</param>
+    private string RenderDailyAvailability(IReadOnlyList<double> days, int cellWidth)
     {
         var html = new StringBuilder();
-        html.Append(width == 0
+        html.Append(cellWidth == 0
             ? "<table role=\"presentation\" cellpadding=\"0\" cellspacing=\"2\" width=\"100%\" style=\"table-layout:fixed;margin:0 0 16px;"
                 + "font-size:10px;text-align:center\"><tr>"
             : "<table role=\"presentation\" cellpadding=\"0\" cellspacing=\"1\" style=\"font-size:1px\"><tr>");
-        foreach (var (i, share) in days.Index())
+        foreach (var (i, ratio) in days.Index())
         {
-            var colour = double.IsNaN(share) ? None : share >= 0.99999 ? Good : share >= 0.99 ? Fair : Bad;
-            var title = $"{period.First.AddDays(i).ToString("d MMM", CultureInfo.InvariantCulture)}: {ReportFormatter.Percent(share)}";
-            html.Append(width == 0
-                ? $"<td height=\"22\" bgcolor=\"{colour}\" title=\"{title}\">&nbsp;</td>"
-                : $"<td width=\"{width}\" height=\"14\" bgcolor=\"{colour}\" title=\"{title}\">&nbsp;</td>");
+            var color = double.IsNaN(ratio) ? NoDataColor : ratio >= 0.99999 ? GoodColor : ratio >= 0.99 ? WarningColor : CriticalColor;
+            var title = $"{period.Start.AddDays(i).ToString("d MMM", CultureInfo.InvariantCulture)}: {ReportFormatter.FormatPercent(ratio)}";
+            html.Append(cellWidth == 0
+                ? $"<td height=\"22\" bgcolor=\"{color}\" title=\"{title}\">&nbsp;</td>"
+                : $"<td width=\"{cellWidth}\" height=\"14\" bgcolor=\"{color}\" title=\"{title}\">&nbsp;</td>");
         }
 
-        if (width == 0)
+        if (cellWidth == 0)
         {
-            html.Append($"</tr><tr style=\"{Grey}\">");
+            html.Append($"</tr><tr style=\"{MutedStyle}\">");
             for (var i = 0; i < days.Count; i++)
             {
-                // On a phone there is no room for all of them.
-                var day = period.First.AddDays(i).Day;
+                // Label only some of the days so that the chart fits on small screens.
+                var day = period.Start.AddDays(i).Day;
                 html.Append($"<td>{(days.Count <= 7 || day % 5 == 0 || day == 1 ? day : "")}</td>");
             }
         }
@@ -132,27 +132,27 @@ internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int m
         return html.Append("</tr></table>").ToString();
     }
 
-    /// <summary>A share as number and bar.</summary>
-    private static string Bar(double share)
+    /// <summary>Renders a ratio as a percentage with a bar.</summary>
+    private static string RenderBar(double ratio)
     {
-        if (!double.IsFinite(share))
+        if (!double.IsFinite(ratio))
         {
             return "";
         }
 
-        var full = (int)Math.Round(Math.Clamp(share, 0, 1) * 80);
-        var colour = share >= 0.95 ? Bad : share >= 0.8 ? Fair : Good;
-        return $"{share:0%}<table role=\"presentation\" cellpadding=\"0\" cellspacing=\"0\" width=\"80\" style=\"font-size:1px\"><tr>"
-            + (full > 0 ? $"<td width=\"{full}\" height=\"10\" bgcolor=\"{colour}\">&nbsp;</td>" : "")
-            + (full < 80 ? $"<td width=\"{80 - full}\" height=\"10\" bgcolor=\"{None}\">&nbsp;</td>" : "") + "</tr></table>";
+        var filledWidth = (int)Math.Round(Math.Clamp(ratio, 0, 1) * 80);
+        var color = ratio >= 0.95 ? CriticalColor : ratio >= 0.8 ? WarningColor : GoodColor;
+        return $"{ratio:0%}<table role=\"presentation\" cellpadding=\"0\" cellspacing=\"0\" width=\"80\" style=\"font-size:1px\"><tr>"
+            + (filledWidth > 0 ? $"<td width=\"{filledWidth}\" height=\"10\" bgcolor=\"{color}\">&nbsp;</td>" : "")
+            + (filledWidth < 80 ? $"<td width=\"{80 - filledWidth}\" height=\"10\" bgcolor=\"{NoDataColor}\">&nbsp;</td>" : "") + "</tr></table>";
     }
 
-    /// <param name="cells">Those of a row, as HTML.</param>
-    /// <param name="none">Text for an empty list; empty: it is left out.</param>
-    private void List<T>(
-        string title, (IReadOnlyList<T> Rows, int More) list, string[] heads, Func<T, string[]> cells, string none = "")
+    /// <param name="renderCells">Returns the HTML for each cell of a row.</param>
+    /// <param name="emptyText">The text to show if there are no rows, or an empty string to omit the section.</param>
+    private void AppendTable<T>(
+        string title, (IReadOnlyList<T> Rows, int More) list, string[] headers, Func<T, string[]> renderCells, string emptyText = "")
     {
-        if (list.Rows.Count == 0 && none.Length == 0)
+        if (list.Rows.Count == 0 && emptyText.Length == 0)
         {
             return;
         }
@@ -160,24 +160,24 @@ internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int m
         _html.Append($"<h2 style=\"font-size:16px;margin:22px 0 4px;page-break-after:avoid\">{title}</h2>\n");
         if (list.Rows.Count == 0)
         {
-            _html.Append($"<p style=\"margin:0;{Grey}\">{none}</p>\n");
+            _html.Append($"<p style=\"margin:0;{MutedStyle}\">{emptyText}</p>\n");
             return;
         }
 
         _html.Append("<table cellpadding=\"0\" cellspacing=\"0\" width=\"100%\" style=\"border-collapse:collapse;font-size:14px\">"
             + "<thead style=\"page-break-after:avoid\"><tr>");
-        foreach (var head in heads)
+        foreach (var header in headers)
         {
-            _html.Append($"<th align=\"left\" style=\"padding:2px 12px 4px 0;font-weight:500;{Grey}\">{head}</th>");
+            _html.Append($"<th align=\"left\" style=\"padding:2px 12px 4px 0;font-weight:500;{MutedStyle}\">{header}</th>");
         }
 
         _html.Append("</tr></thead>\n");
         foreach (var row in list.Rows)
         {
             _html.Append("<tr style=\"page-break-inside:avoid\">");
-            foreach (var (i, cell) in cells(row).Index())
+            foreach (var (i, cell) in renderCells(row).Index())
             {
-                _html.Append($"<td style=\"{Cell}{(i == 0 ? ";font-weight:600;overflow-wrap:anywhere;min-width:64px" : "")}\">{cell}</td>");
+                _html.Append($"<td style=\"{CellStyle}{(i == 0 ? ";font-weight:600;overflow-wrap:anywhere;min-width:64px" : "")}\">{cell}</td>");
             }
 
             _html.Append("</tr>\n");
@@ -186,14 +186,14 @@ internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int m
         _html.Append("</table>\n");
         if (list.More > 0)
         {
-            var where = typeof(T) == typeof(ReportedOutage) && report.OutagesLeftOut > 0 ? "" : ", in the tables for spreadsheets";
-            _html.Append($"<p style=\"margin:4px 0;{Grey}\">and {list.More:N0} more{where}</p>\n");
+            var csvHint = typeof(T) == typeof(ReportedOutage) && report.OutagesLeftOut > 0 ? "" : ", in the tables for spreadsheets";
+            _html.Append($"<p style=\"margin:4px 0;{MutedStyle}\">and {list.More:N0} more{csvHint}</p>\n");
         }
     }
 
-    private static string Length(long ms) => ReportFormatter.Length(ms).Replace(" ", "&nbsp;", StringComparison.Ordinal);
+    private static string FormatDuration(long ms) => ReportFormatter.FormatDuration(ms).Replace(" ", "&nbsp;", StringComparison.Ordinal);
 
-    private static string Small(string text) => $"<span style=\"font-size:12px;{Grey}\">{Text(text)}</span>";
+    private static string RenderSecondaryText(string text) => $"<span style=\"font-size:12px;{MutedStyle}\">{Encode(text)}</span>";
 
-    private static string Text(string text) => HttpUtility.HtmlEncode(text);
+    private static string Encode(string text) => HttpUtility.HtmlEncode(text);
 }

@@ -2,34 +2,34 @@ using ClusterMonitor.Seed.Alerts.Notify;
 
 namespace ClusterMonitor.Seed.Reports;
 
-/// <summary>A report as mail, page and file have it.</summary>
+/// <summary>Renders a report as an email or a standalone HTML page.</summary>
 internal static class ReportMail
 {
-    /// <summary>Rows of a list in a mail: Gmail cuts off what is longer than 102 KB.</summary>
-    private const int MostOfMail = 15;
+    /// <summary>Limits the rows per table, because Gmail clips messages larger than 102 KB.</summary>
+    private const int MaxEmailRows = 15;
 
-    private const int MostOfPage = 1_000;
+    private const int MaxHtmlRows = 1_000;
 
-    public static WrittenReport Write(ReportAnswer report, TimeZoneInfo local, bool decimalComma = false)
+    public static RenderedReport RenderEmail(ReportAnswer report, TimeZoneInfo localZone, bool decimalComma = false)
     {
-        var period = PeriodOf(report, local);
-        var outages = report.Nodes.Concat(report.Services).Sum(t => t.Outages);
-        var share = ReportFormatter.Percent(ReportFormatter.Availability(report.Nodes.Concat(report.Services)));
-        return new WrittenReport(
-            $"Report about {period.Name}: {share} available, {ReportFormatter.Count(outages, "outage")}",
-            new ReportText(report, period, MostOfMail).Write(),
-            new ReportHtml(report, period, MostOfMail).Write(),
-            new ReportSheets(report, period.Zone, decimalComma).All());
+        var period = ParsePeriod(report, localZone);
+        var outageCount = report.Nodes.Concat(report.Services).Sum(t => t.Outages);
+        var availability = ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(report.Nodes.Concat(report.Services)));
+        return new RenderedReport(
+            $"Report about {period.Name}: {availability} available, {ReportFormatter.FormatCount(outageCount, "outage")}",
+            new ReportTextWriter(report, period, MaxEmailRows).Write(),
+            new ReportHtml(report, period, MaxEmailRows).Render(),
+            new ReportCsvWriter(report, period.Zone, decimalComma).CreateAttachments());
     }
 
-    /// <summary>The page for browsers and printers, with longer lists.</summary>
-    /// <param name="links">Links above it, as HTML.</param>
-    public static string Page(ReportAnswer report, TimeZoneInfo local, string links = "") =>
-        new ReportHtml(report, PeriodOf(report, local), MostOfPage, links).Write();
+    /// <summary>Renders the report for browsers and print, with a higher row limit than email.</summary>
+    /// <param name="navigationHtml">The HTML for the navigation links shown above the report.</param>
+    public static string RenderHtml(ReportAnswer report, TimeZoneInfo localZone, string navigationHtml = "") =>
+        new ReportHtml(report, ParsePeriod(report, localZone), MaxHtmlRows, navigationHtml).Render();
 
-    /// <param name="local">The seed's time zone, which may have no name that can be found.</param>
-    public static ReportPeriod PeriodOf(ReportAnswer report, TimeZoneInfo local) =>
-        ReportPeriod.TryZone(report.Zone, local, out var zone) && ReportPeriod.TryParse(report.Period, zone, out var period)
+    /// <param name="localZone">The seed's local time zone, whose ID may not be resolvable by name.</param>
+    public static ReportPeriod ParsePeriod(ReportAnswer report, TimeZoneInfo localZone) =>
+        ReportPeriod.TryFindTimeZone(report.Zone, localZone, out var zone) && ReportPeriod.TryParse(report.Period, zone, out var period)
             ? period
             : throw new InvalidDataException($"a report about \"{report.Period}\" in \"{report.Zone}\" can't be read");
 }

@@ -3,19 +3,19 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Reports;
 
-/// <param name="Membership">Has the ledgers of nodes.</param>
-/// <param name="Checks">Has those of services.</param>
+/// <param name="Membership">The actor that stores node availability history.</param>
+/// <param name="Checks">The actor that stores check history.</param>
 internal sealed record ReportSources(ICanTell Membership, ICanTell Checks, ICanTell Alerts, INodeHistory History, TimeProvider Clock);
 
-/// <summary>Gathers all that a report needs, in the background.</summary>
+/// <summary>Collects the data for a report asynchronously.</summary>
 internal sealed class ReportReader(ReportSources sources)
 {
-    private const int MostOutages = 5_000;
-    private const string ServicePrefix = "service:";
+    private const int MaxOutages = 5_000;
+    private const string CheckSubjectPrefix = "service:";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(20);
 
-    /// <exception cref="QueryRefusedException">It can't be made now.</exception>
+    /// <exception cref="QueryRefusedException">The period has not started or the data is unavailable.</exception>
     public async Task<ReportAnswer> ReadAsync(ReportPeriod period, ImmutableArray<TrafficQuota> quotas)
     {
         var nowMs = sources.Clock.GetUtcNow().ToUnixTimeMilliseconds();
@@ -23,151 +23,151 @@ internal sealed class ReportReader(ReportSources sources)
         var toMs = Math.Min(period.ToMs, nowMs);
         if (fromMs >= toMs)
         {
-            throw QueryRefusedException.Because(QueryRefusal.BadRange, $"{period.Name} has not begun");
+            throw QueryRefusedException.Create(QueryRefusal.BadRange, $"{period.Name} has not begun");
         }
 
-        var (nodes, services) = await LivesAsync(new StateTimelinesQuery(fromMs, toMs)).ConfigureAwait(false);
+        var (nodes, checks) = await GetTimelinesAsync(new StateTimelinesQuery(fromMs, toMs)).ConfigureAwait(false);
         var alerts = await AskAsync<AlertsAnswer>(
             sources.Alerts, new AlertsQuery { FromMs = 0, ToMs = nowMs + 1, Limit = int.MaxValue }).ConfigureAwait(false);
-        var there = nodes.Lives.Where(l => l.Spans.Count > 0).ToList();
-        var usage = await sources.History.EachAsync(
-            [.. there.Select(l => l.Id)], fromMs, toMs, past => NodeUsage.Of(past, fromMs, toMs, default)).ConfigureAwait(false);
+        var activeNodes = nodes.Timelines.Where(l => l.Spans.Count > 0).ToList();
+        var usage = await sources.History.ReadManyAsync(
+            [.. activeNodes.Select(l => l.Id)], fromMs, toMs, history => NodeUsage.FromHistory(history, fromMs, toMs, default)).ConfigureAwait(false);
 
-        var days = Days(period, toMs);
-        var answer = new ReportAnswer
+        var dayBoundaries = GetDayBoundaries(period, toMs);
+        var report = new ReportAnswer
         {
             Period = period.Id,
             Zone = period.Zone.Id,
             FromMs = fromMs,
             ToMs = toMs,
             Lasts = toMs < period.ToMs,
-            NodesWithoutHistory = there.Count - usage.Count,
+            NodesWithoutHistory = activeNodes.Count - usage.Count,
         };
         var outages = new List<ReportedOutage>();
-        answer.Nodes.Add(Things(nodes.Lives, days, outages, isService: false));
-        answer.Services.Add(Things(services.Lives, days, outages, isService: true));
+        report.Nodes.Add(CreateSubjects(nodes.Timelines, dayBoundaries, outages, isCheck: false));
+        report.Services.Add(CreateSubjects(checks.Timelines, dayBoundaries, outages, isCheck: true));
         foreach (var outage in outages)
         {
             outage.Lasts = outage.ToMs == toMs;
         }
 
-        answer.Outages.Add(outages.OrderByDescending(o => o.ToMs - o.FromMs).ThenBy(o => o.FromMs).Take(MostOutages));
-        answer.OutagesLeftOut = Math.Max(0, outages.Count - MostOutages);
-        AddUsage(answer, there, usage, quotas);
-        AddAlerts(answer, alerts.Alerts, nodes.Lives);
-        return answer;
+        report.Outages.Add(outages.OrderByDescending(o => o.ToMs - o.FromMs).ThenBy(o => o.FromMs).Take(MaxOutages));
+        report.OutagesLeftOut = Math.Max(0, outages.Count - MaxOutages);
+        AddUsage(report, activeNodes, usage, quotas);
+        AddAlerts(report, alerts.Alerts, nodes.Timelines);
+        return report;
     }
 
-    /// <summary>All that ledgers know of services of the public page.</summary>
-    /// <exception cref="QueryRefusedException">It can't be read now.</exception>
+    /// <summary>Returns the full uptime history of the status page components.</summary>
+    /// <exception cref="QueryRefusedException">The history is unavailable.</exception>
     public async Task<ServicesPast> ReadAsync(ServicesQuery query)
     {
         var nowMs = sources.Clock.GetUtcNow().ToUnixTimeMilliseconds();
-        var (nodes, checks) = await LivesAsync(new StateTimelinesQuery(0, nowMs, AsThen: true)).ConfigureAwait(false);
-        return ServiceUptime.Read(query, nodes.Lives, checks.Lives, nowMs);
+        var (nodes, checks) = await GetTimelinesAsync(new StateTimelinesQuery(0, nowMs, UseHistoricalIdentity: true)).ConfigureAwait(false);
+        return ComponentUptime.Calculate(query, nodes.Timelines, checks.Timelines, nowMs);
     }
 
-    private async Task<(StateTimelines Nodes, StateTimelines Services)> LivesAsync(StateTimelinesQuery query) => (
+    private async Task<(StateTimelines Nodes, StateTimelines Services)> GetTimelinesAsync(StateTimelinesQuery query) => (
         await AskAsync<StateTimelines>(sources.Membership, query).ConfigureAwait(false),
         await AskAsync<StateTimelines>(sources.Checks, query).ConfigureAwait(false));
 
-    private static IEnumerable<ReportedThing> Things(
-        IReadOnlyList<StateTimeline> lives, List<long> days, List<ReportedOutage> outages, bool isService)
+    private static IEnumerable<ReportedThing> CreateSubjects(
+        IReadOnlyList<StateTimeline> timelines, List<long> dayBoundaries, List<ReportedOutage> outages, bool isCheck)
     {
-        foreach (var life in lives.Where(l => l.Spans.Count > 0).OrderBy(l => l.Name, NaturalOrder.Comparer))
+        foreach (var timeline in timelines.Where(l => l.Spans.Count > 0).OrderBy(l => l.Name, NaturalOrder.Comparer))
         {
-            var time = new UptimeCalculator(life, days);
-            foreach (var outage in time.MergedOutages)
+            var calculator = new UptimeCalculator(timeline, dayBoundaries);
+            foreach (var outage in calculator.MergedOutages)
             {
-                outage.Service = isService;
+                outage.Service = isCheck;
                 outages.Add(outage);
             }
 
-            yield return time.Thing;
+            yield return calculator.Summary;
         }
     }
 
-    /// <summary>The beginnings of its days, and the end.</summary>
-    private static List<long> Days(ReportPeriod period, long toMs)
+    /// <summary>Returns the start of each day in the period, followed by the end of the range.</summary>
+    private static List<long> GetDayBoundaries(ReportPeriod period, long toMs)
     {
-        var days = new List<long>();
-        for (var day = period.First; day < period.End; day = day.AddDays(1))
+        var dayBoundaries = new List<long>();
+        for (var day = period.Start; day < period.End; day = day.AddDays(1))
         {
-            if (TimeParser.BeginOf(day, period.Zone).ToUnixTimeMilliseconds() is var begin && begin < toMs)
+            if (TimeParser.GetStartOfDay(day, period.Zone).ToUnixTimeMilliseconds() is var dayStartMs && dayStartMs < toMs)
             {
-                days.Add(begin);
+                dayBoundaries.Add(dayStartMs);
             }
         }
 
-        days.Add(toMs);
-        return days;
+        dayBoundaries.Add(toMs);
+        return dayBoundaries;
     }
 
     private static void AddUsage(
-        ReportAnswer answer, List<StateTimeline> lives, IReadOnlyDictionary<string, NodeUsage> usage, ImmutableArray<TrafficQuota> quotas)
+        ReportAnswer report, List<StateTimeline> timelines, IReadOnlyDictionary<string, NodeUsage> usage, ImmutableArray<TrafficQuota> quotas)
     {
-        var names = lives.ToDictionary(l => l.Name, l => l.Id, StringComparer.Ordinal);
+        var nodeIdByName = timelines.ToDictionary(l => l.Name, l => l.Id, StringComparer.Ordinal);
         var disks = new List<ReportedDisk>();
-        foreach (var node in answer.Nodes)
+        foreach (var node in report.Nodes)
         {
             var quota = quotas.FirstOrDefault(q => NamePattern.MatchesHost(q.Nodes, node.Name));
             node.QuotaBytes = quota?.Bytes ?? 0;
-            if (usage.GetValueOrDefault(names[node.Name]) is not { } used)
+            if (usage.GetValueOrDefault(nodeIdByName[node.Name]) is not { } nodeUsage)
             {
                 continue;
             }
 
-            node.ReceivedBytes = used.Received;
-            node.SentBytes = used.Sent;
-            node.CountedBytes = (quota is { CountsReceived: false } ? 0 : used.Received) + (quota is { CountsSent: false } ? 0 : used.Sent);
-            foreach (var disk in used.Disks)
+            node.ReceivedBytes = nodeUsage.ReceivedBytes;
+            node.SentBytes = nodeUsage.SentBytes;
+            node.CountedBytes = (quota is { CountsReceived: false } ? 0 : nodeUsage.ReceivedBytes) + (quota is { CountsSent: false } ? 0 : nodeUsage.SentBytes);
+            foreach (var disk in nodeUsage.Disks)
             {
                 disk.Node = node.Name;
                 disks.Add(disk);
             }
         }
 
-        answer.Disks.Add(disks.OrderBy(d => d.FullMs == 0 ? long.MaxValue : d.FullMs).ThenByDescending(d => d.Used));
+        report.Disks.Add(disks.OrderBy(d => d.FullMs == 0 ? long.MaxValue : d.FullMs).ThenByDescending(d => d.Used));
     }
 
-    private static void AddAlerts(ReportAnswer answer, IReadOnlyList<AlertInfo> known, IReadOnlyList<StateTimeline> nodes)
+    private static void AddAlerts(ReportAnswer report, IReadOnlyList<AlertInfo> alerts, IReadOnlyList<StateTimeline> nodes)
     {
-        if (known.Count >= Alerts.Life.AlertsState.MostOver && known.Min(a => a.FiredMs) is var oldest && oldest > answer.FromMs)
+        if (alerts.Count >= Alerts.Life.AlertsState.MaxResolvedAlerts && alerts.Min(a => a.FiredMs) is var oldestFiredMs && oldestFiredMs > report.FromMs)
         {
-            answer.AlertsFromMs = oldest;
+            report.AlertsFromMs = oldestFiredMs;
         }
 
-        var fired = known.Where(a => a.FiredMs >= answer.FromMs && a.FiredMs < answer.ToMs).ToList();
+        var fired = alerts.Where(a => a.FiredMs >= report.FromMs && a.FiredMs < report.ToMs).ToList();
         foreach (var rule in fired.GroupBy(a => a.Rule).OrderByDescending(r => r.Count()).ThenBy(r => r.Key, StringComparer.Ordinal))
         {
-            answer.Rules.Add(new ReportedRule
+            report.Rules.Add(new ReportedRule
             {
                 Rule = rule.Key,
                 Severity = (int)rule.Max(a => a.Severity),
                 Alerts = rule.Count(),
                 Nodes = rule.Select(a => a.NodeId).Distinct().Count(),
-                LongestMs = rule.Max(a => (a.ResolvedMs == 0 ? answer.ToMs : Math.Min(a.ResolvedMs, answer.ToMs)) - a.SinceMs),
+                LongestMs = rule.Max(a => (a.ResolvedMs == 0 ? report.ToMs : Math.Min(a.ResolvedMs, report.ToMs)) - a.SinceMs),
             });
         }
 
-        var counts = fired.CountBy(a => a.NodeId).ToDictionary(StringComparer.Ordinal);
-        var ids = nodes.ToDictionary(n => n.Name, n => n.Id, StringComparer.Ordinal);
-        foreach (var node in answer.Nodes)
+        var alertCounts = fired.CountBy(a => a.NodeId).ToDictionary(StringComparer.Ordinal);
+        var nodeIdByName = nodes.ToDictionary(n => n.Name, n => n.Id, StringComparer.Ordinal);
+        foreach (var node in report.Nodes)
         {
-            node.Alerts = counts.GetValueOrDefault(ids[node.Name]);
+            node.Alerts = alertCounts.GetValueOrDefault(nodeIdByName[node.Name]);
         }
 
-        foreach (var service in answer.Services)
+        foreach (var check in report.Services)
         {
-            service.Alerts = counts.GetValueOrDefault(ServicePrefix + service.Name);
+            check.Alerts = alertCounts.GetValueOrDefault(CheckSubjectPrefix + check.Name);
         }
     }
 
-    private static async Task<T> AskAsync<T>(ICanTell whom, object question) =>
-        await whom.Ask<object>(question, Patience).ConfigureAwait(false) switch
+    private static async Task<T> AskAsync<T>(ICanTell target, object query) =>
+        await target.Ask<object>(query, QueryTimeout).ConfigureAwait(false) switch
         {
-            T answer => answer,
+            T response => response,
             QueryRefused refused => throw new QueryRefusedException(refused),
-            var other => throw new InvalidOperationException($"{question.GetType().Name} was answered by {other.GetType().Name}"),
+            var other => throw new InvalidOperationException($"{query.GetType().Name} was answered by {other.GetType().Name}"),
         };
 }

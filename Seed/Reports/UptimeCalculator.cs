@@ -1,92 +1,92 @@
 namespace ClusterMonitor.Seed.Reports;
 
-/// <summary>Sums up the states of a node or service. The percentages are those of its ledger. Pure.</summary>
+/// <summary>Aggregates the availability history of a node or check into uptime totals and outages.</summary>
 internal sealed class UptimeCalculator
 {
-    /// <summary>An outage continues across an unwatched gap of up to this length, such as a restart of the seed.</summary>
+    /// <summary>The longest monitoring gap, such as a seed restart, that does not split an outage in two.</summary>
     private const long MaxGapMs = 3_600_000;
 
     private readonly List<ReportedOutage> _outages = [];
-    private readonly List<ReportedOutage> _merged = [];
-    private readonly long[] _days;
-    private readonly long[] _upOfDay;
-    private readonly long[] _downOfDay;
+    private readonly List<ReportedOutage> _mergedOutages = [];
+    private readonly long[] _dayBoundariesMs;
+    private readonly long[] _dailyUpMs;
+    private readonly long[] _dailyDownMs;
     private bool _isOutageOpen;
 
-    /// <param name="days">The beginnings of the days of the report, Unix milliseconds, and its end.</param>
-    public UptimeCalculator(StateTimeline life, IReadOnlyList<long> days)
+    /// <param name="dayBoundariesMs">The start of each day in the report followed by the end of the report, in Unix milliseconds.</param>
+    public UptimeCalculator(StateTimeline timeline, IReadOnlyList<long> dayBoundariesMs)
     {
-        _days = [.. days];
-        _upOfDay = new long[days.Count - 1];
-        _downOfDay = new long[days.Count - 1];
-        Thing = new ReportedThing { Name = life.Name, ReceivedBytes = double.NaN, SentBytes = double.NaN, CountedBytes = double.NaN };
-        foreach (var span in life.Spans)
+        _dayBoundariesMs = [.. dayBoundariesMs];
+        _dailyUpMs = new long[dayBoundariesMs.Count - 1];
+        _dailyDownMs = new long[dayBoundariesMs.Count - 1];
+        Summary = new ReportedThing { Name = timeline.Name, ReceivedBytes = double.NaN, SentBytes = double.NaN, CountedBytes = double.NaN };
+        foreach (var interval in timeline.Spans)
         {
-            Add(life.Name, span);
+            AddInterval(timeline.Name, interval);
         }
 
-        Thing.Outages = _merged.Count;
-        Thing.LongestMs = _merged.Count == 0 ? 0 : _merged.Max(o => o.ToMs - o.FromMs);
-        Thing.Days.Add(_upOfDay.Zip(_downOfDay, (up, down) => up + down == 0 ? float.NaN : (float)((double)up / (up + down))));
+        Summary.Outages = _mergedOutages.Count;
+        Summary.LongestMs = _mergedOutages.Count == 0 ? 0 : _mergedOutages.Max(o => o.ToMs - o.FromMs);
+        Summary.Days.Add(_dailyUpMs.Zip(_dailyDownMs, (up, down) => up + down == 0 ? float.NaN : (float)((double)up / (up + down))));
     }
 
-    public ReportedThing Thing { get; }
+    public ReportedThing Summary { get; }
 
-    /// <summary>Oldest first; what follows on one without a break is one.</summary>
+    /// <summary>Gets the outages in chronological order. Adjacent down intervals form a single outage.</summary>
     public IReadOnlyList<ReportedOutage> Outages => _outages;
 
-    /// <summary>The outages as reports count them: those that only a short unwatched gap separates are one.</summary>
-    public IReadOnlyList<ReportedOutage> MergedOutages => _merged;
+    /// <summary>Gets the outages as counted in reports, where outages separated only by a short monitoring gap are merged.</summary>
+    public IReadOnlyList<ReportedOutage> MergedOutages => _mergedOutages;
 
-    private static void Extend(List<ReportedOutage> outages, bool continues, string name, in StateInterval span)
+    private static void AddOrExtendOutage(List<ReportedOutage> outages, bool isContinuation, string name, in StateInterval interval)
     {
-        if (continues)
+        if (isContinuation)
         {
-            outages[^1].ToMs = span.ToMs;
+            outages[^1].ToMs = interval.ToMs;
         }
         else
         {
-            outages.Add(new ReportedOutage { Name = name, FromMs = span.FromMs, ToMs = span.ToMs, Reason = span.Reason });
+            outages.Add(new ReportedOutage { Name = name, FromMs = interval.FromMs, ToMs = interval.ToMs, Reason = interval.Reason });
         }
     }
 
-    private void Add(string name, in StateInterval span)
+    private void AddInterval(string name, in StateInterval interval)
     {
-        var length = span.ToMs - span.FromMs;
+        var durationMs = interval.ToMs - interval.FromMs;
         var wasOutageOpen = _isOutageOpen;
         _isOutageOpen = false;
-        switch (span.State)
+        switch (interval.State)
         {
             case AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect:
-                Thing.UpMs += length;
-                AddDays(_upOfDay, span);
+                Summary.UpMs += durationMs;
+                AddToDailyTotals(_dailyUpMs, interval);
                 break;
             case AvailabilityState.AvailabilityExpectedOff:
-                Thing.MaintenanceMs += length;
+                Summary.MaintenanceMs += durationMs;
                 break;
             case AvailabilityState.AvailabilityLeft:
-                Thing.OffMs += length;
+                Summary.OffMs += durationMs;
                 break;
             case AvailabilityState.AvailabilityUnknown:
-                Thing.UnwatchedMs += length;
+                Summary.UnwatchedMs += durationMs;
                 _isOutageOpen = wasOutageOpen;
                 break;
             default:
-                Thing.DownMs += length;
-                AddDays(_downOfDay, span);
-                Extend(_outages, _outages is [.., var last] && last.ToMs == span.FromMs, name, span);
-                Extend(_merged, wasOutageOpen && span.FromMs - _merged[^1].ToMs <= MaxGapMs, name, span);
+                Summary.DownMs += durationMs;
+                AddToDailyTotals(_dailyDownMs, interval);
+                AddOrExtendOutage(_outages, _outages is [.., var last] && last.ToMs == interval.FromMs, name, interval);
+                AddOrExtendOutage(_mergedOutages, wasOutageOpen && interval.FromMs - _mergedOutages[^1].ToMs <= MaxGapMs, name, interval);
                 _isOutageOpen = true;
                 break;
         }
     }
 
-    private void AddDays(long[] sums, in StateInterval span)
+    private void AddToDailyTotals(long[] totals, in StateInterval interval)
     {
-        var day = Array.BinarySearch(_days, span.FromMs);
-        for (day = day < 0 ? Math.Max(0, ~day - 1) : day; day < sums.Length && _days[day] < span.ToMs; day++)
+        var day = Array.BinarySearch(_dayBoundariesMs, interval.FromMs);
+        for (day = day < 0 ? Math.Max(0, ~day - 1) : day; day < totals.Length && _dayBoundariesMs[day] < interval.ToMs; day++)
         {
-            sums[day] += Math.Max(0, Math.Min(span.ToMs, _days[day + 1]) - Math.Max(span.FromMs, _days[day]));
+            totals[day] += Math.Max(0, Math.Min(interval.ToMs, _dayBoundariesMs[day + 1]) - Math.Max(interval.FromMs, _dayBoundariesMs[day]));
         }
     }
 }

@@ -8,159 +8,159 @@ internal sealed record SetupDependencies(
     DataFolder Folder,
     MonitorSettings Settings,
     string RulesFile,
-    Func<string, string?> Variable,
+    Func<string, string?> GetEnvironmentVariable,
     TimeProvider Time,
-    Random Dice)
+    Random Random)
 {
     public ICanTell Peers { get; init; } = ActorRefs.Nobody;
 }
 
-/// <summary>Behind the door: what operators set up from a dashboard goes into the files that the verbs and people write too.</summary>
+/// <summary>Applies configuration changes from dashboards to the same files that are edited manually and by CLI commands.</summary>
 internal sealed class ConfigCommandHandler : ReceiveActor
 {
-    private static readonly TimeSpan LongestToken = TimeSpan.FromDays(30);
+    private static readonly TimeSpan MaxTokenLifetime = TimeSpan.FromDays(30);
 
-    private readonly SetupDependencies _needs;
-    private readonly ChannelDependencies _channels;
-    private readonly RulesFileWriter _file;
+    private readonly SetupDependencies _dependencies;
+    private readonly ChannelDependencies _channelDependencies;
+    private readonly RulesFileWriter _rulesWriter;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly SortedSet<string> _living = new(StringComparer.Ordinal);
-    private IReadOnlyList<string> _others = [];
+    private readonly SortedSet<string> _reachablePeers = new(StringComparer.Ordinal);
+    private IReadOnlyList<string> _knownPeers = [];
 
-    public ConfigCommandHandler(SetupDependencies needs)
+    public ConfigCommandHandler(SetupDependencies dependencies)
     {
-        _needs = needs;
-        _channels = new ChannelDependencies(needs.Time, needs.Variable).With(needs.Settings);
-        _file = new RulesFileWriter(needs.RulesFile, needs.Variable, _channels);
-        Receive<KeepRule>(keep => Answer(() => Task.FromResult(Keep(keep) + Share(keep))));
-        Receive<KeepReceiver>(keep => Answer(() => Task.FromResult(Keep(keep) + Share(keep))));
-        Receive<KeepMaintenance>(keep => Answer(() => Task.FromResult(Keep(keep) + Share(keep))));
-        Receive<PeerMessage>(said => KeepToo(said));
-        Receive<PeerAppeared>(peer => _living.Add(peer.Name));
-        Receive<PeerLost>(peer => _living.Remove(peer.Name));
-        Receive<SeedsKnown>(known => _others = [.. known.Others.Select(o => o.Name)]);
-        Receive<TestReceiver>(test => Answer(() => TestAsync(test)));
-        Receive<MakeToken>(make => Answer(() => MakeAsync(make)));
+        _dependencies = dependencies;
+        _channelDependencies = new ChannelDependencies(dependencies.Time, dependencies.GetEnvironmentVariable).WithSettings(dependencies.Settings);
+        _rulesWriter = new RulesFileWriter(dependencies.RulesFile, dependencies.GetEnvironmentVariable, _channelDependencies);
+        Receive<KeepRule>(request => Respond(() => Task.FromResult(Save(request) + ReplicateToPeers(request))));
+        Receive<KeepReceiver>(request => Respond(() => Task.FromResult(Save(request) + ReplicateToPeers(request))));
+        Receive<KeepMaintenance>(request => Respond(() => Task.FromResult(Save(request) + ReplicateToPeers(request))));
+        Receive<PeerMessage>(peerMessage => ApplyPeerChange(peerMessage));
+        Receive<PeerAppeared>(peer => _reachablePeers.Add(peer.Name));
+        Receive<PeerLost>(peer => _reachablePeers.Remove(peer.Name));
+        Receive<SeedsKnown>(known => _knownPeers = [.. known.Others.Select(o => o.Name)]);
+        Receive<TestReceiver>(request => Respond(() => TestReceiverAsync(request)));
+        Receive<MakeToken>(request => Respond(() => CreateTokenAsync(request)));
     }
 
-    private void Answer(Func<Task<string>> act)
+    private void Respond(Func<Task<string>> action)
     {
-        ActAsync().PipeTo(Sender, Self, text => new OperatorDone { Text = text }, e => new QueryRefused { Text = Explain(e) });
+        InvokeAsync().PipeTo(Sender, Self, text => new OperatorDone { Text = text }, e => new QueryRefused { Text = FormatError(e) });
 
-        async Task<string> ActAsync() => await act().ConfigureAwait(false); // so that what it throws at once is in the task too
+        async Task<string> InvokeAsync() => await action().ConfigureAwait(false); // Captures synchronous exceptions.
     }
 
-    private static string Explain(Exception e) => e switch
+    private static string FormatError(Exception e) => e switch
     {
-        AggregateException { InnerException: { } inner } => Explain(inner),
+        AggregateException { InnerException: { } inner } => FormatError(inner),
         UserError or HoconException => e.Message,
         _ => $"the seed could not do it: {e.Message}",
     };
 
     /// <summary>
-    /// Sends the change to all seeds, as each reads its own file and any of them may have to send notifications. The answer ends with the
-    /// seeds that are away.
+    /// Sends a change to all other seeds, because each seed reads its own rules file and any seed may have to send notifications.
     /// </summary>
-    private string Share(IMessage keep)
+    /// <returns>A suffix for the response that lists the reachable and unreachable seeds.</returns>
+    private string ReplicateToPeers(IMessage request)
     {
-        _needs.Peers.Tell(new ToPeers(keep), Self);
-        var away = _others.Except(_living).ToList();
-        return (_living.Count == 0 ? "" : $". {string.Join(" and ", _living)} keeps it too")
-            + (away.Count == 0 ? "" : $". {string.Join(" and ", away)} can't be reached: copy it there");
+        _dependencies.Peers.Tell(new ToPeers(request), Self);
+        var unreachable = _knownPeers.Except(_reachablePeers).ToList();
+        return (_reachablePeers.Count == 0 ? "" : $". {string.Join(" and ", _reachablePeers)} keeps it too")
+            + (unreachable.Count == 0 ? "" : $". {string.Join(" and ", unreachable)} can't be reached: copy it there");
     }
 
-    private void KeepToo(PeerMessage said)
+    private void ApplyPeerChange(PeerMessage peerMessage)
     {
         try
         {
-            _ = said.Message switch
+            _ = peerMessage.Message switch
             {
-                KeepRule rule => Keep(rule),
-                KeepReceiver receiver => Keep(receiver),
-                KeepMaintenance maintenance => Keep(maintenance),
+                KeepRule rule => Save(rule),
+                KeepReceiver receiver => Save(receiver),
+                KeepMaintenance maintenance => Save(maintenance),
                 _ => "",
             };
         }
         catch (Exception e) when (e is UserError or HoconException)
         {
-            _log.Warning("The set-up of seed {Seed} can't be repeated here: {Why}", said.Name, e.Message);
+            _log.Warning("The set-up of seed {Seed} can't be repeated here: {Why}", peerMessage.Name, e.Message);
         }
     }
 
-    private string Keep(KeepRule keep)
+    private string Save(KeepRule request)
     {
-        var block = HoconReader.Read(keep.Rule, keep.Name);
-        RuleReader.Read(keep.Name, block);
-        var rules = _file.Add(
-            "rules", keep.Name, block, $"{Now()}, {keep.Who} by the dashboard{(keep.Remark.Length > 0 ? $": {keep.Remark}" : "")}");
-        _log.Info("{Who} added the rule {Rule}", keep.Who, keep.Name);
-        return $"rule {keep.Name} is active; it is in {_needs.RulesFile}"
+        var block = HoconReader.Read(request.Rule, request.Name);
+        RuleReader.Read(request.Name, block);
+        var rules = _rulesWriter.Add(
+            "rules", request.Name, block, $"{FormatCurrentTime()}, {request.Who} by the dashboard{(request.Remark.Length > 0 ? $": {request.Remark}" : "")}");
+        _log.Info("{Who} added the rule {Rule}", request.Who, request.Name);
+        return $"rule {request.Name} is active; it is in {_dependencies.RulesFile}"
             + (rules.Receivers.IsEmpty ? ". Nobody is notified yet: add a receiver" : "");
     }
 
-    private string Keep(KeepReceiver keep)
+    private string Save(KeepReceiver request)
     {
-        _file.Add("receivers", keep.Name, ReceiverLimits.Read(keep.Name, keep.Receiver), $"{Now()}, {keep.Who} by the dashboard");
-        _log.Info("{Who} added the receiver {Receiver}", keep.Who, keep.Name);
-        return $"{keep.Name} gets alerts from now on; the receiver is in {_needs.RulesFile}";
+        _rulesWriter.Add("receivers", request.Name, RemoteReceiverPolicy.ParseAndValidate(request.Name, request.Receiver), $"{FormatCurrentTime()}, {request.Who} by the dashboard");
+        _log.Info("{Who} added the receiver {Receiver}", request.Who, request.Name);
+        return $"{request.Name} gets alerts from now on; the receiver is in {_dependencies.RulesFile}";
     }
 
-    private string Keep(KeepMaintenance keep)
+    private string Save(KeepMaintenance request)
     {
-        if (keep.Maintenance.Length == 0)
+        if (request.Maintenance.Length == 0)
         {
-            _file.End("maintenance", keep.Name, $"{Now()}, ended by {keep.Who}");
-            _log.Info("{Who} ended the maintenance {Name}", keep.Who, keep.Name);
-            return $"{keep.Name} will not recur. A window in progress keeps muting alerts until it ends: "
+            _rulesWriter.Remove("maintenance", request.Name, $"{FormatCurrentTime()}, ended by {request.Who}");
+            _log.Info("{Who} ended the maintenance {Name}", request.Who, request.Name);
+            return $"{request.Name} will not recur. A window in progress keeps muting alerts until it ends: "
                 + "`Seed maintenance` lists the affected nodes, and `Seed maintenance NODE --for 0s` ends it for one";
         }
 
-        var rules = _file.Add("maintenance", keep.Name, HoconReader.Read(keep.Maintenance, keep.Name), $"{Now()}, {keep.Who}");
-        _log.Info("{Who} added the maintenance {Name}", keep.Who, keep.Name);
-        var nowMs = _needs.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        var next = rules.Maintenance.Single(m => m.Name == keep.Name).ToProto(nowMs);
-        return next.FromMs == 0
-            ? $"{keep.Name} is in {_needs.RulesFile}, but there is no such day to come"
-            : next.FromMs <= nowMs ? $"{keep.Name} is in {_needs.RulesFile}; it is in progress until {TimestampFormat.Time(next.ToMs)} UTC"
-            : $"{keep.Name} is in {_needs.RulesFile}; it starts at {TimestampFormat.Time(next.FromMs)} UTC and ends at {TimestampFormat.Time(next.ToMs)}";
+        var rules = _rulesWriter.Add("maintenance", request.Name, HoconReader.Read(request.Maintenance, request.Name), $"{FormatCurrentTime()}, {request.Who}");
+        _log.Info("{Who} added the maintenance {Name}", request.Who, request.Name);
+        var nowMs = _dependencies.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var nextWindow = rules.Maintenance.Single(m => m.Name == request.Name).ToProto(nowMs);
+        return nextWindow.FromMs == 0
+            ? $"{request.Name} is in {_dependencies.RulesFile}, but there is no such day to come"
+            : nextWindow.FromMs <= nowMs ? $"{request.Name} is in {_dependencies.RulesFile}; it is in progress until {TimestampFormat.Format(nextWindow.ToMs)} UTC"
+            : $"{request.Name} is in {_dependencies.RulesFile}; it starts at {TimestampFormat.Format(nextWindow.FromMs)} UTC and ends at {TimestampFormat.Format(nextWindow.ToMs)}";
     }
 
-    private async Task<string> TestAsync(TestReceiver test)
+    private async Task<string> TestReceiverAsync(TestReceiver request)
     {
-        var receivers = test.Receiver.Length > 0
-            ? new HoconObject([new(test.Name, ReceiverLimits.Read(test.Name, test.Receiver))], new HoconOrigin(test.Name, 1, 1))
-            : HoconFile.Read(_needs.RulesFile, _needs.Variable).Find(["receivers"]);
-        var all = ReceiverSet.Read(receivers, _channels).ByName;
-        var receiver = all.GetValueOrDefault(test.Name)
-            ?? throw new UserError($"there is no receiver {test.Name}{DidYouMean.Hint(test.Name, all.Keys)}");
-        var delivery = await receiver.TryAsync(TestNotification.For(test.Name, _needs.Time, _needs.Dice), _channels).ConfigureAwait(false);
-        await receiver.Channel.LeaveAsync().ConfigureAwait(false);
+        var receivers = request.Receiver.Length > 0
+            ? new HoconObject([new(request.Name, RemoteReceiverPolicy.ParseAndValidate(request.Name, request.Receiver))], new HoconOrigin(request.Name, 1, 1))
+            : HoconFile.Read(_dependencies.RulesFile, _dependencies.GetEnvironmentVariable).Find(["receivers"]);
+        var receiversByName = ReceiverSet.Read(receivers, _channelDependencies).ByName;
+        var receiver = receiversByName.GetValueOrDefault(request.Name)
+            ?? throw new UserError($"there is no receiver {request.Name}{DidYouMean.FormatHint(request.Name, receiversByName.Keys)}");
+        var delivery = await receiver.TrySendAsync(TestNotification.Create(request.Name, _dependencies.Time, _dependencies.Random), _channelDependencies).ConfigureAwait(false);
+        await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
         return delivery.Outcome == DeliveryOutcome.Delivered
-            ? $"the message was taken: {receiver.Channel.Where}"
-            : throw new UserError($"{receiver.Channel.Where}: {delivery.Status ?? delivery.Why}");
+            ? $"the message was taken: {receiver.Channel.Destination}"
+            : throw new UserError($"{receiver.Channel.Destination}: {delivery.RestrictedReason ?? delivery.Reason}");
     }
 
-    private async Task<string> MakeAsync(MakeToken make)
+    private async Task<string> CreateTokenAsync(MakeToken request)
     {
-        var role = make.Role.Length > 0 ? make.Role : PeerRoles.Agent;
+        var role = request.Role.Length > 0 ? request.Role : PeerRoles.Agent;
         if (role is not (PeerRoles.Agent or PeerRoles.Dashboard))
         {
             throw new UserError(
                 "from here a token is for an agent or a dashboard; others are made by Seed token create, on the seed's machine");
         }
 
-        var time = TimeSpan.FromMilliseconds(make.ForMs);
-        if (time <= TimeSpan.Zero || time > LongestToken)
+        var lifetime = TimeSpan.FromMilliseconds(request.ForMs);
+        if (lifetime <= TimeSpan.Zero || lifetime > MaxTokenLifetime)
         {
-            throw new UserError($"a token may be used for up to {LongestToken.TotalDays:0} days");
+            throw new UserError($"a token may be used for up to {MaxTokenLifetime.TotalDays:0} days");
         }
 
-        var remarks = new List<string>();
-        var wish = new TokenRequest(role, make.Names.Length > 0 ? make.Names : "*", 1, time);
-        var line = await JoinLine.MakeAsync(_needs.Folder, _needs.Settings, _needs.Time, wish, remarks.Add).ConfigureAwait(false);
-        _log.Info("{Who} made a token for {Role}", make.Who, PeerRoles.Called(role));
-        return string.Join('\n', remarks.Prepend(line));
+        var notes = new List<string>();
+        var tokenRequest = new TokenRequest(role, request.Names.Length > 0 ? request.Names : "*", 1, lifetime);
+        var joinCommand = await JoinCommandFactory.CreateAsync(_dependencies.Folder, _dependencies.Settings, _dependencies.Time, tokenRequest, notes.Add).ConfigureAwait(false);
+        _log.Info("{Who} made a token for {Role}", request.Who, PeerRoles.FormatWithArticle(role));
+        return string.Join('\n', notes.Prepend(joinCommand));
     }
 
-    private string Now() => _needs.Time.GetUtcNow().ToString("yyyy-MM-dd HH:mm'Z'", CultureInfo.InvariantCulture);
+    private string FormatCurrentTime() => _dependencies.Time.GetUtcNow().ToString("yyyy-MM-dd HH:mm'Z'", CultureInfo.InvariantCulture);
 }

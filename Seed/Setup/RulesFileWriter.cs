@@ -5,62 +5,62 @@ namespace ClusterMonitor.Seed.Setup;
 
 internal sealed class RulesFileWriter(string path, Func<string, string?> environment, ChannelDependencies channels)
 {
-    private const string Beginning = "# When to call people, and whom: docs/ALERTS.md and docs/RECEIVERS.md.\n";
+    private const string FileHeader = "# When to call people, and whom: docs/ALERTS.md and docs/RECEIVERS.md.\n";
 
-    /// <param name="group"><c>rules</c> or <c>receivers</c>.</param>
-    /// <param name="secrets">Of the block, by the file that each goes into; null: none.</param>
-    /// <exception cref="UserError">The name is taken, or the file can't be written.</exception>
-    public RuleSet Add(string group, string name, HoconObject block, string remark, IReadOnlyDictionary<string, string>? secrets = null)
+    /// <param name="section">The configuration section, such as <c>rules</c> or <c>receivers</c>.</param>
+    /// <param name="secrets">The secrets to save, keyed by file path, or null if the block has none.</param>
+    /// <exception cref="UserError">The name is already in use, or the file cannot be written.</exception>
+    public RuleSet Add(string section, string name, HoconObject block, string comment, IReadOnlyDictionary<string, string>? secrets = null)
     {
-        return Write(Lines, secrets);
+        return Append(BuildText, secrets);
 
-        string Lines()
+        string BuildText()
         {
-            CheckFree(group, name);
-            return $"\n# {OneLine(remark)}\n{HoconPath.Render([group, name])} {{\n{Indented(block)}}}\n";
+            EnsureNameAvailable(section, name);
+            return $"\n# {ToSingleLine(comment)}\n{HoconPath.Render([section, name])} {{\n{FormatIndented(block)}}}\n";
         }
     }
 
-    /// <summary>Takes a block back. Its lines stay for whoever reads the file; the last word counts.</summary>
-    /// <exception cref="UserError">There is none, or the file can't be written.</exception>
-    public void End(string group, string name, string remark)
+    /// <summary>Removes a block by appending a null override. The original lines remain in the file for reference.</summary>
+    /// <exception cref="UserError">The block does not exist, or the file cannot be written.</exception>
+    public void Remove(string section, string name, string comment)
     {
-        Write(Lines);
+        Append(BuildText);
 
-        string Lines()
+        string BuildText()
         {
-            CheckThere(group, name);
-            return $"\n# {OneLine(remark)}\n{HoconPath.Render([group, name])} = null\n";
+            EnsureExists(section, name);
+            return $"\n# {ToSingleLine(comment)}\n{HoconPath.Render([section, name])} = null\n";
         }
     }
 
-    private void CheckThere(string group, string name)
+    private void EnsureExists(string section, string name)
     {
-        var all = File.Exists(path) ? HoconFile.Read(path, environment).Find([group]) as HoconObject : null;
-        var names = (all ?? HoconObject.Empty).Fields.Where(f => f.Value is HoconObject).Select(f => f.Key).ToList();
+        var sectionConfig = File.Exists(path) ? HoconFile.Read(path, environment).Find([section]) as HoconObject : null;
+        var names = (sectionConfig ?? HoconObject.Empty).Fields.Where(f => f.Value is HoconObject).Select(f => f.Key).ToList();
         if (!names.Contains(name))
         {
             throw new UserError(names.Count == 0
-                ? $"{path} has no {group}"
-                : $"{path} has no {group}.{name}; it has {string.Join(", ", names)}{DidYouMean.Hint(name, names)}");
+                ? $"{path} has no {section}"
+                : $"{path} has no {section}.{name}; it has {string.Join(", ", names)}{DidYouMean.FormatHint(name, names)}");
         }
     }
 
-    /// <exception cref="UserError">The name is taken.</exception>
-    public void CheckFree(string group, string name)
+    /// <exception cref="UserError">The name is already in use.</exception>
+    public void EnsureNameAvailable(string section, string name)
     {
-        if (File.Exists(path) && HoconFile.Read(path, environment).Find([group, name]) is { } there and not HoconScalar { IsNull: true })
+        if (File.Exists(path) && HoconFile.Read(path, environment).Find([section, name]) is { } existing and not HoconScalar { IsNull: true })
         {
-            throw new UserError($"{there.Origin}: there is {group}.{name} already; take another name, or change it there");
+            throw new UserError($"{existing.Origin}: there is {section}.{name} already; take another name, or change it there");
         }
     }
 
-    /// <param name="lines">Makes what is added to the file.</param>
-    private RuleSet Write(Func<string> lines, IReadOnlyDictionary<string, string>? secrets = null)
+    /// <param name="buildText">Returns the text to append to the file.</param>
+    private RuleSet Append(Func<string> buildText, IReadOnlyDictionary<string, string>? secrets = null)
     {
         try
         {
-            var rules = ConfigFileEditor.Add(path, Beginning, lines(), proposed => new RulesFile(proposed, environment, channels).Read());
+            var rules = ConfigFileEditor.Append(path, FileHeader, buildText(), proposed => new RulesFile(proposed, environment, channels).Read());
             foreach (var (file, secret) in secrets ?? ImmutableDictionary<string, string>.Empty)
             {
                 FileModes.WriteAtomically(file, Encoding.UTF8.GetBytes($"{secret}\n"), FileModes.OwnerFile);
@@ -77,8 +77,8 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
         }
     }
 
-    private static string Indented(HoconObject block) =>
+    private static string FormatIndented(HoconObject block) =>
         string.Concat(block.ToHocon().Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => $"  {line}\n"));
 
-    private static string OneLine(string text) => new([.. text.Select(c => char.IsControl(c) || c is '\u2028' or '\u2029' ? ' ' : c)]);
+    private static string ToSingleLine(string text) => new([.. text.Select(c => char.IsControl(c) || c is '\u2028' or '\u2029' ? ' ' : c)]);
 }

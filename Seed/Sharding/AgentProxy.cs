@@ -3,27 +3,31 @@ using Akka.Cluster.Sharding;
 namespace ClusterMonitor.Seed.Sharding;
 
 /// <summary>
-/// An agent's proxy on the seed that has its link: <c>/user/nodes/ID</c>, as agents know it. The singleton admits the agent, and the
-/// sharded node actor takes its samples; to the agent both are this one. When that actor is on another seed, the agent is asked to move
-/// there: so links are spread over the seeds as shards are, and no sample passes through two seeds.
+/// Represents an agent at <c>/user/nodes/ID</c> on the seed that holds its link. Routes admission to the singleton and samples to the
+/// sharded node actor. If the node actor runs on another seed, the agent is redirected there, so that links are distributed like shards and
+/// samples do not pass through two seeds.
 /// </summary>
 internal sealed class AgentProxy : ReceiveActor
 {
-    /// <summary>Blocks until an agent is asked again: it may be older, or not reach the other seed.</summary>
-    private const int AskEvery = 30;
+    /// <summary>
+    /// The number of blocks between redirect requests. An agent may not move if it runs an older version or cannot reach the other seed.
+    /// </summary>
+    private const int MoveRequestIntervalBlocks = 30;
 
     private IActorRef? _agent;
     private NodeHello? _hello;
     private SeedsKnown? _seeds;
     private bool _isAccepted;
 
-    /// <summary>HOST:PORT of the seed that acked the last block; null: this one, or the agent has been told.</summary>
-    private string? _elsewhere;
-    private long _acks;
+    /// <summary>
+    /// The HOST:PORT of the seed that acknowledged the last block, or null if that is this seed or the redirect has already been sent.
+    /// </summary>
+    private string? _redirectAddress;
+    private long _remoteAckCount;
 
-    /// <param name="self">As agents know the seed: they join its clusters, and notice when its process is another one.</param>
-    /// <param name="moves">Shared by the proxies of this seed.</param>
-    public AgentProxy(string nodeId, SeedIdentity self, IActorRef singleton, IActorRef region, AgentMoves moves)
+    /// <param name="self">The seed identity presented to agents, which use it to join the seed's clusters and to detect a restart.</param>
+    /// <param name="moveLimiter">The rate limiter shared by all proxies on this seed.</param>
+    public AgentProxy(string nodeId, SeedIdentity self, IActorRef singleton, IActorRef region, AgentMoveRateLimiter moveLimiter)
     {
         Receive<NodeHello>(hello =>
         {
@@ -32,7 +36,7 @@ internal sealed class AgentProxy : ReceiveActor
             _hello = hello;
             singleton.Tell(hello, Self);
         });
-        Receive<IntroduceAgents>(_ =>
+        Receive<ResendHello>(_ =>
         {
             if (_agent is not null)
             {
@@ -42,36 +46,36 @@ internal sealed class AgentProxy : ReceiveActor
         Receive<AgentUnlinked>(_ =>
         {
             _agent = null;
-            _elsewhere = null;
-            _acks = 0;
+            _redirectAddress = null;
+            _remoteAckCount = 0;
         });
         Receive<BlockAcked>(acked =>
         {
             _agent?.Tell(acked, Self);
             if (Sender.Path.Address is not { Host: { } host, Port: { } port })
             {
-                _elsewhere = null;
-                _acks = 0;
+                _redirectAddress = null;
+                _remoteAckCount = 0;
             }
-            else if (_acks++ % AskEvery == 0)
+            else if (_remoteAckCount++ % MoveRequestIntervalBlocks == 0)
             {
-                _elsewhere = $"{host}:{port}";
+                _redirectAddress = $"{host}:{port}";
             }
         });
         Receive<HelloAccepted>(accepted =>
         {
-            // The node actor may have sent it to itself, too.
-            var shown = accepted.Clone();
-            shown.SeedName = self.Name;
-            shown.SeedIncarnation = self.Incarnation;
-            _agent?.Tell(shown, Self);
+            // Clone the message because the node actor may hold the same instance.
+            var response = accepted.Clone();
+            response.SeedName = self.Name;
+            response.SeedIncarnation = self.Incarnation;
+            _agent?.Tell(response, Self);
             _isAccepted = true;
-            TellSeeds();
+            SendSeedList();
         });
-        Receive<SeedsKnown>(known =>
+        Receive<SeedsKnown>(seeds =>
         {
-            _seeds = known;
-            TellSeeds();
+            _seeds = seeds;
+            SendSeedList();
         });
         ReceiveAny(message =>
         {
@@ -79,10 +83,10 @@ internal sealed class AgentProxy : ReceiveActor
                 or ProcessesSeen or WorkloadsSeen or JobTaken or ActionAnswered)
             {
                 region.Tell(new ShardingEnvelope(nodeId, message), Self);
-                if (_elsewhere is not null && _seeds is not null && moves.TryTake())
+                if (_redirectAddress is not null && _seeds is not null && moveLimiter.TryAcquire())
                 {
-                    _agent?.Tell(new SeedsKnown(_seeds) { MoveTo = _elsewhere }, Self);
-                    _elsewhere = null;
+                    _agent?.Tell(new SeedsKnown(_seeds) { MoveTo = _redirectAddress }, Self);
+                    _redirectAddress = null;
                 }
             }
             else
@@ -92,8 +96,10 @@ internal sealed class AgentProxy : ReceiveActor
         });
     }
 
-    /// <summary>Only an agent that knows the name of its seed takes the others for further addresses of it.</summary>
-    private void TellSeeds()
+    /// <summary>
+    /// Sends the seed list after admission. An agent needs the name of its seed before it can use the other seeds as alternative addresses.
+    /// </summary>
+    private void SendSeedList()
     {
         if (_seeds is not null && _isAccepted)
         {
@@ -102,29 +108,31 @@ internal sealed class AgentProxy : ReceiveActor
     }
 }
 
-/// <summary>Limits how many agents a seed sends to others in a second: each costs a handshake. Thread-safe.</summary>
-internal sealed class AgentMoves(TimeProvider clock)
+/// <summary>
+/// Limits the number of agents that a seed redirects per second, because each redirect costs a handshake. This type is thread-safe.
+/// </summary>
+internal sealed class AgentMoveRateLimiter(TimeProvider clock)
 {
-    private const int PerSecond = 15;
+    private const int MaxMovesPerSecond = 15;
 
     private readonly Lock _lock = new();
-    private long _second;
-    private int _moves;
+    private long _currentSecond;
+    private int _moveCount;
 
-    public bool TryTake()
+    public bool TryAcquire()
     {
         lock (_lock)
         {
             var second = (long)clock.GetElapsedTime(0).TotalSeconds;
-            _moves = second == _second ? _moves + 1 : 1;
-            _second = second;
-            return _moves <= PerSecond;
+            _moveCount = second == _currentSecond ? _moveCount + 1 : 1;
+            _currentSecond = second;
+            return _moveCount <= MaxMovesPerSecond;
         }
     }
 }
 
-/// <summary>proxies -> proxy: another singleton has started, which knows no agents.</summary>
-internal sealed record IntroduceAgents;
+/// <summary>Instructs a proxy to resend the agent's hello, because a newly started singleton has no agent state.</summary>
+internal sealed record ResendHello;
 
-/// <summary>proxies -> proxy: the agent's link has ended.</summary>
+/// <summary>Notifies a proxy that the link to its agent has closed.</summary>
 internal sealed record AgentUnlinked;

@@ -5,25 +5,25 @@ using ClusterMonitor.Seed.Nodes.Archive;
 namespace ClusterMonitor.Seed.Sharding;
 
 /// <summary>
-/// Evidence of the seeds of a database about the agents that are linked to them: the singleton's evidence.
-/// The singleton writes it; any thread may read.
+/// Aggregates the agent link evidence reported by all seeds that share a database. Only the singleton writes to this type, and reads are
+/// safe from any thread.
 /// </summary>
 internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
 {
-    /// <summary>Seeds report twice a second.</summary>
-    private static readonly TimeSpan Usual = TimeSpan.FromSeconds(1);
+    /// <summary>Seeds report every 500 ms, so a report is considered late after one second.</summary>
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan Move = TimeSpan.FromMilliseconds(AvailabilityTiming.MoveMs);
+    private static readonly TimeSpan ReconnectGracePeriod = TimeSpan.FromMilliseconds(AvailabilityTiming.FailoverGraceMs);
 
-    /// <summary>After this long without a word a seed has ended, with its links and clusters.</summary>
-    private static readonly TimeSpan Gone = TimeSpan.FromSeconds(20);
+    /// <summary>The time without a report after which a seed is removed, together with its links and cluster members.</summary>
+    private static readonly TimeSpan SeedExpiry = TimeSpan.FromSeconds(20);
 
     private readonly ConcurrentDictionary<Address, AgentLink> _links = [];
-    private readonly Dictionary<string, Address> _addressOf = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<Address, Sight> _seeds = [];
+    private readonly Dictionary<string, Address> _addressesByNodeId = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<Address, SeedReportState> _seeds = [];
     private readonly ConcurrentDictionary<Address, AgentMember> _members = [];
 
-    /// <summary>The members of all seeds' agent clusters, without the previous addresses of agents that have moved.</summary>
+    /// <summary>Gets the members of the agent clusters of all seeds, excluding the previous addresses of agents that have moved.</summary>
     public IEnumerable<ClusterMember> Members =>
         from pair in _members
         where _links.TryGetValue(pair.Key, out var link) && !link.IsReplaced
@@ -35,51 +35,53 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
             Unreachable = !pair.Value.IsReachable,
         };
 
-    /// <summary>The warnings of all seeds in one line.</summary>
+    /// <summary>Gets the warnings from all seeds, joined into a single line.</summary>
     public string Warnings => string.Join(
-        "; ", _seeds.Values.SelectMany(s => s.Warnings.Select(text => $"seed {s.Place}: {text}")).Order(StringComparer.Ordinal));
+        "; ", _seeds.Values.SelectMany(s => s.Warnings.Select(text => $"seed {s.Endpoint}: {text}")).Order(StringComparer.Ordinal));
 
-    /// <summary>Each seed measures the whole database, and forecasts for its own nodes.</summary>
-    public HistorySized History => new(
+    /// <summary>Gets the history size. Each seed measures the whole database but forecasts only for its own nodes.</summary>
+    public HistorySizeReport History => new(
         _seeds.Values.Select(s => s.History.Bytes).DefaultIfEmpty().Max(), _seeds.Values.Sum(s => s.History.ExpectedBytes));
 
-    /// <summary>HOST:PORT of the seeds that live.</summary>
-    public IReadOnlyList<string> Places => [.. _seeds.Values.Select(s => s.Place).Order(StringComparer.Ordinal)];
+    /// <summary>Gets the HOST:PORT of each live seed.</summary>
+    public IReadOnlyList<string> SeedAddresses => [.. _seeds.Values.Select(s => s.Endpoint).Order(StringComparer.Ordinal)];
 
     /// <inheritdoc/>
-    public bool AgentsAreDelayed => _seeds.Any(s => s.Value.Lapses.Any(l => IsRecent(l.At)));
+    public bool AgentsAreDelayed => _seeds.Any(s => s.Value.Gaps.Any(l => IsRecent(l.LastReportAt)));
 
-    /// <summary>Settings that differ from those of one seed, each with the address of a seed that has another.</summary>
-    public IReadOnlyList<(string File, string Place)> FilesUnlike(string place)
+    /// <summary>
+    /// Returns the configuration files that differ from those of the specified seed, each with the address of a seed that has a different
+    /// version.
+    /// </summary>
+    public IReadOnlyList<(string File, string Place)> GetConfigMismatches(string seedAddress)
     {
-        var files = _seeds.Values.FirstOrDefault(s => s.Place == place)?.Files.ToList() ?? [];
-        var unlike =
+        var files = _seeds.Values.FirstOrDefault(s => s.Endpoint == seedAddress)?.FileHashes.ToList() ?? [];
+        var mismatches =
             from file in files
             from seed in _seeds.Values
-            where seed.Files.TryGetValue(file.Key, out var hash) && hash != file.Value
-            select (file.Key, seed.Place);
-        return [.. unlike.Order()];
+            where seed.FileHashes.TryGetValue(file.Key, out var hash) && hash != file.Value
+            select (file.Key, seed.Endpoint);
+        return [.. mismatches.Order()];
     }
 
-    /// <summary>The actor that speaks for the seed to which the agent is linked; null: that seed is gone.</summary>
-    public IActorRef? SpeakerOf(Address agent) => SightOf(agent)?.Speaks;
+    /// <summary>Returns the proxy manager on the seed that the agent is connected to, or null if that seed has expired.</summary>
+    public IActorRef? GetProxyManager(Address agent) => GetReportForAgent(agent)?.Reporter;
 
-    /// <summary>A node's agent is linked to the seed with this address.</summary>
-    public void Linked(string nodeId, Address agent, Address seed)
+    public void RecordLink(string nodeId, Address agent, Address seed)
     {
-        if (_addressOf.GetValueOrDefault(nodeId) is { } before && !before.Equals(agent))
+        if (_addressesByNodeId.GetValueOrDefault(nodeId) is { } previous && !previous.Equals(agent))
         {
-            Left(nodeId, before);
+            MarkAddressReplaced(nodeId, previous);
         }
 
-        _addressOf[nodeId] = agent;
-        _links[agent] = new AgentLink(nodeId, seed, HasEnded: false);
+        _addressesByNodeId[nodeId] = agent;
+        _links[agent] = new AgentLink(nodeId, seed, IsClosed: false);
     }
 
-    /// <summary>Records what a seed reports about a member of its agent clusters.</summary>
-    public void Track(object news, Address seed)
+    /// <summary>Records a membership or reachability event from the agent clusters of a seed.</summary>
+    public void RecordMemberEvent(object memberEvent, Address seed)
     {
-        switch (news)
+        switch (memberEvent)
         {
             case MemberStatusChanged { Status: MemberStatus.Removed } removed:
                 _members.TryRemove(removed.Address, out _);
@@ -94,69 +96,70 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
         }
     }
 
-    /// <summary>An agent's link has ended without a goodbye.</summary>
-    /// <returns>False: that says nothing about the agent. It may have left for another seed, with a goodbye that was lost.</returns>
-    public bool Broke(Address agent)
+    /// <summary>Records that an agent link closed without a goodbye message.</summary>
+    /// <returns>
+    /// False if the failure is inconclusive, because the agent may have moved to another seed and its goodbye message may have been lost.
+    /// </returns>
+    public bool RecordLinkFailure(Address agent)
     {
-        NoticeLapses();
-        End(agent);
-        return SightOf(agent) is not { } sight || !IsExcused(agent, sight);
+        DetectReportGaps();
+        MarkLinkClosed(agent);
+        return GetReportForAgent(agent) is not { } report || !IsInGracePeriod(agent, report);
     }
 
-    /// <summary>A seed has reported its silent agents.</summary>
-    public void Hear(IActorRef speaks, SeedSight sight)
+    /// <summary>Records the periodic report of a seed, which lists its silent agents.</summary>
+    public void RecordReport(IActorRef reporter, SeedSight report)
     {
-        NoticeLapses();
-        var seed = speaks.Path.Address;
-        var silent = sight.Silent.ToDictionary(s => Address.Parse(s.Address), s => s.Ms);
-        var before = _seeds.GetValueOrDefault(seed);
-        if (before is not null && !before.Speaks.Equals(speaks))
+        DetectReportGaps();
+        var seed = reporter.Path.Address;
+        var silentAgents = report.Silent.ToDictionary(s => Address.Parse(s.Address), s => s.Ms);
+        var previous = _seeds.GetValueOrDefault(seed);
+        if (previous is not null && !previous.Reporter.Equals(reporter))
         {
-            // The seed has restarted: it would never report the agents of its last process as silent.
-            AgentsOf(seed).ForEach(End);
-            ForgetMembers(seed);
+            // A restarted seed never reports the agents of its previous process as silent, so close their links here.
+            GetAgents(seed).ForEach(MarkLinkClosed);
+            RemoveMembers(seed);
         }
 
-        _seeds[seed] = new Sight(speaks, sight.Address, clock.GetTimestamp(), silent)
+        _seeds[seed] = new SeedReportState(reporter, report.Address, clock.GetTimestamp(), silentAgents)
         {
-            Files = sight.Files,
-            Warnings = sight.Warnings,
-            History = new HistorySized(sight.HistoryBytes, sight.HistoryExpectedBytes),
-            Lapses = before?.Lapses ?? [],
+            FileHashes = report.Files,
+            Warnings = report.Warnings,
+            History = new HistorySizeReport(report.HistoryBytes, report.HistoryExpectedBytes),
+            Gaps = previous?.Gaps ?? [],
         };
-        NoticeLapses();
-        Forget();
+        DetectReportGaps();
+        RemoveExpiredSeeds();
     }
 
-    /// <summary>Forgets the seeds that are gone, with their agents.</summary>
-    public void Forget()
+    public void RemoveExpiredSeeds()
     {
-        foreach (var (seed, _) in _seeds.Where(s => clock.GetElapsedTime(s.Value.At) >= Gone && !s.Value.Lapses.Any(Lasts)))
+        foreach (var (seed, _) in _seeds.Where(s => clock.GetElapsedTime(s.Value.ReceivedAt) >= SeedExpiry && !s.Value.Gaps.Any(IsGapActive)))
         {
             _seeds.TryRemove(seed, out _);
-            AgentsOf(seed).ForEach(agent => _links.TryRemove(agent, out _));
-            ForgetMembers(seed);
+            GetAgents(seed).ForEach(agent => _links.TryRemove(agent, out _));
+            RemoveMembers(seed);
         }
     }
 
     /// <inheritdoc/>
-    public long? SilentMs(Address address)
+    public long? GetIdleMs(Address address)
     {
-        if (!_links.TryGetValue(address, out var link) || !_seeds.TryGetValue(link.Seed, out var sight))
+        if (!_links.TryGetValue(address, out var link) || !_seeds.TryGetValue(link.Seed, out var report))
         {
             return null;
         }
 
-        var told = link.HasEnded ? long.MaxValue : sight.Silent.GetValueOrDefault(address);
-        long? silent = told < long.MaxValue ? told + Counted(clock.GetElapsedTime(sight.At)) : null;
-        return IsExcused(address, sight) ? Math.Min(silent ?? long.MaxValue, (long)Usual.TotalMilliseconds) : silent;
+        var reportedMs = link.IsClosed ? long.MaxValue : report.SilentAgents.GetValueOrDefault(address);
+        long? silenceMs = reportedMs < long.MaxValue ? reportedMs + GetEffectiveSilenceMs(clock.GetElapsedTime(report.ReceivedAt)) : null;
+        return IsInGracePeriod(address, report) ? Math.Min(silenceMs ?? long.MaxValue, (long)ReportTimeout.TotalMilliseconds) : silenceMs;
     }
 
-    private Sight? SightOf(Address agent) => _links.TryGetValue(agent, out var link) ? _seeds.GetValueOrDefault(link.Seed) : null;
+    private SeedReportState? GetReportForAgent(Address agent) => _links.TryGetValue(agent, out var link) ? _seeds.GetValueOrDefault(link.Seed) : null;
 
-    private List<Address> AgentsOf(Address seed) => [.. _links.Where(l => l.Value.Seed.Equals(seed)).Select(l => l.Key)];
+    private List<Address> GetAgents(Address seed) => [.. _links.Where(l => l.Value.Seed.Equals(seed)).Select(l => l.Key)];
 
-    private void ForgetMembers(Address seed)
+    private void RemoveMembers(Address seed)
     {
         foreach (var member in _members.Where(m => m.Value.Seed.Equals(seed)))
         {
@@ -164,87 +167,95 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
         }
     }
 
-    private void End(Address agent)
+    private void MarkLinkClosed(Address agent)
     {
         if (_links.TryGetValue(agent, out var link))
         {
-            _links[agent] = link with { HasEnded = true };
+            _links[agent] = link with { IsClosed = true };
         }
     }
 
-    /// <summary>A node speaks from another address. Another node may have its last one by now.</summary>
-    private void Left(string nodeId, Address agent)
+    /// <summary>Marks the previous address of a node as replaced, unless another node has already reused that address.</summary>
+    private void MarkAddressReplaced(string nodeId, Address agent)
     {
         if (_links.TryGetValue(agent, out var link) && link.NodeId == nodeId)
         {
-            // Its seed still has to remove it from its cluster.
-            _links[agent] = link with { HasEnded = true, IsReplaced = true };
-            Prolong(link.Seed);
+            // Keep the entry because the seed has yet to remove the old member from its cluster.
+            _links[agent] = link with { IsClosed = true, IsReplaced = true };
+            ExtendGaps(link.Seed);
         }
     }
 
-    private void Prolong(Address seed)
+    private void ExtendGaps(Address seed)
     {
-        if (_seeds.TryGetValue(seed, out var sight))
+        if (_seeds.TryGetValue(seed, out var report))
         {
             var now = clock.GetTimestamp();
-            _seeds[seed] = sight with { Lapses = [.. sight.Lapses.Where(Lasts).Select(l => l with { ProlongedAt = now })] };
+            _seeds[seed] = report with { Gaps = [.. report.Gaps.Where(IsGapActive).Select(l => l with { ExtendedAt = now })] };
         }
     }
 
-    private bool IsExcused(Address agent, Sight sight) => sight.Lapses.Any(l => Lasts(l) && !l.SilentBefore.Contains(agent));
+    private bool IsInGracePeriod(Address agent, SeedReportState report) => report.Gaps.Any(l => IsGapActive(l) && !l.AlreadySilentAgents.Contains(agent));
 
-    private bool IsRecent(long at) => clock.GetElapsedTime(at) < Usual + Move;
+    private bool IsRecent(long timestamp) => clock.GetElapsedTime(timestamp) < ReportTimeout + ReconnectGracePeriod;
 
-    private bool Lasts(Lapse lapse) => IsRecent(lapse.At) || AvailabilityTiming.StillArriving(
-        clock.GetElapsedTime(lapse.At).TotalMilliseconds, clock.GetElapsedTime(lapse.ProlongedAt).TotalMilliseconds);
+    private bool IsGapActive(ReportGap gap) => IsRecent(gap.LastReportAt) || AvailabilityTiming.AreAgentsReconnecting(
+        clock.GetElapsedTime(gap.LastReportAt).TotalMilliseconds, clock.GetElapsedTime(gap.ExtendedAt).TotalMilliseconds);
 
-    /// <summary>The singleton's own seed has a lapse when it hears no other one: it may be the one that is cut off.</summary>
-    private void NoticeLapses()
+    /// <summary>
+    /// Detects seeds whose reports are late. The local seed gets a gap when no remote seed reports, because it may be the partitioned one.
+    /// </summary>
+    private void DetectReportGaps()
     {
-        var others = _seeds.Where(s => s.Key.HasGlobalScope).Max(s => (long?)s.Value.At);
-        foreach (var (seed, sight) in _seeds)
+        var lastRemoteReportAt = _seeds.Where(s => s.Key.HasGlobalScope).Max(s => (long?)s.Value.ReceivedAt);
+        foreach (var (seed, report) in _seeds)
         {
-            if ((seed.HasLocalScope ? others : sight.At) is { } heard && IsLate(heard) && sight.Lapses.All(l => l.At != heard))
+            if ((seed.HasLocalScope ? lastRemoteReportAt : report.ReceivedAt) is { } lastReportAt && IsLate(lastReportAt) && report.Gaps.All(l => l.LastReportAt != lastReportAt))
             {
-                var since = (clock.GetElapsedTime(heard, sight.At) + Usual).TotalMilliseconds;
-                var lapse = new Lapse(heard, heard, [.. sight.Silent.Where(a => a.Value > since).Select(a => a.Key)]);
-                _seeds[seed] = sight with { Lapses = [.. sight.Lapses.Where(Lasts), lapse] };
+                var thresholdMs = (clock.GetElapsedTime(lastReportAt, report.ReceivedAt) + ReportTimeout).TotalMilliseconds;
+                var gap = new ReportGap(lastReportAt, lastReportAt, [.. report.SilentAgents.Where(a => a.Value > thresholdMs).Select(a => a.Key)]);
+                _seeds[seed] = report with { Gaps = [.. report.Gaps.Where(IsGapActive), gap] };
             }
 
-            // Its agents may have gone to that seed.
-            if (_seeds.Any(other => !other.Key.Equals(seed) && IsLate(other.Value.At)))
+            // The agents of this seed may have moved to the seed that is late.
+            if (_seeds.Any(other => !other.Key.Equals(seed) && IsLate(other.Value.ReceivedAt)))
             {
-                Prolong(seed);
+                ExtendGaps(seed);
             }
         }
     }
 
-    private bool IsLate(long heard) => clock.GetElapsedTime(heard) > Usual && IsRecent(heard);
+    private bool IsLate(long lastReportAt) => clock.GetElapsedTime(lastReportAt) > ReportTimeout && IsRecent(lastReportAt);
 
-    /// <summary>The silence of a seed says nothing about its agents, until they had time to reach another one.</summary>
-    private static long Counted(TimeSpan silence) =>
-        (long)(silence < Usual ? silence : silence < Usual + Move ? Usual : silence - Move).TotalMilliseconds;
+    /// <summary>
+    /// Returns the time since a seed's last report, excluding the grace period that its agents need to reconnect to another seed.
+    /// </summary>
+    private static long GetEffectiveSilenceMs(TimeSpan silence) =>
+        (long)(silence < ReportTimeout ? silence : silence < ReportTimeout + ReconnectGracePeriod ? ReportTimeout : silence - ReconnectGracePeriod).TotalMilliseconds;
 
-    /// <param name="IsReplaced">The node has sent a hello from another address since.</param>
-    private sealed record AgentLink(string NodeId, Address Seed, bool HasEnded, bool IsReplaced = false);
+    /// <param name="IsReplaced">Whether the node has since connected from a different address.</param>
+    private sealed record AgentLink(string NodeId, Address Seed, bool IsClosed, bool IsReplaced = false);
 
     private sealed record AgentMember(Address Seed, MemberStatus Status, bool IsReachable);
 
-    private sealed record Sight(IActorRef Speaks, string Place, long At, IReadOnlyDictionary<Address, long> Silent)
+    private sealed record SeedReportState(IActorRef Reporter, string Endpoint, long ReceivedAt, IReadOnlyDictionary<Address, long> SilentAgents)
     {
-        public required IReadOnlyDictionary<string, ulong> Files { get; init; }
+        public required IReadOnlyDictionary<string, ulong> FileHashes { get; init; }
 
         public required IReadOnlyList<string> Warnings { get; init; }
 
-        public required HistorySized History { get; init; }
+        public required HistorySizeReport History { get; init; }
 
-        public required IReadOnlyList<Lapse> Lapses { get; init; }
+        public required IReadOnlyList<ReportGap> Gaps { get; init; }
     }
 
-    /// <summary>A seed was not heard for a while. Its agents may have left it, and it learns that only when its network is back.</summary>
-    /// <param name="At">When it was heard last.</param>
-    /// <param name="ProlongedAt">When one of its agents last said hello from another address, or another seed was silent.</param>
-    /// <param name="SilentBefore">Agents whose silence has another reason.</param>
-    private sealed record Lapse(long At, long ProlongedAt, HashSet<Address> SilentBefore);
+    /// <summary>
+    /// A period without reports from a seed. Its agents may have moved, which the seed only detects after its network recovers.
+    /// </summary>
+    /// <param name="LastReportAt">The timestamp of the last report before the gap.</param>
+    /// <param name="ExtendedAt">
+    /// The last timestamp at which one of the seed's agents connected from a new address or another seed was late.
+    /// </param>
+    /// <param name="AlreadySilentAgents">The agents that were already silent before the gap.</param>
+    private sealed record ReportGap(long LastReportAt, long ExtendedAt, HashSet<Address> AlreadySilentAgents);
 }

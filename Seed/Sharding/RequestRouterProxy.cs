@@ -1,50 +1,52 @@
 namespace ClusterMonitor.Seed.Sharding;
 
 /// <summary>
-/// The door for dashboards on each seed. The singleton has the answers, and can't reach the dashboard: it listens on no port. So each one
-/// that asks has a proxy here. Operators' set-up goes into this seed's own files, as without a shared database.
+/// Routes dashboard requests on each seed. Dashboards do not listen on a port, so the singleton responds through a local proxy for each
+/// dashboard. Configuration changes are written to this seed's own files, as they are without a shared database.
 /// </summary>
 internal sealed class RequestRouterProxy : ReceiveActor
 {
     private readonly Dictionary<IActorRef, IActorRef> _proxies = [];
 
-    /// <param name="jobNode">For jobs reported without a node. The singleton's own node would change with each failover.</param>
-    public RequestRouterProxy(IActorRef singleton, IActorRef agents, ICanTell setup, string jobNode)
+    /// <param name="defaultJobNode">
+    /// The node for jobs that are reported without one. The singleton's node is unsuitable because it changes on every failover.
+    /// </param>
+    public RequestRouterProxy(IActorRef singleton, IActorRef agentProxies, ICanTell configHandler, string defaultJobNode)
     {
-        Receive<KeepRule>(keep => setup.Tell(keep, Sender));
-        Receive<KeepReceiver>(keep => setup.Tell(keep, Sender));
-        Receive<TestReceiver>(test => setup.Tell(test, Sender));
-        Receive<MakeToken>(make => setup.Tell(make, Sender));
-        Receive<Fleet.GetConnectedPeers>(agents.Forward);
-        Receive<ReadyQuery>(agents.Forward);
-        Receive<Ended>(ended => _proxies.Remove(ended.Dashboard));
+        Receive<KeepRule>(command => configHandler.Tell(command, Sender));
+        Receive<KeepReceiver>(command => configHandler.Tell(command, Sender));
+        Receive<TestReceiver>(command => configHandler.Tell(command, Sender));
+        Receive<MakeToken>(command => configHandler.Tell(command, Sender));
+        Receive<Fleet.GetConnectedPeers>(agentProxies.Forward);
+        Receive<ReadyQuery>(agentProxies.Forward);
+        Receive<ProxyTerminated>(terminated => _proxies.Remove(terminated.Dashboard));
         ReceiveAny(request =>
         {
             if (!_proxies.TryGetValue(Sender, out var proxy))
             {
                 var dashboard = Sender;
                 proxy = Context.ActorOf(Props.Create(() => new DashboardProxy(dashboard, singleton)));
-                Context.WatchWith(proxy, new Ended(dashboard));
+                Context.WatchWith(proxy, new ProxyTerminated(dashboard));
                 _proxies.Add(dashboard, proxy);
             }
 
-            proxy.Forward(request is ReportJob { Node.Length: 0 } job ? new ReportJob(job) { Node = jobNode } : request);
+            proxy.Forward(request is ReportJob { Node.Length: 0 } job ? new ReportJob(job) { Node = defaultJobNode } : request);
         });
     }
 
-    private sealed record Ended(IActorRef Dashboard);
+    private sealed record ProxyTerminated(IActorRef Dashboard);
 }
 
-/// <summary>Passes on what a dashboard asks, and the answers.</summary>
+/// <summary>Relays requests and responses between a dashboard and the singleton.</summary>
 internal sealed class DashboardProxy : ReceiveActor
 {
-    /// <summary>A dashboard asks for changes at least every 10 s.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    /// <summary>An active dashboard polls for changes at least every 10 seconds.</summary>
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(60);
 
     public DashboardProxy(IActorRef dashboard, IActorRef singleton)
     {
-        var asksOnce = dashboard.Path.Elements is ["temp", ..];
-        Context.SetReceiveTimeout(Patience);
+        var isSingleRequest = dashboard.Path.Elements is ["temp", ..];
+        Context.SetReceiveTimeout(IdleTimeout);
         Receive<ReceiveTimeout>(_ => Context.Stop(Self));
         ReceiveAny(message =>
         {
@@ -55,7 +57,7 @@ internal sealed class DashboardProxy : ReceiveActor
             }
 
             dashboard.Tell(message, Self);
-            if (asksOnce)
+            if (isSingleRequest)
             {
                 Context.Stop(Self);
             }

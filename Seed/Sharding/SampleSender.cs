@@ -2,37 +2,39 @@ using ClusterMonitor.Seed.Nodes;
 
 namespace ClusterMonitor.Seed.Sharding;
 
-/// <summary>Sends the live samples and distances of this seed's nodes to the singleton, many in one message.</summary>
+/// <summary>Sends the live samples and latency measurements of this seed's nodes to the singleton in batches.</summary>
 internal sealed class SampleSender : ReceiveActor, IWithTimers
 {
-    /// <summary>Agents sample on the second, so most samples come within a few of these. Each batch wakes two seeds.</summary>
-    private static readonly TimeSpan Gather = TimeSpan.FromMilliseconds(100);
+    /// <summary>Agents sample at the start of each second, so a few batches carry most samples. Each batch wakes up two seeds.</summary>
+    private static readonly TimeSpan BatchDelay = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Akka copies a message several times. Copies above 85,000 bytes cost collections of the whole heap.</summary>
-    private const int SmallBatch = 32_000;
+    /// <summary>
+    /// Akka copies a message several times, and copies larger than 85,000 bytes go to the large object heap and cause full collections.
+    /// </summary>
+    private const int MaxBatchBytes = 32_000;
 
     private readonly IActorRef _singleton;
     private SampleStreamWriter _writer;
 
-    /// <param name="mostBytes">Of a batch.</param>
-    public SampleSender(IActorRef singleton, int mostBytes, Random dice)
+    /// <param name="maxBytes">The batch size in bytes above which a batch is sent immediately.</param>
+    public SampleSender(IActorRef singleton, int maxBytes, Random random)
     {
         _singleton = singleton;
-        _writer = new SampleStreamWriter((ulong)dice.NextInt64());
+        _writer = new SampleStreamWriter((ulong)random.NextInt64());
         Receive<NodeSampled>(sampled =>
         {
             _writer.Add(sampled);
-            Added(mostBytes);
+            FlushOrSchedule(maxBytes);
         });
-        Receive<ChecksSeen>(distances =>
+        Receive<ChecksSeen>(latencies =>
         {
-            _writer.Add(distances);
-            Added(mostBytes);
+            _writer.Add(latencies);
+            FlushOrSchedule(maxBytes);
         });
-        Receive<Due>(_ => Send());
+        Receive<FlushTick>(_ => Flush());
         Receive<StreamLost>(lost =>
         {
-            if (lost.Stream == _writer.Stream)
+            if (lost.Stream == _writer.StreamId)
             {
                 _writer = new SampleStreamWriter(lost.Stream + 1);
             }
@@ -41,41 +43,41 @@ internal sealed class SampleSender : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private void Added(int mostBytes)
+    private void FlushOrSchedule(int maxBytes)
     {
-        if (_writer.Bytes > Math.Min(mostBytes, SmallBatch))
+        if (_writer.EstimatedBytes > Math.Min(maxBytes, MaxBatchBytes))
         {
-            Send();
+            Flush();
         }
-        else if (!Timers.IsTimerActive(nameof(Due)))
+        else if (!Timers.IsTimerActive(nameof(FlushTick)))
         {
-            Timers.StartSingleTimer(nameof(Due), new Due(), Gather);
+            Timers.StartSingleTimer(nameof(FlushTick), new FlushTick(), BatchDelay);
         }
     }
 
-    private void Send()
+    private void Flush()
     {
-        Timers.Cancel(nameof(Due));
-        _singleton.Tell(_writer.Take(), Self);
+        Timers.Cancel(nameof(FlushTick));
+        _singleton.Tell(_writer.CompleteBatch(), Self);
     }
 
-    private sealed record Due;
+    private sealed record FlushTick;
 }
 
-/// <summary>The actors of the singleton that get the samples of nodes.</summary>
-internal sealed record SampleReaders(ICanTell Fleet, ICanTell Membership, ICanTell Alerts, ICanTell Checks);
+/// <summary>The actors in the singleton that consume node samples.</summary>
+internal sealed record SampleConsumers(ICanTell Fleet, ICanTell Membership, ICanTell Alerts, ICanTell Checks);
 
-/// <summary>In the singleton: passes on the samples from the <see cref="SampleSender"/> of each seed.</summary>
+/// <summary>Runs in the singleton and dispatches the samples from each seed's <see cref="SampleSender"/>.</summary>
 internal sealed class SampleReceiver : ReceiveActor
 {
-    public SampleReceiver(SampleReaders readers, SchemaPool schemas)
+    public SampleReceiver(SampleConsumers consumers, SchemaPool schemas)
     {
         var streams = new Dictionary<Address, SampleStreamReader>();
         Receive<SampleBatch>(batch =>
         {
-            foreach (var distances in batch.Distances)
+            foreach (var latencies in batch.Distances)
             {
-                readers.Checks.Tell(distances, Self);
+                consumers.Checks.Tell(latencies, Self);
             }
 
             if (!streams.TryGetValue(Sender.Path.Address, out var stream))
@@ -89,12 +91,12 @@ internal sealed class SampleReceiver : ReceiveActor
                 return;
             }
 
-            // One reader after the other: each wakes once for a batch.
-            foreach (var reader in (ICanTell[])[readers.Membership, readers.Fleet, readers.Alerts])
+            // Deliver the whole batch to one consumer at a time so that each is scheduled only once per batch.
+            foreach (var consumer in (ICanTell[])[consumers.Membership, consumers.Fleet, consumers.Alerts])
             {
                 foreach (var sampled in samples)
                 {
-                    reader.Tell(sampled, Self);
+                    consumer.Tell(sampled, Self);
                 }
             }
         });

@@ -3,39 +3,39 @@ using ClusterMonitor.Seed.Nodes;
 namespace ClusterMonitor.Seed.Sharding;
 
 /// <summary>
-/// Writes the live samples of a seed's nodes as batches. Most values hardly change in a second, so differences take a quarter of the bytes.
-/// The busiest processes are left out: the singleton has no use for them. Pure.
+/// Encodes the live samples of a seed's nodes into batches. Most values change little per second, so delta encoding reduces the size to
+/// about a quarter. Top processes are omitted because the singleton does not use them.
 /// </summary>
-internal sealed class SampleStreamWriter(ulong stream)
+internal sealed class SampleStreamWriter(ulong streamId)
 {
     private readonly Dictionary<string, (int Slot, NodeSampled Last)> _nodes = new(StringComparer.Ordinal);
-    private readonly SampleDifferences _differences = new();
-    private SampleBatch _batch = new() { Stream = stream, Number = 1 };
+    private readonly SampleDifferences _deltaEncoder = new();
+    private SampleBatch _batch = new() { Stream = streamId, Number = 1 };
 
-    public ulong Stream => stream;
+    public ulong StreamId => streamId;
 
-    /// <summary>Size of the open batch, at most.</summary>
-    public int Bytes { get; private set; }
+    /// <summary>Gets an upper bound on the size of the current batch.</summary>
+    public int EstimatedBytes { get; private set; }
 
     public void Add(NodeSampled sampled)
     {
-        var slot = _nodes.TryGetValue(sampled.NodeId, out var known) ? known.Slot : _nodes.Count;
-        var before = known.Last?.Incarnation == sampled.Incarnation && known.Last.Schema.Hash == sampled.Schema.Hash
-            ? known.Last.Sample
+        var slot = _nodes.TryGetValue(sampled.NodeId, out var entry) ? entry.Slot : _nodes.Count;
+        var previous = entry.Last?.Incarnation == sampled.Incarnation && entry.Last.Schema.Hash == sampled.Schema.Hash
+            ? entry.Last.Sample
             : null;
         _nodes[sampled.NodeId] = (slot, sampled);
         var step = new SampleStep
         {
             Slot = slot,
-            TimeMs = sampled.Sample.TimeMs - (before?.TimeMs ?? 0),
+            TimeMs = sampled.Sample.TimeMs - (previous?.TimeMs ?? 0),
             Flags = (uint)sampled.Sample.Flags,
-            LateMs = sampled.AtMs - sampled.Sample.TimeMs,
+            LateMs = sampled.ReceivedAtMs - sampled.Sample.TimeMs,
             SkewMs = sampled.SkewMs,
-            Shed = sampled.Shed,
+            Shed = sampled.DroppedSamples,
             FailedCollectors = { sampled.FailedCollectors },
-            Values = _differences.Write(sampled.Sample.Values, before is null ? [] : before.Values),
+            Values = _deltaEncoder.Write(sampled.Sample.Values, previous is null ? [] : previous.Values),
         };
-        if (before is null)
+        if (previous is null)
         {
             step.Start = new SampleStart
             {
@@ -47,64 +47,64 @@ internal sealed class SampleStreamWriter(ulong stream)
         }
 
         _batch.Samples.Add(step);
-        Bytes += (step.Start?.CalculateSize() ?? 0) + step.Values.Length + 100;
+        EstimatedBytes += (step.Start?.CalculateSize() ?? 0) + step.Values.Length + 100;
     }
 
-    public void Add(ChecksSeen distances)
+    public void Add(ChecksSeen latencies)
     {
-        _batch.Distances.Add(distances);
-        Bytes += distances.CalculateSize() + 10;
+        _batch.Distances.Add(latencies);
+        EstimatedBytes += latencies.CalculateSize() + 10;
     }
 
-    /// <summary>Closes the open batch.</summary>
-    public SampleBatch Take()
+    /// <summary>Returns the current batch and starts a new one.</summary>
+    public SampleBatch CompleteBatch()
     {
         var batch = _batch;
-        _batch = new SampleBatch { Stream = stream, Number = batch.Number + 1 };
-        Bytes = 0;
+        _batch = new SampleBatch { Stream = streamId, Number = batch.Number + 1 };
+        EstimatedBytes = 0;
         return batch;
     }
 }
 
-/// <summary>Reads what one seed's <see cref="SampleStreamWriter"/> wrote. Pure.</summary>
+/// <summary>Decodes the batches produced by one seed's <see cref="SampleStreamWriter"/>.</summary>
 internal sealed class SampleStreamReader(SchemaPool schemas)
 {
     private readonly List<NodeSampled> _slots = [];
-    private ulong _stream;
-    private long _number;
+    private ulong _streamId;
+    private long _lastBatchNumber;
 
-    /// <summary>Null: a batch before this one was lost, so its differences mean nothing.</summary>
+    /// <summary>Returns the decoded samples, or null if an earlier batch was lost and the deltas cannot be applied.</summary>
     public IReadOnlyList<NodeSampled>? Read(SampleBatch batch)
     {
         if (batch.Number == 1)
         {
-            _stream = batch.Stream;
+            _streamId = batch.Stream;
             _slots.Clear();
         }
-        else if (batch.Stream != _stream || batch.Number != _number + 1)
+        else if (batch.Stream != _streamId || batch.Number != _lastBatchNumber + 1)
         {
             return null;
         }
 
-        _number = batch.Number;
+        _lastBatchNumber = batch.Number;
         return [.. batch.Samples.Select(Read)];
     }
 
     private NodeSampled Read(SampleStep step)
     {
-        var last = step.Start is null ? _slots[step.Slot] : null;
-        var schema = last?.Schema ?? schemas.Read(step.Start!.Schema);
-        var values = SampleDifferences.Read(step.Values.Span, last is null ? [] : last.Sample.Values, schema.Descriptors.Length);
-        var sample = new Sample(step.TimeMs + (last?.Sample.TimeMs ?? 0), values, [], (SampleFlags)step.Flags);
-        var vitals = step.Start?.Vitals ?? VitalsReader.Of(schema).Read(sample, last!.Sample);
+        var previous = step.Start is null ? _slots[step.Slot] : null;
+        var schema = previous?.Schema ?? schemas.GetOrAdd(step.Start!.Schema);
+        var values = SampleDifferences.Read(step.Values.Span, previous is null ? [] : previous.Sample.Values, schema.Descriptors.Length);
+        var sample = new Sample(step.TimeMs + (previous?.Sample.TimeMs ?? 0), values, [], (SampleFlags)step.Flags);
+        var vitals = step.Start?.Vitals ?? VitalsReader.ForSchema(schema).Read(sample, previous!.Sample);
         vitals.TakenToSeedMs = step.LateMs;
         var sampled = new NodeSampled(
-            last?.NodeId ?? step.Start!.NodeId, last?.Incarnation ?? step.Start!.Incarnation, schema, sample, vitals)
+            previous?.NodeId ?? step.Start!.NodeId, previous?.Incarnation ?? step.Start!.Incarnation, schema, sample, vitals)
         {
-            AtMs = sample.TimeMs + step.LateMs,
+            ReceivedAtMs = sample.TimeMs + step.LateMs,
             SkewMs = step.SkewMs,
             FailedCollectors = step.FailedCollectors,
-            Shed = step.Shed,
+            DroppedSamples = step.Shed,
         };
         if (step.Slot == _slots.Count)
         {

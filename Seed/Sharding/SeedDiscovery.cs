@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Nodes.Archive;
 
 namespace ClusterMonitor.Seed.Sharding;
 
-/// <summary>An operator wants this seed to hand over everything.</summary>
+/// <summary>The shutdown reason used when an operator drains this seed.</summary>
 internal sealed class SeedDrained : CoordinatedShutdown.Reason
 {
     public static SeedDrained Instance { get; } = new();
@@ -11,163 +11,167 @@ internal sealed class SeedDrained : CoordinatedShutdown.Reason
     public override int ExitCode => 0;
 }
 
-/// <param name="Seeds">Is completed by the seeds that are found.</param>
-/// <param name="Revoked">Name and serial number of each certificate of a revoked seed.</param>
-/// <param name="Warnings">Takes <see cref="WarningRaised"/>.</param>
-internal sealed record SeedFinderDependencies(
+/// <param name="Seeds">The seed list to which discovered seeds are added.</param>
+/// <param name="GetRevokedCertificates">Returns the name and serial number of each revoked seed certificate.</param>
+/// <param name="Warnings">The recipient of <see cref="WarningRaised"/> messages.</param>
+internal sealed record SeedDiscoveryDependencies(
     SeedList Seeds,
     SharedRetention Retention,
     SeedHealth Health,
-    Func<IEnumerable<(string Name, string Serial)>> Revoked,
+    Func<IEnumerable<(string Name, string Serial)>> GetRevokedCertificates,
     ICanTell Warnings);
 
 /// <summary>
-/// Finds the other seeds of the database and joins their cluster; the first seed founds it. Reports each second that this seed is alive.
+/// Discovers the other seeds that share the database and joins their cluster. The first seed forms the cluster. Writes a heartbeat to the
+/// database every second.
 /// </summary>
-internal sealed class SeedDiscovery(ActorSystem system, SeedTable table, StoredSeed self, SeedFinderDependencies needs, TimeProvider time)
+internal sealed class SeedDiscovery(ActorSystem system, SeedTable table, StoredSeed self, SeedDiscoveryDependencies dependencies, TimeProvider time)
 {
-    /// <summary>After a crash, the row of this seed's previous process counts as alive for 4 s.</summary>
-    private const int DuplicatePolls = 6;
+    /// <summary>After a crash, the row of this seed's previous process still counts as alive for 4 seconds.</summary>
+    private const int DuplicateNamePollThreshold = 6;
 
-    private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     private readonly Cluster _cluster = Cluster.Get(system);
-    private readonly DatabaseConnectivityMonitor _without = new();
+    private readonly DatabaseConnectivityMonitor _connectivityMonitor = new();
     private readonly HashSet<string> _revokedSerials = [];
     private ArchiveRetention? _retention;
-    private int _duplicatePolls;
-    private string _asked = "";
+    private int _duplicateNamePollCount;
+    private string _lastJoinTargets = "";
 
-    /// <summary>Runs until the actor system ends.</summary>
+    /// <summary>Polls the seed table until the actor system terminates.</summary>
     public async Task RunAsync()
     {
         while (!system.WhenTerminated.IsCompleted)
         {
             try
             {
-                var live = await Task.Run(Poll).ConfigureAwait(false);
-                if (ProgramShutdown.Get(system).Reason is null && (live is null || live.IsDrained))
+                var liveSeeds = await Task.Run(Poll).ConfigureAwait(false);
+                if (ProgramShutdown.Get(system).Reason is null && (liveSeeds is null || liveSeeds.IsDrained))
                 {
-                    system.Log.Warning(live is null
+                    system.Log.Warning(liveSeeds is null
                         ? "The other seeds have removed this one: they could not reach it, or its certificate is revoked"
                         : "An operator asked this seed to hand over to the others");
-                    _ = CoordinatedShutdown.Get(system).Run(live is null
+                    _ = CoordinatedShutdown.Get(system).Run(liveSeeds is null
                         ? CoordinatedShutdown.ClusterDowningReason.Instance
                         : SeedDrained.Instance);
                 }
 
-                Meet(live?.Seeds ?? []);
-                if (live is not null)
+                JoinCluster(liveSeeds?.Seeds ?? []);
+                if (liveSeeds is not null)
                 {
-                    Dismiss(live.Seeds);
-                    CheckName(live.Seeds);
+                    EvictDisconnectedSeeds(liveSeeds.Seeds);
+                    CheckForDuplicateName(liveSeeds.Seeds);
                 }
 
-                needs.Health.IsDatabaseDown = false;
+                dependencies.Health.IsDatabaseDown = false;
             }
             catch (DbException e)
             {
-                if (!needs.Health.IsDatabaseDown)
+                if (!dependencies.Health.IsDatabaseDown)
                 {
-                    system.Log.Warning("The table of seeds can't be read, will try again: {Why}", DatabaseErrors.Explain(e));
+                    system.Log.Warning("The table of seeds can't be read, will try again: {Why}", DatabaseErrors.Describe(e));
                 }
 
-                needs.Health.IsDatabaseDown = true;
+                dependencies.Health.IsDatabaseDown = true;
             }
 
-            await Task.WhenAny(Task.Delay(Every, time), system.WhenTerminated).ConfigureAwait(false);
+            await Task.WhenAny(Task.Delay(PollInterval, time), system.WhenTerminated).ConfigureAwait(false);
         }
     }
 
     private LiveSeeds? Poll()
     {
-        // First, so that a revoked seed is not among the live ones.
-        foreach (var (name, serial) in needs.Revoked().Where(c => !_revokedSerials.Contains(c.Serial)))
+        // Apply revocations first so that revoked seeds are excluded from the live set.
+        foreach (var (name, serial) in dependencies.GetRevokedCertificates().Where(c => !_revokedSerials.Contains(c.Serial)))
         {
             table.Revoke(name, serial);
             _revokedSerials.Add(serial);
         }
 
-        var live = table.Live(self);
-        var first = needs.Retention.Refresh();
-        if (first is not null)
+        var liveSeeds = table.Heartbeat(self);
+        var firstSeed = dependencies.Retention.Refresh();
+        if (firstSeed is not null)
         {
-            needs.Seeds.Learn(known => known.WithFirst(first));
+            dependencies.Seeds.Update(known => known.WithFirst(firstSeed));
         }
 
-        if (needs.Retention.Current is var retention && retention != _retention)
+        if (dependencies.Retention.Current is var retention && retention != _retention)
         {
             _retention = retention;
-            system.Log.Info("{Text}", first is null
+            system.Log.Info("{Text}", firstSeed is null
                 ? "The first seed has not stored its retention: no history is deleted by default until it is upgraded and started"
                 : $"Retention for all seeds: keep-raw {Format(retention.Raw)}, keep-minutes {Format(retention.Minutes)}, "
                     + $"keep-hours {Format(retention.Hours)}");
         }
 
-        return live;
+        return liveSeeds;
 
         static string Format(TimeSpan period) => Durations.Say((long)period.TotalMilliseconds);
     }
 
-    private void CheckName(IReadOnlyList<StoredSeed> live)
+    private void CheckForDuplicateName(IReadOnlyList<StoredSeed> liveSeeds)
     {
-        var duplicate = live.FirstOrDefault(seed => seed.Name == self.Name && seed.Address != self.Address);
-        var wasReported = _duplicatePolls >= DuplicatePolls;
-        _duplicatePolls = duplicate is null ? 0 : _duplicatePolls + 1;
-        if (_duplicatePolls == DuplicatePolls)
+        var duplicate = liveSeeds.FirstOrDefault(seed => seed.Name == self.Name && seed.Address != self.Address);
+        var wasReported = _duplicateNamePollCount >= DuplicateNamePollThreshold;
+        _duplicateNamePollCount = duplicate is null ? 0 : _duplicateNamePollCount + 1;
+        if (_duplicateNamePollCount == DuplicateNamePollThreshold)
         {
             var text = $"the seed at {duplicate!.Address} is also named {self.Name}: if its data folder is a copy, stop it and add it with "
                 + "Seed join and an empty folder";
             system.Log.Warning("{Text}", text);
-            needs.Warnings.Tell(new WarningRaised("seed name", text), ActorRefs.NoSender);
+            dependencies.Warnings.Tell(new WarningRaised("seed name", text), ActorRefs.NoSender);
         }
         else if (wasReported && duplicate is null)
         {
-            needs.Warnings.Tell(new WarningRaised("seed name", ""), ActorRefs.NoSender);
+            dependencies.Warnings.Tell(new WarningRaised("seed name", ""), ActorRefs.NoSender);
         }
     }
 
-    /// <summary>A seed that leaves hands over its nodes and ends. Its service starts it again, until it reaches the database.</summary>
-    private void Dismiss(IReadOnlyList<StoredSeed> live)
+    /// <summary>
+    /// Removes seeds that cannot reach the database from the cluster. A removed seed hands over its nodes and exits, and its service
+    /// manager restarts it until the database is reachable.
+    /// </summary>
+    private void EvictDisconnectedSeeds(IReadOnlyList<StoredSeed> liveSeeds)
     {
         var members = _cluster.State.Members
             .Where(m => m.Status == MemberStatus.Up)
-            .ToDictionary(m => StoredSeed.Of("", m.UniqueAddress), m => m.Address);
-        foreach (var seed in _without.Look(members.Keys, live, time.GetElapsedTime(0)))
+            .ToDictionary(m => StoredSeed.FromMember("", m.UniqueAddress), m => m.Address);
+        foreach (var seed in _connectivityMonitor.FindDisconnectedSeeds(members.Keys, liveSeeds, time.GetElapsedTime(0)))
         {
             system.Log.Warning("The seed at {Address} does not reach the database, so the others take over its nodes", seed.Address);
             _cluster.Leave(members[seed]);
         }
     }
 
-    private void Meet(IReadOnlyList<StoredSeed> live)
+    private void JoinCluster(IReadOnlyList<StoredSeed> liveSeeds)
     {
         var addresses = new List<Address>();
-        var revoked = needs.Revoked().Select(c => c.Name).ToHashSet();
-        foreach (var seed in live)
+        var revoked = dependencies.GetRevokedCertificates().Select(c => c.Name).ToHashSet();
+        foreach (var seed in liveSeeds)
         {
             if (seed == self)
             {
                 addresses.Add(_cluster.SelfAddress);
             }
-            else if (HostPort.TryParse(seed.Address, null, out var place, out _))
+            else if (HostPort.TryParse(seed.Address, null, out var endpoint, out _))
             {
-                // From now on a message to this address dials it.
-                addresses.Add(ActorPath.Parse(SeedActorPaths.Of(system, place, SeedPaths.Peers)).Address);
-                if (seed.Name != self.Name && !revoked.Contains(seed.Name) && seed == live.Last(s => s.Name == seed.Name))
+                // Resolving the path registers the address, so that messages sent to it open a connection.
+                addresses.Add(ActorPath.Parse(SeedActorPaths.GetPath(system, endpoint, SeedPaths.Peers)).Address);
+                if (seed.Name != self.Name && !revoked.Contains(seed.Name) && seed == liveSeeds.Last(s => s.Name == seed.Name))
                 {
-                    needs.Seeds.Learn(known => known.WithAddress(seed.Name, place));
+                    dependencies.Seeds.Update(known => known.WithAddress(seed.Name, endpoint));
                 }
             }
         }
 
-        // Akka lets only the first of the list found a cluster, and only if none of the others answers.
+        // Akka only lets the first node in the list form a cluster, and only if no other node responds.
         var isFirst = addresses.Count > 0 && addresses[0].Equals(_cluster.SelfAddress);
-        var asked = isFirst ? addresses : [.. addresses.Where(a => !a.Equals(_cluster.SelfAddress))];
-        if (asked.Count > 0 && _cluster.SelfMember.Status == MemberStatus.Removed && string.Join(' ', asked) is var text && text != _asked)
+        var joinTargets = isFirst ? addresses : [.. addresses.Where(a => !a.Equals(_cluster.SelfAddress))];
+        if (joinTargets.Count > 0 && _cluster.SelfMember.Status == MemberStatus.Removed && string.Join(' ', joinTargets) is var text && text != _lastJoinTargets)
         {
-            _asked = text;
-            _cluster.JoinSeedNodes(asked);
+            _lastJoinTargets = text;
+            _cluster.JoinSeedNodes(joinTargets);
         }
     }
 }

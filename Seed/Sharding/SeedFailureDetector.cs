@@ -5,38 +5,41 @@ using System.Runtime.CompilerServices;
 namespace ClusterMonitor.Seed.Sharding;
 
 /// <summary>
-/// Akka's failure detector for other seeds, which does not wait for the heartbeats of one whose port refuses connections. That may be a
-/// firewall too, so the split brain resolver decides as usual. Akka makes one for each seed, by its name in the configuration.
+/// A failure detector that marks a seed as unavailable as soon as its port refuses a connection. A firewall can also cause a refusal, so
+/// the split brain resolver still makes the final decision. Akka creates one instance per seed from the type name in the configuration.
 /// </summary>
-internal sealed class SeedFailureDetector(Config config, EventStream events) : PhiAccrualFailureDetector(config, events)
+internal sealed class SeedFailureDetector(Config config, EventStream eventStream) : PhiAccrualFailureDetector(config, eventStream)
 {
-    /// <summary>Addresses that have refused since their last heartbeat. Akka gives a detector no other way to its actor system.</summary>
-    private static readonly ConditionalWeakTable<EventStream, ConcurrentDictionary<string, bool>> s_refusing = [];
+    /// <summary>
+    /// The addresses that have refused a connection since their last heartbeat, keyed by event stream because a detector has no other
+    /// reference to its actor system.
+    /// </summary>
+    private static readonly ConditionalWeakTable<EventStream, ConcurrentDictionary<string, bool>> s_refusedAddresses = [];
 
-    private readonly ConcurrentDictionary<string, bool> _refusing = s_refusing.GetOrCreateValue(events);
+    private readonly ConcurrentDictionary<string, bool> _refusedAddresses = s_refusedAddresses.GetOrCreateValue(eventStream);
 
     /// <inheritdoc/>
-    public override bool IsAvailable => !_refusing.ContainsKey(Address) && base.IsAvailable;
+    public override bool IsAvailable => !_refusedAddresses.ContainsKey(Address) && base.IsAvailable;
 
-    /// <summary>From now on the detectors of this system hear of refused connections.</summary>
-    public static void Listen(ActorSystem system) =>
-        system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new Listener()), "refusals"), typeof(AssociationErrorEvent));
+    /// <summary>Starts reporting refused connections to the failure detectors of the actor system.</summary>
+    public static void SubscribeToConnectionErrors(ActorSystem system) =>
+        system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new ConnectionErrorListener()), "refusals"), typeof(AssociationErrorEvent));
 
     /// <inheritdoc/>
     public override void HeartBeat()
     {
-        _refusing.TryRemove(Address, out _);
+        _refusedAddresses.TryRemove(Address, out _);
         base.HeartBeat();
     }
 
-    internal sealed class Listener : UntypedActor
+    internal sealed class ConnectionErrorListener : UntypedActor
     {
         protected override void OnReceive(object message)
         {
-            if (message is AssociationErrorEvent failed
-                && failed.Cause.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+            if (message is AssociationErrorEvent errorEvent
+                && errorEvent.Cause.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
             {
-                s_refusing.GetOrCreateValue(Context.System.EventStream)[failed.RemoteAddress.ToString()] = true;
+                s_refusedAddresses.GetOrCreateValue(Context.System.EventStream)[errorEvent.RemoteAddress.ToString()] = true;
             }
         }
     }

@@ -5,8 +5,8 @@ using ClusterMonitor.Seed.Nodes.Archive;
 namespace ClusterMonitor.Seed.Sharding;
 
 /// <summary>
-/// Akka's split brain resolver asks it which side goes on when seeds don't reach each other. Akka makes it, by its name in the
-/// configuration.
+/// A database-backed lease that the split brain resolver uses to select the surviving side of a partition. Akka creates it from the type
+/// name in the configuration.
 /// </summary>
 internal sealed class SeedLease : Lease
 {
@@ -17,23 +17,23 @@ internal sealed class SeedLease : Lease
         : base(settings)
     {
         _system = system;
-        _table = new SeedTable(HistoryDatabase.Of(system.Settings.Config));
+        _table = new SeedTable(HistoryDatabase.FromConfig(system.Settings.Config));
     }
 
-    /// <summary>The system has its address only after Akka has made this.</summary>
-    private StoredSeed Self => StoredSeed.Of("", Cluster.Get(_system).SelfUniqueAddress);
+    /// <summary>Evaluated on each access because the actor system has no address yet when the lease is constructed.</summary>
+    private StoredSeed Self => StoredSeed.FromMember("", Cluster.Get(_system).SelfUniqueAddress);
 
     /// <inheritdoc/>
     public override Task<bool> Acquire() => Task.Run(() =>
     {
         try
         {
-            var others = Cluster.Get(_system).State.Unreachable.Select(m => StoredSeed.Of("", m.UniqueAddress));
-            return _table.Acquire(Settings.LeaseName, Self, others);
+            var unreachableSeeds = Cluster.Get(_system).State.Unreachable.Select(m => StoredSeed.FromMember("", m.UniqueAddress));
+            return _table.TryAcquireLease(Settings.LeaseName, Self, unreachableSeeds);
         }
         catch (DbException e)
         {
-            // Nobody can be asked: the majority goes on, as without a lease.
+            // The database is unavailable, so fall back to the keep-majority strategy.
             var state = Cluster.Get(_system).State;
             _system.Log.Warning("The database does not answer which seeds go on, so the majority does: {Why}", e.Message);
             return (state.Members.Count - state.Unreachable.Count) * 2 > state.Members.Count;
@@ -48,11 +48,11 @@ internal sealed class SeedLease : Lease
     {
         try
         {
-            _table.Release(Settings.LeaseName, Self);
+            _table.ReleaseLease(Settings.LeaseName, Self);
         }
         catch (DbException e)
         {
-            // It holds only while this seed lives, and this seed may take it again.
+            // Safe to ignore, because the lease expires when this seed stops and this seed can reacquire it.
             _system.Log.Debug("The lease is kept: {Why}", e.Message);
         }
 
@@ -60,8 +60,8 @@ internal sealed class SeedLease : Lease
     });
 
     /// <summary>
-    /// Always false. Akka's resolver skips <see cref="Acquire()"/> while this is true, and only that call marks the downed seeds as
-    /// removed in the database. The owner can acquire the lease again.
+    /// Always returns false. Akka's resolver skips <see cref="Acquire()"/> when this method returns true, and only that call marks downed
+    /// seeds as removed in the database. The owner can reacquire the lease.
     /// </summary>
     public override bool CheckLease() => false;
 }

@@ -2,42 +2,44 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Sharding;
 
-/// <summary>History for the singleton. For the fleet at an instant each seed reads its own nodes, all at the same time.</summary>
-/// <param name="history">Reads any node, by way of its stand-in.</param>
-internal sealed class ShardedHistory(INodeHistory history, ActorSystem system) : INodeHistory
+/// <summary>
+/// Provides node history to the singleton. Point-in-time fleet queries fan out to all seeds in parallel, and each seed reads its own nodes.
+/// </summary>
+/// <param name="inner">Reads the history of any node through its proxy.</param>
+internal sealed class ShardedHistory(INodeHistory inner, ActorSystem system) : INodeHistory
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(15);
 
-    public IAsyncEnumerable<HistoryAnswer> ReadAsync(HistoryQuery query, CancellationToken cancel = default) =>
-        history.ReadAsync(query, cancel);
+    public IAsyncEnumerable<HistoryAnswer> ReadAsync(HistoryQuery query, CancellationToken cancellationToken = default) =>
+        inner.ReadAsync(query, cancellationToken);
 
-    public Task<IReadOnlyDictionary<string, T>> EachAsync<T>(
-        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancel = default)
-        where T : class => history.EachAsync(nodeIds, fromMs, toMs, read, cancel);
+    public Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
+        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancellationToken = default)
+        where T : class => inner.ReadManyAsync(nodeIds, fromMs, toMs, read, cancellationToken);
 
-    public async Task<IReadOnlyDictionary<string, NodeAtInstant>> AtAsync(
-        IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancel = default)
+    public async Task<IReadOnlyDictionary<string, NodeAtInstant>> ReadAtAsync(
+        IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancellationToken = default)
     {
-        var seeds = Cluster.Get(system).State;
-        var wanted = new InstantWanted { TimeMs = timeMs, NodeIds = { nodeIds } };
-        var asks = seeds.Members.Except(seeds.Unreachable)
+        var clusterState = Cluster.Get(system).State;
+        var request = new InstantWanted { TimeMs = timeMs, NodeIds = { nodeIds } };
+        var queries = clusterState.Members.Except(clusterState.Unreachable)
             .Where(seed => seed.Status is MemberStatus.Up or MemberStatus.Leaving)
-            .Select(seed => system.ActorSelection(seed.Address + LocalNodes.Path).Ask<object>(wanted, Patience, cancel));
-        var found = new Dictionary<string, NodeAtInstant>(StringComparer.Ordinal);
-        foreach (var answer in await Task.WhenAll(asks).ConfigureAwait(false))
+            .Select(seed => system.ActorSelection(seed.Address + LocalNodeRegistry.Path).Ask<object>(request, QueryTimeout, cancellationToken));
+        var results = new Dictionary<string, NodeAtInstant>(StringComparer.Ordinal);
+        foreach (var response in await Task.WhenAll(queries).ConfigureAwait(false))
         {
-            foreach (var node in (answer as InstantSeen ?? throw new QueryRefusedException((QueryRefused)answer)).Nodes)
+            foreach (var node in (response as InstantSeen ?? throw new QueryRefusedException((QueryRefused)response)).Nodes)
             {
-                found[node.NodeId] = new NodeAtInstant(node.Vitals, node.CpuTrail.ToByteArray());
+                results[node.NodeId] = new NodeAtInstant(node.Vitals, node.CpuTrail.ToByteArray());
             }
         }
 
-        // Nodes that were on their way from one seed to another.
-        foreach (var (id, node) in await history.AtAsync([.. nodeIds.Except(found.Keys)], timeMs, cancel).ConfigureAwait(false))
+        // Fall back to individual reads for nodes that were moving between seeds.
+        foreach (var (id, node) in await inner.ReadAtAsync([.. nodeIds.Except(results.Keys)], timeMs, cancellationToken).ConfigureAwait(false))
         {
-            found[id] = node;
+            results[id] = node;
         }
 
-        return found;
+        return results;
     }
 }

@@ -4,107 +4,106 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Sharding;
 
-/// <summary>The parts that the node actors of one seed share.</summary>
-/// <param name="Journal">The database that all seeds share.</param>
-/// <param name="Local">Knows the node actors of this seed.</param>
-/// <param name="Samples">Sends their live samples to the singleton.</param>
-internal sealed record ShardedNodeDependencies(NodesSettings Settings, INodeJournal Journal, IActorRef Local, IActorRef Samples, TimeProvider Clock)
+/// <summary>The dependencies shared by all node actors on a seed.</summary>
+/// <param name="Journal">The journal in the shared database.</param>
+/// <param name="LocalRegistry">The registry of node actors on this seed.</param>
+/// <param name="SampleSender">The actor that sends live samples to the singleton.</param>
+internal sealed record ShardedNodeDependencies(NodesSettings Settings, INodeJournal Journal, IActorRef LocalRegistry, IActorRef SampleSender, TimeProvider Clock)
 {
     public SchemaPool Schemas { get; } = new();
 
-    /// <summary>Whether a result is of a ping between agents, and not of a service.</summary>
+    /// <summary>Gets a predicate that returns true for the result of an agent-to-agent ping and false for the result of a check.</summary>
     public required Func<CheckResult, bool> IsPing { get; init; }
 }
 
 /// <summary>
-/// The actor of a node, on whichever seed Akka.Cluster.Sharding has put it. The work is done by the <see cref="NodeAggregate"/> below it;
-/// this one translates between that and the singleton, where a <see cref="ShardedNodeProxy"/> speaks for the registry.
+/// The Akka.Cluster.Sharding entity for a node. Translates messages between its <see cref="NodeAggregate"/> child and the
+/// <see cref="ShardedNodeProxy"/> that represents the registry in the singleton.
 /// </summary>
 internal sealed class ShardedNode : ReceiveActor
 {
-    private readonly ShardedNodeDependencies _around;
-    private readonly IActorRef _node;
+    private readonly ShardedNodeDependencies _dependencies;
+    private readonly IActorRef _aggregate;
     private IActorRef _registry = ActorRefs.Nobody;
     private bool _isReadable;
 
-    public ShardedNode(string nodeId, ShardedNodeDependencies around, HistoryReader history)
+    public ShardedNode(string nodeId, ShardedNodeDependencies dependencies, HistoryReader history)
     {
-        _around = around;
-        var needs = new NodesDependencies(ActorRefs.Nobody, Self, around.Journal, around.Clock) { Checks = Self };
-        _node = Context.Watch(Context.ActorOf(
-            Props.Create(() => new NodeAggregate(nodeId, around.Settings, needs, history, around.Schemas)), "node"));
-        around.Local.Tell(new NodeStarted(nodeId, _node), Self);
-        Reporting();
-        Receive<NodeOrder>(Obey);
+        _dependencies = dependencies;
+        var aggregateDependencies = new NodesDependencies(ActorRefs.Nobody, Self, dependencies.Journal, dependencies.Clock) { Checks = Self };
+        _aggregate = Context.Watch(Context.ActorOf(
+            Props.Create(() => new NodeAggregate(nodeId, dependencies.Settings, aggregateDependencies, history, dependencies.Schemas)), "node"));
+        dependencies.LocalRegistry.Tell(new NodeStarted(nodeId, _aggregate), Self);
+        RegisterAggregateHandlers();
+        Receive<NodeOrder>(HandleCommand);
         Receive<Terminated>(_ => Context.Parent.Tell(new Passivate(PoisonPill.Instance)));
-        ReceiveAny(_node.Forward);
+        ReceiveAny(_aggregate.Forward);
     }
 
-    /// <summary>The messages of the aggregate to others.</summary>
-    private void Reporting()
+    private void RegisterAggregateHandlers()
     {
-        Receive<NodeSampled>(_around.Samples.Forward);
+        Receive<NodeSampled>(_dependencies.SampleSender.Forward);
 
-        // Every node measures distances all the time: as single messages they would be most of those between two seeds.
+        // Every node measures latency continuously. Without batching, these results would dominate the traffic between seeds.
         Receive<ChecksSeen>(
-            seen => (seen.Results.All(_around.IsPing) ? _around.Samples : _registry).Tell(seen, Self),
-            _ => Sender.Equals(_node));
+            checkResults => (checkResults.Results.All(_dependencies.IsPing) ? _dependencies.SampleSender : _registry).Tell(checkResults, Self),
+            _ => Sender.Equals(_aggregate));
         Receive<HistoryReadable>(_ =>
         {
             _isReadable = true;
             _registry.Tell(new NodeNews { Readable = true }, Self);
         });
-        Receive<NodeReady>(ready => _registry.Tell(new NodeNews { Ready = ready.Wrote }, Self));
+        Receive<NodeReady>(ready => _registry.Tell(new NodeNews { Ready = ready.HasWritten }, Self));
         Receive<NodeFailed>(failed => _registry.Tell(
-            new NodeNews { Trouble = new NodeTrouble { Writing = failed.Writing, Why = failed.Why } }, Self));
-        Receive<AgentHandshakeCompleted>(greeted => _registry.Tell(
-            new NodeNews { Greeted = Akka.Serialization.Serialization.SerializedActorPath(greeted.Agent) }, Self));
+            new NodeNews { Trouble = new NodeTrouble { Writing = failed.IsWriteFailure, Why = failed.Reason } }, Self));
+        Receive<AgentHandshakeCompleted>(handshake => _registry.Tell(
+            new NodeNews { Greeted = Akka.Serialization.Serialization.SerializedActorPath(handshake.Agent) }, Self));
     }
 
-    private void Obey(NodeOrder order)
+    private void HandleCommand(NodeOrder command)
     {
         var id = Self.Path.Name;
-        switch (order.OrderCase)
+        switch (command.OrderCase)
         {
             case NodeOrder.OrderOneofCase.Named:
-                Report(Sender);
-                _node.Tell(new NodeNamed(order.Named));
+                RegisterWithProxy(Sender);
+                _aggregate.Tell(new SetNodeName(command.Named));
                 break;
             case NodeOrder.OrderOneofCase.Admitted:
-                var proxy = ((ExtendedActorSystem)Context.System).Provider.ResolveActorRef(order.Admitted.Proxy);
-                _node.Tell(new AgentAdmitted(order.Admitted.Hello, proxy)
+                var proxy = ((ExtendedActorSystem)Context.System).Provider.ResolveActorRef(command.Admitted.Proxy);
+                _aggregate.Tell(new AgentAdmitted(command.Admitted.Hello, proxy)
                 {
-                    JoinAfter = TimeSpan.FromMilliseconds(order.Admitted.JoinAfterMs),
+                    JoinAfter = TimeSpan.FromMilliseconds(command.Admitted.JoinAfterMs),
                 });
                 break;
             case NodeOrder.OrderOneofCase.Gone:
-                _node.Tell(new AgentGone(id, order.Gone));
+                _aggregate.Tell(new AgentGone(id, command.Gone));
                 break;
             case NodeOrder.OrderOneofCase.CutOff:
-                _node.Tell(new AgentCutOff(id, order.CutOff));
+                _aggregate.Tell(new AgentCutOff(id, command.CutOff));
                 break;
             case NodeOrder.OrderOneofCase.Writable:
-                _node.Tell(new JournalWritable(order.Writable));
+                _aggregate.Tell(new JournalWritable(command.Writable));
                 break;
             case NodeOrder.OrderOneofCase.Removed:
-                _node.Tell(new NodeRemoved(id));
-                _around.Local.Tell(new NodeRemoved(id));
+                _aggregate.Tell(new NodeRemoved(id));
+                _dependencies.LocalRegistry.Tell(new NodeRemoved(id));
                 break;
             case NodeOrder.OrderOneofCase.Values:
-                _node.Forward(new AggregateQuery(id));
+                _aggregate.Forward(new AggregateQuery(id));
                 break;
             case NodeOrder.OrderOneofCase.Processes or NodeOrder.OrderOneofCase.Workloads or NodeOrder.OrderOneofCase.Job
                 or NodeOrder.OrderOneofCase.Action:
-                _node.Forward(NodeWire.Read(id, order));
+                _aggregate.Forward(NodeMessageMapper.FromProto(id, command));
                 break;
             case NodeOrder.OrderOneofCase.History:
-                FindHistory(order.History);
+                HandleHistoryRequest(command.History);
                 break;
         }
     }
 
-    /// <summary>Another singleton, or another stand-in there: it knows nothing yet.</summary>
-    private void Report(IActorRef registry)
+    /// <summary>Sends the current state to a new proxy, which starts without state after a restart or a singleton failover.</summary>
+    private void RegisterWithProxy(IActorRef registry)
     {
         _registry = registry;
         registry.Tell(new NodeNews { Here = true }, Self);
@@ -114,13 +113,13 @@ internal sealed class ShardedNode : ReceiveActor
         }
     }
 
-    private void FindHistory(HistoryNeeded needed)
+    private void HandleHistoryRequest(HistoryNeeded request)
     {
-        // The aggregate answers when its journal is read, which may take a while.
-        _node.Ask<object>(new GetHistoryContext(Self.Path.Name, needed.FromMs, needed.ToMs), TimeSpan.FromSeconds(5)).PipeTo(
+        // The aggregate responds only after journal recovery, which can be slow.
+        _aggregate.Ask<object>(new GetHistoryContext(Self.Path.Name, request.FromMs, request.ToMs), TimeSpan.FromSeconds(5)).PipeTo(
             Sender,
             Self,
-            found => new NodeNews { History = NodeWire.Of(needed, found) },
-            e => new NodeNews { History = NodeWire.Of(needed, new QueryRefused { Text = "no answer: " + e.Message }) });
+            response => new NodeNews { History = NodeMessageMapper.ToProto(request, response) },
+            e => new NodeNews { History = NodeMessageMapper.ToProto(request, new QueryRefused { Text = "no answer: " + e.Message }) });
     }
 }

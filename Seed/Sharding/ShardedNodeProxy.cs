@@ -5,52 +5,55 @@ using ClusterMonitor.Seed.Nodes.History;
 namespace ClusterMonitor.Seed.Sharding;
 
 /// <summary>
-/// A sharded node actor, as the registry of the singleton sees it: passes on what the registry says, and what comes back. It ends with the
-/// node actor; the registry then starts another one, which finds the node actor at its next place.
+/// Relays messages between the singleton's registry and a sharded node actor. The proxy stops when the node actor stops, and the registry
+/// then creates a new proxy that locates the node actor again.
 /// </summary>
 internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
 {
-    /// <summary>Until the name is sent again; doubles each time. A region sends to a dead seed until it has heard of its end.</summary>
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(500);
+    /// <summary>
+    /// The initial handshake retry delay, doubled on each attempt. Retries are needed because a shard region keeps routing to a failed seed
+    /// until the failure is detected.
+    /// </summary>
+    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(500);
 
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(8);
 
     private readonly string _nodeId;
     private readonly IActorRef _region;
-    private readonly SampleReaders _readers;
-    private readonly SchemaPool _pool;
+    private readonly SampleConsumers _consumers;
+    private readonly SchemaPool _schemaPool;
     private readonly Dictionary<ulong, MetricSchema> _schemas = [];
-    private readonly Dictionary<long, IActorRef> _asks = [];
+    private readonly Dictionary<long, IActorRef> _pendingRequests = [];
 
-    /// <summary>Orders that wait until the node actor has answered; null: it has.</summary>
-    private List<NodeOrder>? _held = [];
-    private long _lastAsk;
+    /// <summary>The commands buffered until the node actor responds to the handshake, or null after it has responded.</summary>
+    private List<NodeOrder>? _bufferedCommands = [];
+    private long _lastRequestId;
 
-    public ShardedNodeProxy(string nodeId, IActorRef region, SampleReaders readers, SchemaPool pool)
+    public ShardedNodeProxy(string nodeId, IActorRef region, SampleConsumers consumers, SchemaPool schemaPool)
     {
         _nodeId = nodeId;
         _region = region;
-        _readers = readers;
-        _pool = pool;
-        Orders();
+        _consumers = consumers;
+        _schemaPool = schemaPool;
+        RegisterCommandHandlers();
         Receive<HistoryQuery>(query => _region.Forward(new ShardingEnvelope(nodeId, query)));
-        Receive<GetHistoryContext>(Ask);
-        Receive<NodeNews>(Hear);
-        Receive<ChecksSeen>(seen => _readers.Checks.Tell(seen, Self));
+        Receive<GetHistoryContext>(RequestHistory);
+        Receive<NodeNews>(HandleNodeEvent);
+        Receive<ChecksSeen>(checkResults => _consumers.Checks.Tell(checkResults, Self));
         Receive<Terminated>(_ => Context.Stop(Self));
-        Receive<Unanswered>(last => Call(last.Name, last.Pause < LongestPause ? 2 * last.Pause : last.Pause));
+        Receive<HandshakeTimeout>(timeout => SendHandshake(timeout.Name, timeout.Delay < MaxRetryDelay ? 2 * timeout.Delay : timeout.Delay));
     }
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>The registry starts another one, and tells it what this one has forgotten.</summary>
+    /// <summary>Stops the actor after a restart, so that the registry creates a new proxy and resends the lost state.</summary>
     protected override void PostRestart(Exception reason) => Context.Stop(Self);
 
-    private void Orders()
+    private void RegisterCommandHandlers()
     {
-        Receive<NodeNamed>(named => Call(named.Name, FirstPause));
-        Receive<AgentAdmitted>(admitted => Order(new NodeOrder
+        Receive<SetNodeName>(named => SendHandshake(named.Name, InitialRetryDelay));
+        Receive<AgentAdmitted>(admitted => SendOrBuffer(new NodeOrder
         {
             Admitted = new ProxiedAgent
             {
@@ -59,92 +62,92 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
                 JoinAfterMs = (int)admitted.JoinAfter.TotalMilliseconds,
             },
         }));
-        Receive<AgentGone>(gone => Order(new NodeOrder { Gone = gone.Incarnation }));
-        Receive<AgentCutOff>(cutOff => Order(new NodeOrder { CutOff = cutOff.Incarnation }));
-        Receive<JournalWritable>(writable => Order(new NodeOrder { Writable = writable.Now }));
-        Receive<NodeRemoved>(_ => Order(new NodeOrder { Removed = true }));
+        Receive<AgentGone>(gone => SendOrBuffer(new NodeOrder { Gone = gone.Incarnation }));
+        Receive<AgentCutOff>(cutOff => SendOrBuffer(new NodeOrder { CutOff = cutOff.Incarnation }));
+        Receive<JournalWritable>(writable => SendOrBuffer(new NodeOrder { Writable = writable.IsWritable }));
+        Receive<NodeRemoved>(_ => SendOrBuffer(new NodeOrder { Removed = true }));
         Receive<AggregateQuery>(_ => _region.Forward(new ShardingEnvelope(_nodeId, new NodeOrder { Values = true })));
-        Receive<AgentRequest>(asked => _region.Forward(new ShardingEnvelope(_nodeId, NodeWire.Of(asked))));
+        Receive<AgentRequest>(request => _region.Forward(new ShardingEnvelope(_nodeId, NodeMessageMapper.ToProto(request))));
     }
 
-    /// <summary>Sends the node's name, which the node actor answers.</summary>
-    private void Call(string name, TimeSpan pause)
+    /// <summary>Sends the node name, which the node actor acknowledges, and schedules a retry.</summary>
+    private void SendHandshake(string name, TimeSpan retryDelay)
     {
         Send(new NodeOrder { Named = name });
-        Timers.StartSingleTimer(nameof(Unanswered), new Unanswered(name, pause), pause);
+        Timers.StartSingleTimer(nameof(HandshakeTimeout), new HandshakeTimeout(name, retryDelay), retryDelay);
     }
 
-    private void Order(NodeOrder order)
+    private void SendOrBuffer(NodeOrder command)
     {
-        if (_held is null)
+        if (_bufferedCommands is null)
         {
-            Send(order);
+            Send(command);
             return;
         }
 
-        // Only the last of each kind counts, however long the node actor is away.
-        _held.RemoveAll(held => held.OrderCase == order.OrderCase);
-        _held.Add(order);
+        // Keep only the latest command of each type so that the buffer stays bounded while the node actor is unavailable.
+        _bufferedCommands.RemoveAll(buffered => buffered.OrderCase == command.OrderCase);
+        _bufferedCommands.Add(command);
     }
 
-    private void Send(NodeOrder order) => _region.Tell(new ShardingEnvelope(_nodeId, order), Self);
+    private void Send(NodeOrder command) => _region.Tell(new ShardingEnvelope(_nodeId, command), Self);
 
-    private void Hear(NodeNews report)
+    private void HandleNodeEvent(NodeNews nodeEvent)
     {
-        switch (report.NewsCase)
+        switch (nodeEvent.NewsCase)
         {
             case NodeNews.NewsOneofCase.Here:
-                Timers.Cancel(nameof(Unanswered));
+                Timers.Cancel(nameof(HandshakeTimeout));
                 Context.Watch(Sender);
-                _held?.ForEach(Send);
-                _held = null;
+                _bufferedCommands?.ForEach(Send);
+                _bufferedCommands = null;
                 break;
             case NodeNews.NewsOneofCase.Readable:
-                _readers.Fleet.Tell(new HistoryReadable(_nodeId), Self);
+                _consumers.Fleet.Tell(new HistoryReadable(_nodeId), Self);
                 break;
             case NodeNews.NewsOneofCase.Ready:
-                Context.Parent.Tell(new NodeReady(_nodeId, report.Ready));
+                Context.Parent.Tell(new NodeReady(_nodeId, nodeEvent.Ready));
                 break;
             case NodeNews.NewsOneofCase.Trouble:
-                Context.Parent.Tell(new NodeFailed(_nodeId, report.Trouble.Writing, report.Trouble.Why));
+                Context.Parent.Tell(new NodeFailed(_nodeId, nodeEvent.Trouble.Writing, nodeEvent.Trouble.Why));
                 break;
             case NodeNews.NewsOneofCase.Greeted:
-                Context.Parent.Tell(new AgentHandshakeCompleted(((ExtendedActorSystem)Context.System).Provider.ResolveActorRef(report.Greeted)));
+                Context.Parent.Tell(new AgentHandshakeCompleted(((ExtendedActorSystem)Context.System).Provider.ResolveActorRef(nodeEvent.Greeted)));
                 break;
             case NodeNews.NewsOneofCase.History:
-                Answer(report.History);
+                CompleteHistoryRequest(nodeEvent.History);
                 break;
         }
     }
 
-    private void Ask(GetHistoryContext wanted)
+    private void RequestHistory(GetHistoryContext query)
     {
-        if (_asks.Count >= 100)
+        if (_pendingRequests.Count >= 100)
         {
-            // The first asker has given up.
-            _asks.Remove(_asks.Keys.Min());
+            // Drop the oldest request, assuming that its caller has timed out.
+            _pendingRequests.Remove(_pendingRequests.Keys.Min());
         }
 
-        _asks[++_lastAsk] = Sender;
-        var needed = new HistoryNeeded { Ask = _lastAsk, FromMs = wanted.FromMs, ToMs = wanted.ToMs };
-        needed.Schemas.Add(_schemas.Keys);
-        Send(new NodeOrder { History = needed });
+        _pendingRequests[++_lastRequestId] = Sender;
+        var request = new HistoryNeeded { Ask = _lastRequestId, FromMs = query.FromMs, ToMs = query.ToMs };
+        request.Schemas.Add(_schemas.Keys);
+        Send(new NodeOrder { History = request });
     }
 
-    private void Answer(HistoryPlaces places)
+    private void CompleteHistoryRequest(HistoryPlaces locations)
     {
-        if (_asks.Remove(places.Ask, out var asker))
+        if (_pendingRequests.Remove(locations.Ask, out var requester))
         {
-            foreach (var schema in places.Schemas.Select(_pool.Read))
+            foreach (var schema in locations.Schemas.Select(_schemaPool.GetOrAdd))
             {
                 _schemas[schema.Hash] = schema;
             }
 
-            asker.Tell(places.Refusal.Length > 0
-                ? new QueryRefused { Text = places.Refusal }
-                : NodeWire.Read(_nodeId, places, _schemas));
+            requester.Tell(locations.Refusal.Length > 0
+                ? new QueryRefused { Text = locations.Refusal }
+                : NodeMessageMapper.FromProto(_nodeId, locations, _schemas));
         }
     }
 
-    private sealed record Unanswered(string Name, TimeSpan Pause);
+    private sealed record HandshakeTimeout(string Name, TimeSpan Delay);
 }

@@ -5,11 +5,11 @@ using Akka.DistributedData;
 namespace ClusterMonitor.Seed.Sharding;
 
 /// <summary>
-/// Akka's configuration of a seed that shares its database: its own cluster has only seeds in it, and Akka decides there who is gone.
+/// The Akka configuration for seeds that share a database. These seeds form a separate cluster in which Akka handles downing.
 /// </summary>
 internal static class ShardingConfig
 {
-    private const string Cluster = """
+    private const string ClusterHocon = """
         akka {
           # Akka's cluster waits for an actor of its own while it starts, and that one for the cluster: not on the same thread.
           actor.internal-dispatcher.executor = thread-pool-executor
@@ -92,10 +92,12 @@ internal static class ShardingConfig
         }
         """;
 
-    /// <summary>Lays it over a seed's usual configuration, and the user's own keys over both.</summary>
-    public static Config Over(Config usual, Config overrides) => overrides
-        .WithFallback(ConfigurationFactory.ParseString(Cluster))
-        .WithFallback(usual)
+    /// <summary>
+    /// Merges the sharding configuration with the base configuration of a seed. User overrides take precedence over both.
+    /// </summary>
+    public static Config Create(Config baseConfig, Config overrides) => overrides
+        .WithFallback(ConfigurationFactory.ParseString(ClusterHocon))
+        .WithFallback(baseConfig)
         .WithFallback(ClusterSharding.DefaultConfig())
         .WithFallback(ClusterSingleton.DefaultConfig())
         .WithFallback(DistributedData.DefaultConfig());

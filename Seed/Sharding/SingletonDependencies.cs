@@ -3,43 +3,43 @@ using ClusterMonitor.Seed.Nodes;
 
 namespace ClusterMonitor.Seed.Sharding;
 
-/// <summary>Replaces links and aggregates for the singleton's actors, which judge and show the nodes of all seeds.</summary>
-/// <param name="Place">Makes its children.</param>
-/// <param name="Path">Its path.</param>
-/// <param name="Name">What agents call all seeds together.</param>
-/// <param name="Region">Finds the actor of each node.</param>
-internal sealed record SingletonDependencies(IActorRefFactory Place, string Path, string Name, IActorRef Region, ClusterLinkEvidence Sight)
+/// <summary>Provides the singleton's actors with cluster-wide replacements for local links and node aggregates.</summary>
+/// <param name="ActorFactory">The factory that creates the singleton's child actors.</param>
+/// <param name="Path">The actor path of the singleton.</param>
+/// <param name="Name">The shared name under which agents address all seeds.</param>
+/// <param name="Region">The shard region that routes messages to node actors.</param>
+internal sealed record SingletonDependencies(IActorRefFactory ActorFactory, string Path, string Name, IActorRef Region, ClusterLinkEvidence LinkEvidence)
 {
-    /// <summary>Name of the <see cref="SampleReceiver"/>.</summary>
-    public const string Samples = "samples";
+    /// <summary>The actor name of the <see cref="SampleReceiver"/>.</summary>
+    public const string SampleReceiverName = "samples";
 
-    /// <summary>Since when this seed is one of them, wall clock.</summary>
-    public required long SinceMs { get; init; }
+    /// <summary>Gets the wall-clock time at which this seed joined the cluster, in milliseconds.</summary>
+    public required long JoinedAtMs { get; init; }
 
-    public IPeerEvidence Evidence => Sight;
+    public IPeerEvidence Evidence => LinkEvidence;
 
-    /// <summary>Has an agent removed from its cluster, by the seed that leads it.</summary>
-    public void Down(Address agent)
+    /// <summary>Requests that the seed leading an agent's cluster remove the agent.</summary>
+    public void DownAgent(Address agent)
     {
-        if (Sight.SpeakerOf(agent) is { } seed)
+        if (LinkEvidence.GetProxyManager(agent) is { } seed)
         {
             seed.Tell(new AgentNews { Address = agent.ToString(), Status = (int)MemberStatus.Down }, ActorRefs.NoSender);
         }
         else
         {
-            // Its cluster has gone with the seed.
-            var membership = Place.ActorSelection($"{Path}/{SeedPaths.Membership}");
+            // The agent's cluster no longer exists because its seed has expired.
+            var membership = ActorFactory.ActorSelection($"{Path}/{SeedPaths.Membership}");
             membership.Tell(new MemberStatusChanged(agent, MemberStatus.Removed, IsSeed: false), ActorRefs.NoSender);
         }
     }
 
-    /// <summary>Starts the receiver of samples.</summary>
-    /// <returns>Makes the registry's child for a node.</returns>
-    public Func<string, Props> StandIns(SampleReaders readers)
+    /// <summary>Starts the sample receiver.</summary>
+    /// <returns>A factory that creates the props of the proxy for a node ID.</returns>
+    public Func<string, Props> CreateNodeProxyFactory(SampleConsumers consumers)
     {
         var region = Region;
         var pool = new SchemaPool();
-        Place.ActorOf(Props.Create(() => new SampleReceiver(readers, pool)), Samples);
-        return id => Props.Create(() => new ShardedNodeProxy(id, region, readers, pool));
+        ActorFactory.ActorOf(Props.Create(() => new SampleReceiver(consumers, pool)), SampleReceiverName);
+        return id => Props.Create(() => new ShardedNodeProxy(id, region, consumers, pool));
     }
 }

@@ -1,27 +1,29 @@
 namespace ClusterMonitor.Seed.Sharding;
 
 /// <summary>
-/// Keeps requests from the singleton's actors until their journals are loaded: before that they would answer with an empty fleet.
+/// Buffers requests until the singleton's actors have loaded their journals. Otherwise, the actors would report an empty fleet.
 /// </summary>
-/// <param name="journals">The persistence ids to wait for.</param>
-internal sealed class StartupGate(IActorRef target, IEnumerable<string> journals)
+/// <param name="persistenceIds">The persistence IDs to wait for.</param>
+internal sealed class StartupGate(IActorRef target, IEnumerable<string> persistenceIds)
 {
-    private readonly HashSet<string> _loading = [.. journals];
-    private List<(object Request, IActorRef Sender)>? _held = [];
+    private readonly HashSet<string> _pendingJournals = [.. persistenceIds];
+    private List<(object Request, IActorRef Sender)>? _bufferedRequests = [];
 
-    public bool IsLoading => _loading.Count > 0;
+    public bool IsLoading => _pendingJournals.Count > 0;
 
-    /// <summary>Forwards a request, holds it during a normal start, or refuses it after <see cref="StopHolding"/>.</summary>
+    /// <summary>
+    /// Forwards a request. While journals are loading, the request is buffered, or rejected if <see cref="StopBuffering"/> has been called.
+    /// </summary>
     public void Handle(object request, IActorRef sender)
     {
-        // A hello needs no journal, and RefusedPeer expects no answer.
+        // DashboardHello does not depend on a journal, and RefusedPeer does not expect a response.
         if (!IsLoading || request is not IMessage or DashboardHello or RefusedPeer)
         {
             target.Tell(request, sender);
         }
-        else if (_held is not null)
+        else if (_bufferedRequests is not null)
         {
-            _held.Add((request, sender));
+            _bufferedRequests.Add((request, sender));
         }
         else
         {
@@ -33,18 +35,18 @@ internal sealed class StartupGate(IActorRef target, IEnumerable<string> journals
         }
     }
 
-    public void Loaded(string journal)
+    public void MarkLoaded(string persistenceId)
     {
-        if (_loading.Remove(journal) && !IsLoading)
+        if (_pendingJournals.Remove(persistenceId) && !IsLoading)
         {
-            StopHolding();
+            StopBuffering();
         }
     }
 
-    public void StopHolding()
+    public void StopBuffering()
     {
-        var held = _held;
-        _held = null;
-        held?.ForEach(h => Handle(h.Request, h.Sender));
+        var buffered = _bufferedRequests;
+        _bufferedRequests = null;
+        buffered?.ForEach(h => Handle(h.Request, h.Sender));
     }
 }

@@ -3,39 +3,39 @@ using ClusterMonitor.Seed.Nodes.Archive;
 
 namespace ClusterMonitor.Seed.Sharding;
 
-/// <summary>The rows of <c>history_meta</c> that identify the monitor to which a shared database belongs.</summary>
+/// <summary>Provides access to the <c>history_meta</c> rows that identify the installation that owns a shared database.</summary>
 internal sealed class StoreMetadata(HistoryDatabase database)
 {
-    /// <summary>The name by which agents know all seeds together: that of the first seed to start.</summary>
+    /// <summary>The key of the name that all seeds present to agents, which is the name of the first seed that started.</summary>
     public const string MonitorName = "seed_name";
 
-    /// <summary>Fingerprint of the public key of the monitor's CA.</summary>
-    public const string Authority = "seed_authority";
+    /// <summary>The key of the CA public key fingerprint.</summary>
+    public const string CAFingerprint = "seed_authority";
 
-    /// <summary>The name of the seed that last started with the CA's private key.</summary>
+    /// <summary>The key of the name of the seed that most recently started with the CA private key.</summary>
     public const string Issuer = "seed_issuer";
 
-    /// <returns>Null if the row, or the table, does not exist.</returns>
+    /// <returns>The stored value, or null if the row or the table does not exist.</returns>
     public string? Get(string name)
     {
         using var connection = database.Open();
-        return HistoryDatabase.Number(connection, "SELECT COUNT(to_regclass('history_meta'))") == 0
+        return HistoryDatabase.QueryInt64(connection, "SELECT COUNT(to_regclass('history_meta'))") == 0
             ? null
             : Query(connection, "SELECT value FROM history_meta WHERE name = @name", name, "");
     }
 
-    /// <returns>The stored value, which is <paramref name="value"/> unless the row existed.</returns>
+    /// <returns>The existing value, or <paramref name="value"/> if the row was added.</returns>
     public string GetOrAdd(string name, string value) => Upsert(name, value, "name = excluded.name");
 
     public void Set(string name, string value) => Upsert(name, value, "value = excluded.value");
 
-    private string Upsert(string name, string value, string update)
+    private string Upsert(string name, string value, string updateClause)
     {
         using var connection = database.Open();
-        database.Prepare(connection);
+        database.EnsureArchiveSchema(connection);
         return Query(
             connection,
-            $"INSERT INTO history_meta(name, value) VALUES (@name, @value) ON CONFLICT (name) DO UPDATE SET {update} RETURNING value",
+            $"INSERT INTO history_meta(name, value) VALUES (@name, @value) ON CONFLICT (name) DO UPDATE SET {updateClause} RETURNING value",
             name,
             value)!;
     }
@@ -44,8 +44,8 @@ internal sealed class StoreMetadata(HistoryDatabase database)
     {
         using var command = connection.CreateCommand();
         command.CommandText = sql;
-        SqlHistory.Add(command, "name", name);
-        SqlHistory.Add(command, "value", value);
+        SqlHistory.AddParameter(command, "name", name);
+        SqlHistory.AddParameter(command, "value", value);
         return command.ExecuteScalar() as string;
     }
 }

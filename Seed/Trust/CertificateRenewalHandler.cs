@@ -3,19 +3,19 @@ using ClusterMonitor.Seed.Trust.Enrolment;
 namespace ClusterMonitor.Seed.Trust;
 
 /// <summary>
-/// Renews certificates for peers that have one, and tells a new seed which database it shares. Their identity comes from the link, not from
+/// Renews peer certificates and provides the shared database address to joining seeds. The peer identity is taken from the link, not from
 /// the message.
 /// </summary>
 internal sealed class CertificateRenewalHandler : ReceiveActor
 {
-    /// <param name="store">The address of the database that all seeds share; empty: each has its own.</param>
-    public CertificateRenewalHandler(ICertificateIssuer desk, string store)
+    /// <param name="databaseAddress">The address of the shared database, or an empty string if each seed has its own database.</param>
+    public CertificateRenewalHandler(ICertificateIssuer issuer, string databaseAddress)
     {
-        Receive<CertificateWanted>(wanted =>
+        Receive<CertificateWanted>(request =>
         {
-            if (PeerLinks.Of(Context.System).Who(Sender.Path.Address) is { } peer)
+            if (PeerLinks.Get(Context.System).GetPeer(Sender.Path.Address) is { } peer)
             {
-                desk.RenewAsync(peer, wanted).PipeTo(Sender, Self, null, e => new CertificateIssued { Refusal = e.Message });
+                issuer.RenewAsync(peer, request).PipeTo(Sender, Self, null, e => new CertificateIssued { Refusal = e.Message });
             }
             else
             {
@@ -23,9 +23,9 @@ internal sealed class CertificateRenewalHandler : ReceiveActor
             }
         });
 
-        // It has a password. Only the messages of seeds come here unchecked, and others may not send this one.
+        // The address contains the database password, so only seeds are allowed to request it.
         Receive<StoreWanted>(
-            _ => Sender.Tell(new StoreGiven { Store = store }, Self),
-            _ => PeerLinks.Of(Context.System).Who(Sender.Path.Address)?.Role == PeerRoles.Seed);
+            _ => Sender.Tell(new StoreGiven { Store = databaseAddress }, Self),
+            _ => PeerLinks.Get(Context.System).GetPeer(Sender.Path.Address)?.Role == PeerRoles.Seed);
     }
 }

@@ -3,32 +3,32 @@ using System.CommandLine;
 namespace ClusterMonitor.Seed.Trust;
 
 /// <summary>
-/// <c>Seed join HOST:PORT --token …</c>: makes this machine another seed of a cluster. Its keys are made here; the first seed gives the
-/// certificates, and the two get to know each other. From then on plain <c>Seed</c> is enough.
+/// Implements <c>Seed join HOST:PORT --token TOKEN</c>, which adds this host to a cluster as an additional seed. Keys are generated locally
+/// and certified by the first seed. After joining, the seed starts with <c>Seed</c> alone.
 /// </summary>
 internal static class JoinSeedCommand
 {
     private const int DefaultPort = 4053;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Settings given when joining that are stored, so that they need not be repeated.</summary>
-    private static readonly string[] Kept =
+    /// <summary>The settings that are saved when joining so that they do not have to be specified on every start.</summary>
+    private static readonly string[] PersistedKeys =
     [
         "monitor.name", "monitor.seed.host", "monitor.seed.port", "monitor.seed.public-host", "monitor.seed.agent", SeedStorage.StoreKey,
     ];
 
-    public static void AddTo(ProgramCommand root, Action<ProgramCommand> options, Func<ProgramRun, Task<int>> run)
+    public static void Register(ProgramCommand root, Action<ProgramCommand> addOptions, Func<ProgramRun, Task<int>> run)
     {
-        var verb = root.Verb(
+        var command = root.AddCommand(
             "join",
             "Makes this machine another seed of a cluster, and runs it; Seed token create --role seed on the first one prints the line to "
                 + "paste");
         var seed = new Argument<string>("HOST:PORT") { Description = "The first seed" };
         seed.Validators.Add(result =>
         {
-            if (result.Tokens is [var given] && OptionChecks.Address(given.Value) is { } problem)
+            if (result.Tokens is [var argument] && OptionValidators.ValidateAddress(argument.Value) is { } error)
             {
-                result.AddError($"the seed is \"{given.Value}\"; it {problem}");
+                result.AddError($"the seed is \"{argument.Value}\"; it {error}");
             }
         });
         var token = new Option<string>("--token")
@@ -38,99 +38,101 @@ internal static class JoinSeedCommand
             Required = true,
         };
         var noRun = new Option<bool>("--no-run") { Description = "Join without running the seed: a service does that" };
-        verb.Add(seed, token, noRun);
-        options(verb);
-        verb.OnRun(async joining =>
+        command.Add(seed, token, noRun);
+        addOptions(command);
+        command.SetHandler(async joinRun =>
         {
-            HostPort.TryParse(joining.Arguments.GetValue(seed)!, DefaultPort, out var at, out _);
-            if (!JoinToken.TryParse(joining.Arguments.GetValue(token)!, out var parsed, out var problem))
+            HostPort.TryParse(joinRun.Arguments.GetValue(seed)!, DefaultPort, out var seedAddress, out _);
+            if (!JoinToken.TryParse(joinRun.Arguments.GetValue(token)!, out var joinToken, out var error))
             {
-                throw new UsageError(problem);
+                throw new UsageError(error);
             }
 
-            await JoinAsync(joining, at, parsed).ConfigureAwait(false);
-            return joining.Arguments.GetValue(noRun) ? ExitCodes.Done : await run(joining).ConfigureAwait(false);
+            await JoinAsync(joinRun, seedAddress, joinToken).ConfigureAwait(false);
+            return joinRun.Arguments.GetValue(noRun) ? ExitCodes.Success : await run(joinRun).ConfigureAwait(false);
         });
     }
 
     /// <summary>
-    /// The settings of a seed that has joined: those given when joining, where the current ones have no value. Other seeds listen on
-    /// loopback until they are opened; a joined seed exists for other machines.
+    /// Applies the settings saved at join time as defaults. Unlike other seeds, which listen on loopback by default, a joined seed listens
+    /// on all interfaces.
     /// </summary>
-    public static MonitorSettings Remembered(DataFolder folder, MonitorSettings settings)
+    public static MonitorSettings ApplySavedSettings(DataFolder folder, MonitorSettings settings)
     {
-        if (!File.Exists(folder.JoinedSeed))
+        if (!File.Exists(folder.JoinedSeedFile))
         {
             return settings;
         }
 
-        foreach (var line in File.ReadLines(folder.JoinedSeed).Where(l => l.Length > 0 && l[0] != '#'))
+        foreach (var line in File.ReadLines(folder.JoinedSeedFile).Where(l => l.Length > 0 && l[0] != '#'))
         {
-            var end = line.IndexOf(' ', StringComparison.Ordinal);
-            if (end > 0 && Kept.Contains(line[..end]))
+            var separatorIndex = line.IndexOf(' ', StringComparison.Ordinal);
+            if (separatorIndex > 0 && PersistedKeys.Contains(line[..separatorIndex]))
             {
-                settings = settings.WithDefault(line[..end], line[(end + 1)..], folder.JoinedSeed);
+                settings = settings.WithDefault(line[..separatorIndex], line[(separatorIndex + 1)..], folder.JoinedSeedFile);
             }
         }
 
         return settings;
     }
 
-    private static async Task JoinAsync(ProgramRun run, HostPort first, JoinToken token)
+    private static async Task JoinAsync(ProgramRun run, HostPort firstSeed, JoinToken token)
     {
         var context = run.Context;
         var settings = run.Settings;
-        var folder = new DataFolder(settings.Text("monitor.data"));
-        if (Directory.Exists(folder.Ca))
+        var folder = new DataFolder(settings.GetString("monitor.data"));
+        if (Directory.Exists(folder.CaDirectory))
         {
             throw new UserError($"{folder.Path} is the folder of a cluster of its own, with its authority; give --data another one");
         }
 
-        folder.Create(folder.Seed);
-        using var alone = SeedLock.TryTake(folder, out _)
+        folder.Create(folder.SeedDirectory);
+        using var seedLock = SeedLock.TryAcquire(folder, out _)
             ?? throw new UserError($"a seed runs on {folder.Path}; stop it first, or give --data another folder");
-        var name = settings.Name("monitor.name", Environment.MachineName);
-        if (File.Exists(folder.JoinedSeed) && LocalCertificateFile.IsOf(folder.SeedCertificate, token.Fingerprint, context.Time.GetUtcNow()))
+        var name = settings.GetNodeName("monitor.name", Environment.MachineName);
+        if (File.Exists(folder.JoinedSeedFile) && LocalCertificateFile.IsValidForCluster(folder.SeedCertificate, token.Fingerprint, context.Time.GetUtcNow()))
         {
-            context.Complain(
+            context.WriteError(
                 $"{folder.Path} has joined this cluster already; the token was not used. To join again, first remove "
                     + $"{folder.SeedCertificate.Certificate} and, on the first seed, Seed cert revoke {name}");
             return;
         }
 
-        using (var enrolled = await SeedEnrolment.RunAsync(
-            new EnrollmentOptions(first, token, name, "", PeerRoles.Seed), context.Time, CancellationToken.None).ConfigureAwait(false))
+        using (var enrollment = await EnrollmentClient.RunAsync(
+            new EnrollmentOptions(firstSeed, token, name, "", PeerRoles.Seed), context.Time, CancellationToken.None).ConfigureAwait(false))
         {
-            LocalCertificateFile.Write(folder.SeedCertificate, enrolled.Certificate, enrolled.Key, enrolled.Authority, FileModes.OwnerFile);
+            LocalCertificateFile.Write(folder.SeedCertificate, enrollment.Certificate, enrollment.Key, enrollment.CaCertificate, FileModes.OwnerFile);
         }
 
-        // By its new certificate it asks for those of this machine's other programs, and who else there is.
-        await using var link = SeedLink.Open(run, first, folder.SeedCertificate);
+        // Use the new certificate to request the certificates for the local programs and the list of other seeds.
+        await using var link = SeedLink.Open(run, firstSeed, folder.SeedCertificate);
         var welcome = await link.AskAsync<DashboardWelcome>(new DashboardHello { Who = name, Version = ProgramContext.Version })
             .ConfigureAwait(false);
         await LocalCertificates
-            .PrepareAsync(folder, name, context.Time, _ => { }, wanted => FirstSeed.AskAsync(link.System, first, wanted))
+            .PrepareAsync(folder, name, context.Time, _ => { }, request => IssuingSeedClient.RequestCertificateAsync(link.System, firstSeed, request))
             .ConfigureAwait(false);
-        var store = await StoreOfAsync(link.System, first).ConfigureAwait(false);
+        var databaseAddress = await GetSharedDatabaseAddressAsync(link.System, firstSeed).ConfigureAwait(false);
 
-        // Seeds with a shared database all report the same name. The new seed finds them in the database instead.
-        var links = PeerLinks.Of(link.System);
-        var peer = store.Length > 0 ? links.Who(await links.ConnectAsync(first, CancellationToken.None).ConfigureAwait(false)) : null;
+        // Seeds that share a database all report the same name, so the new seed discovers them through the database instead.
+        var links = PeerLinks.Get(link.System);
+        var peer = databaseAddress.Length > 0 ? links.GetPeer(await links.ConnectAsync(firstSeed, CancellationToken.None).ConfigureAwait(false)) : null;
         var firstName = peer?.Name ?? welcome.Seed.Name;
-        var all = SeedRoster.Empty.Told([(firstName, first), .. SeedRoster.Places(store.Length > 0 ? [] : welcome.Others)], []);
-        SeedList.Write(folder.Seeds, all, FileModes.OwnerFile);
-        Remember(folder, settings.WithDefault(SeedStorage.StoreKey, store, first.ToString()), name);
-        context.Complain(
-            $"joined as seed {name}, with {firstName} at {first}; from now on plain Seed with the same --data is enough");
+        var roster = SeedRoster.Empty.Merge([(firstName, firstSeed), .. SeedRoster.ParseAddresses(databaseAddress.Length > 0 ? [] : welcome.Others)], []);
+        SeedList.Write(folder.SeedListFile, roster, FileModes.OwnerFile);
+        SaveSettings(folder, settings.WithDefault(SeedStorage.StoreKey, databaseAddress, firstSeed.ToString()), name);
+        context.WriteError(
+            $"joined as seed {name}, with {firstName} at {firstSeed}; from now on plain Seed with the same --data is enough");
     }
 
-    /// <summary>The database that the first seed shares. Empty: it keeps its own, as those of older releases, which don't answer.</summary>
-    private static async Task<string> StoreOfAsync(ActorSystem system, HostPort first)
+    /// <summary>
+    /// Returns the address of the shared database, or an empty string if the first seed uses a local database or is too old to respond.
+    /// </summary>
+    private static async Task<string> GetSharedDatabaseAddressAsync(ActorSystem system, HostPort firstSeed)
     {
         try
         {
-            var registrar = await SeedActorPaths.FindAsync(system, first, RenewalOptions.DoorName).ConfigureAwait(false);
-            return (await system.ActorSelection(registrar).Ask<StoreGiven>(new StoreWanted(), Patience).ConfigureAwait(false)).Store;
+            var renewalPath = await SeedActorPaths.ResolveAsync(system, firstSeed, RenewalOptions.EnrollmentActorName).ConfigureAwait(false);
+            return (await system.ActorSelection(renewalPath).Ask<StoreGiven>(new StoreWanted(), RequestTimeout).ConfigureAwait(false)).Store;
         }
         catch (Exception e) when (e is AskTimeoutException or TimeoutException)
         {
@@ -138,9 +140,9 @@ internal static class JoinSeedCommand
         }
     }
 
-    private static void Remember(DataFolder folder, MonitorSettings settings, string name)
+    private static void SaveSettings(DataFolder folder, MonitorSettings settings, string name)
     {
-        var lines = Kept.Where(k => !settings.IsDefault(k)).Select(k => $"{k} {settings.Text(k)}").ToList();
+        var lines = PersistedKeys.Where(k => !settings.IsDefault(k)).Select(k => $"{k} {settings.GetString(k)}").ToList();
         if (settings.IsDefault("monitor.name"))
         {
             lines.Add($"monitor.name {name}");
@@ -154,6 +156,6 @@ internal static class JoinSeedCommand
         var text = string.Concat(lines
             .Prepend("# Written by Seed join; options and a configuration file go over it.")
             .Select(l => l + "\n"));
-        FileModes.WriteAtomically(folder.JoinedSeed, System.Text.Encoding.UTF8.GetBytes(text), FileModes.OwnerFile);
+        FileModes.WriteAtomically(folder.JoinedSeedFile, System.Text.Encoding.UTF8.GetBytes(text), FileModes.OwnerFile);
     }
 }

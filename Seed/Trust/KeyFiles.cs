@@ -3,13 +3,13 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ClusterMonitor.Seed.Trust;
 
-/// <summary>Reading and writing of keys and certificates, with errors that a person can act on.</summary>
+/// <summary>Reads and writes key and certificate files, and converts failures to actionable error messages.</summary>
 internal static class KeyFiles
 {
-    // Without a password there is nothing to stretch: one round, so that programs start at once. The file's mode protects the key.
-    private static readonly PbeParameters NoPassword = new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1);
+    // The password is empty and file permissions protect the key, so a single iteration is used to keep startup fast.
+    private static readonly PbeParameters EmptyPasswordParameters = new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1);
 
-    public static T Read<T>(string path, string remedy, Func<string, T> read)
+    public static T Read<T>(string path, string recoveryHint, Func<string, T> read)
     {
         try
         {
@@ -17,15 +17,15 @@ internal static class KeyFiles
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException or FormatException)
         {
-            throw new UserError($"{path} is damaged ({e.Message.TrimEnd('.')}); {remedy}", e);
+            throw new UserError($"{path} is damaged ({e.Message.TrimEnd('.')}); {recoveryHint}", e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw DataFolder.Unusable(path, "read", e);
+            throw DataFolder.CreateIOError(path, "read", e);
         }
     }
 
-    public static X509Certificate2 ReadPfx(string path, string remedy) => Read(path, remedy, p =>
+    public static X509Certificate2 ReadPfx(string path, string recoveryHint) => Read(path, recoveryHint, p =>
     {
         var certificate = X509CertificateLoader.LoadPkcs12FromFile(p, "", X509KeyStorageFlags.EphemeralKeySet);
         if (certificate.HasPrivateKey)
@@ -37,22 +37,22 @@ internal static class KeyFiles
         throw new CryptographicException("it holds no private key");
     });
 
-    /// <summary>Writes a certificate with its key, whole or not at all.</summary>
+    /// <summary>Atomically writes a certificate and its private key.</summary>
     public static void WritePfx(string path, X509Certificate2 certificate, ECDsa key, UnixFileMode mode)
     {
-        using var both = certificate.CopyWithPrivateKey(key);
-        FileModes.WriteAtomically(path, both.ExportPkcs12(NoPassword, ""), mode);
+        using var certificateWithKey = certificate.CopyWithPrivateKey(key);
+        FileModes.WriteAtomically(path, certificateWithKey.ExportPkcs12(EmptyPasswordParameters, ""), mode);
     }
 
-    /// <summary>Takes back rights that a key's file should never have given.</summary>
-    public static void Restrict(string path, UnixFileMode mode, Action<string> note)
+    /// <summary>Resets the permissions of a key file if they are broader than <paramref name="mode"/>.</summary>
+    public static void RestrictPermissions(string path, UnixFileMode mode, Action<string> log)
     {
-        if (!OperatingSystem.IsWindows() && FileModes.IsWiderThan(path, mode))
+        if (!OperatingSystem.IsWindows() && FileModes.IsMorePermissiveThan(path, mode))
         {
             try
             {
                 File.SetUnixFileMode(path, mode);
-                note($"{path} could be read by others; took that right back. If others use this machine, treat the key as known to them");
+                log($"{path} could be read by others; took that right back. If others use this machine, treat the key as known to them");
             }
             catch (UnauthorizedAccessException e)
             {

@@ -1,31 +1,31 @@
 namespace ClusterMonitor.Seed.Trust;
 
 /// <summary>
-/// The messages that a peer may send, by the role in its certificate: an agent speaks for its own node, a dashboard asks, an operator also
-/// sets maintenance, acknowledges, silences, forgets, and acts on machines. Everything else is refused before an actor sees it. Pure.
-/// Seeds may send everything.
+/// Authorizes messages based on the role in the peer certificate. Agents can send data only for their own node, dashboards can query, and
+/// operators can also change state and run actions. All other messages are rejected before they reach an actor. Seeds are not restricted.
 /// </summary>
 internal static class RolePolicy
 {
-    /// <summary>Null: let it through.</summary>
-    /// <param name="to">The actor it is for; null when it is not one, named plainly.</param>
-    public static AccessDenied? Judge(PeerIdentity peer, ActorPath? to, object message)
+    /// <summary>Returns null if the message is allowed, or the denial otherwise.</summary>
+    /// <param name="recipient">The recipient path, or null if the message is not addressed to a single actor by a literal path.</param>
+    public static AccessDenied? Authorize(PeerIdentity peer, ActorPath? recipient, object message)
     {
-        var path = to?.Elements ?? [];
+        var path = recipient?.Elements ?? [];
         return path switch
         {
-            ["user", RenewalOptions.DoorName] when message is CertificateWanted && PeerRoles.All.Contains(peer.Role) => null,
+            ["user", RenewalOptions.EnrollmentActorName] when message is CertificateWanted && PeerRoles.All.Contains(peer.Role) => null,
 
-            // The cluster's own actor uses the same role to decide who may vote; agents may only speak for themselves there.
+            // The cluster actor checks the role itself to decide which members can vote, and only accepts an agent's messages about that
+            // agent.
             ["system", "cluster"] when peer.Role == PeerRoles.Agent => null,
-            ["user", SeedPaths.Nodes] when peer.Role == PeerRoles.Agent && message is NodeHello hello => Hello(peer, hello),
-            ["user", SeedPaths.Nodes, var id] when peer.Role == PeerRoles.Agent => Stream(peer, id, message),
-            ["user", SeedPaths.Dashboards] when peer.Role is PeerRoles.Dashboard or PeerRoles.Operator => Ask(peer, message),
-            _ => MayNot(peer, message),
+            ["user", SeedPaths.Nodes] when peer.Role == PeerRoles.Agent && message is NodeHello hello => AuthorizeHello(peer, hello),
+            ["user", SeedPaths.Nodes, var id] when peer.Role == PeerRoles.Agent => AuthorizeAgentMessage(peer, id, message),
+            ["user", SeedPaths.Dashboards] when peer.Role is PeerRoles.Dashboard or PeerRoles.Operator => AuthorizeDashboardRequest(peer, message),
+            _ => DenyMessage(peer, message),
         };
     }
 
-    private static AccessDenied? Hello(PeerIdentity peer, NodeHello hello) =>
+    private static AccessDenied? AuthorizeHello(PeerIdentity peer, NodeHello hello) =>
         peer.NodeId.Length == 0 || (hello.NodeId == peer.NodeId && hello.Name == peer.Name)
             ? null
             : new AccessDenied(
@@ -37,9 +37,9 @@ internal static class RolePolicy
                         + "start the agent with the name and data folder it joined with, or join again with NodeAgent join",
                 });
 
-    private static AccessDenied? Stream(PeerIdentity peer, string id, object message)
+    private static AccessDenied? AuthorizeAgentMessage(PeerIdentity peer, string id, object message)
     {
-        var about = message switch
+        var messageNodeId = message switch
         {
             LiveSample m => m.NodeId,
             BlockOffered m => m.NodeId,
@@ -52,8 +52,8 @@ internal static class RolePolicy
             SchemaAnnounced => id,
             _ => null,
         };
-        return about is null ? MayNot(peer, message)
-            : about == id && (peer.NodeId.Length == 0 || peer.NodeId == id) ? null
+        return messageNodeId is null ? DenyMessage(peer, message)
+            : messageNodeId == id && (peer.NodeId.Length == 0 || peer.NodeId == id) ? null
             : new AccessDenied(
                 $"an agent may not send a {message.GetType().Name} of another node",
                 new HelloRefused
@@ -65,7 +65,7 @@ internal static class RolePolicy
                 });
     }
 
-    private static AccessDenied? Ask(PeerIdentity peer, object message) => message switch
+    private static AccessDenied? AuthorizeDashboardRequest(PeerIdentity peer, object message) => message switch
     {
         DashboardHello or FleetPull or NodeQuery or HistoryQuery or EventsQuery => null,
         FleetAtQuery or TopQuery or ReplayQuery or HistoryOpen or HistoryNext or HistoryStop => null,
@@ -73,17 +73,17 @@ internal static class RolePolicy
         ReportQuery or ServicesQuery => null,
         SetMaintenance or ForgetNode or AckAlert or SetSilence or EndSilence or KeepRule or KeepReceiver or KeepMaintenance
             or TestReceiver or MakeToken or TryCheck or ReportJob or ActionsQuery or DoAction or ActionNext
-            or ActionStop => peer.Role == PeerRoles.Operator ? null : Refused(
+            or ActionStop => peer.Role == PeerRoles.Operator ? null : Deny(
             $"a dashboard may not {(message is ActionsQuery or DoAction ? "act on machines" : "send " + message.GetType().Name)}",
             "this needs an operator's certificate, and this one is a dashboard's: use the seed's own dashboard or Seed's verbs on its "
                 + "machine, "
                 + "or join again with a token of Seed token create --role operator"),
-        _ => MayNot(peer, message),
+        _ => DenyMessage(peer, message),
     };
 
-    private static AccessDenied MayNot(PeerIdentity peer, object message) =>
-        Refused($"{PeerRoles.Called(peer.Role)} may not send {message.GetType().Name} there", "the certificate does not allow this");
+    private static AccessDenied DenyMessage(PeerIdentity peer, object message) =>
+        Deny($"{PeerRoles.FormatWithArticle(peer.Role)} may not send {message.GetType().Name} there", "the certificate does not allow this");
 
-    private static AccessDenied Refused(string why, string text) =>
-        new(why, new QueryRefused { Reason = QueryRefusal.NotAuthorized, Text = text });
+    private static AccessDenied Deny(string reason, string clientMessage) =>
+        new(reason, new QueryRefused { Reason = QueryRefusal.NotAuthorized, Text = clientMessage });
 }

@@ -2,17 +2,17 @@ using ClusterMonitor.Seed.Trust.Enrolment;
 
 namespace ClusterMonitor.Seed.Trust;
 
-// All seeds know of all certificates, so that who is shut out by one of them is shut out by all.
+// Certificates are replicated to all seeds so that a revocation on one seed applies to the whole cluster.
 internal sealed partial class SeedTrust : ICanTell
 {
-    private const int Portion = 2_000;
+    private const int BatchSize = 2_000;
 
-    /// <summary>The certificates of the other seeds that have no valid certificate left.</summary>
-    public IReadOnlyList<CertificateEntry> RevokedSeeds()
+    /// <summary>Returns the certificates of all other seeds whose certificates have all been revoked.</summary>
+    public IReadOnlyList<CertificateEntry> GetRevokedSeedCertificates()
     {
-        var book = _book;
-        var names = book.SeedsGone.Where(s => s != _seedName).ToList();
-        return names.Count == 0 ? [] : [.. book.Certificates.Values.Where(c => c.Role == PeerRoles.Seed && names.Contains(c.Name))];
+        var registry = _registry;
+        var names = registry.RevokedSeedNames.Where(s => s != _seedName).ToList();
+        return names.Count == 0 ? [] : [.. registry.Certificates.Values.Where(c => c.Role == PeerRoles.Seed && names.Contains(c.Name))];
     }
 
     public void Tell(object message, IActorRef? sender)
@@ -20,51 +20,51 @@ internal sealed partial class SeedTrust : ICanTell
         switch (message)
         {
             case SeedsGoneQuery:
-                sender!.Tell(new SeedsGone([.. _book.SeedsGone.Where(s => s != _seedName)]), ActorRefs.NoSender);
+                sender!.Tell(new SeedsGone([.. _registry.RevokedSeedNames.Where(s => s != _seedName)]), ActorRefs.NoSender);
                 break;
             case PeerAppeared peer:
-                Tell(_book.Certificates.Values, peer.Name);
+                Tell(_registry.Certificates.Values, peer.Name);
                 break;
-            case PeerMessage { Message: CertificatesNoted noted }:
-                _ = TakeAsync(noted);
+            case PeerMessage { Message: CertificatesNoted update }:
+                _ = MergeFromPeerAsync(update);
                 break;
         }
     }
 
-    private async Task TakeAsync(CertificatesNoted noted)
+    private async Task MergeFromPeerAsync(CertificatesNoted update)
     {
         try
         {
-            // Most often it is nothing new: then nobody waits for the lock.
-            var entries = noted.Certificates.Where(c => c.ExpiresMs > _time.GetUtcNow().ToUnixTimeMilliseconds()).Select(EntryOf).ToList();
-            if (!ReferenceEquals(_book.Merge(entries), _book))
+            // Most updates contain no changes, so check before acquiring the lock.
+            var entries = update.Certificates.Where(c => c.ExpiresMs > _time.GetUtcNow().ToUnixTimeMilliseconds()).Select(ToEntry).ToList();
+            if (!ReferenceEquals(_registry.Merge(entries), _registry))
             {
-                await _store.UpdateAsync(book => (book.Merge(entries), true)).ConfigureAwait(false);
+                await _store.UpdateAsync(registry => (registry.Merge(entries), true)).ConfigureAwait(false);
             }
         }
         catch (UserError e)
         {
-            _note($"what another seed knows of certificates can't be written down: {e.Message}");
+            _log($"what another seed knows of certificates can't be written down: {e.Message}");
         }
     }
 
-    private void TellPeers(EnrollmentRegistry before)
+    private void PublishChanges(EnrollmentRegistry previous)
     {
-        Tell(_book.Certificates.Values.Where(c => before.Certificates.GetValueOrDefault(c.Serial) != c), only: null);
-        if (!before.SeedsGone.SequenceEqual(_book.SeedsGone))
+        Tell(_registry.Certificates.Values.Where(c => previous.Certificates.GetValueOrDefault(c.Serial) != c), peerName: null);
+        if (!previous.RevokedSeedNames.SequenceEqual(_registry.RevokedSeedNames))
         {
-            Peers.Tell(new SeedsGone([.. _book.SeedsGone.Where(s => s != _seedName)]), ActorRefs.NoSender);
+            Peers.Tell(new SeedsGone([.. _registry.RevokedSeedNames.Where(s => s != _seedName)]), ActorRefs.NoSender);
         }
     }
 
     private ICanTell Peers => _system.ActorSelection("/user/" + SeedPaths.Peers);
 
-    private void Tell(IEnumerable<CertificateEntry> entries, string? only)
+    private void Tell(IEnumerable<CertificateEntry> entries, string? peerName)
     {
-        foreach (var portion in entries.Chunk(Portion))
+        foreach (var batch in entries.Chunk(BatchSize))
         {
-            var noted = new CertificatesNoted();
-            noted.Certificates.Add(portion.Select(c => new CertificateNoted
+            var update = new CertificatesNoted();
+            update.Certificates.Add(batch.Select(c => new CertificateNoted
             {
                 Serial = c.Serial,
                 Name = c.Name,
@@ -75,11 +75,11 @@ internal sealed partial class SeedTrust : ICanTell
                 ExpiresMs = c.Expires.ToUnixTimeMilliseconds(),
                 RevokedMs = c.Revoked?.ToUnixTimeMilliseconds() ?? 0,
             }));
-            Peers.Tell(new ToPeers(noted, only), ActorRefs.NoSender);
+            Peers.Tell(new ToPeers(update, peerName), ActorRefs.NoSender);
         }
     }
 
-    private static CertificateEntry EntryOf(CertificateNoted c) => new(
+    private static CertificateEntry ToEntry(CertificateNoted c) => new(
         c.Serial,
         c.Name,
         c.Role,

@@ -6,178 +6,185 @@ using ClusterMonitor.Seed.Trust.Enrolment;
 namespace ClusterMonitor.Seed.Trust;
 
 /// <summary>
-/// Trust in a running seed: admits peers, filters their messages, issues certificates. Changes that an operator's commands make on disk
-/// (tokens, revocations) apply here within <see cref="LookEvery"/>, to open links as well.
+/// Authenticates peers, authorizes their messages and issues certificates on a running seed. Token and revocation changes on disk take
+/// effect within <see cref="PollInterval"/>, including on open links.
 /// </summary>
 internal sealed partial class SeedTrust : IDisposable
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan RenewEvery = TimeSpan.FromHours(1);
-    private static readonly TimeSpan CertifyAgain = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RenewalInterval = TimeSpan.FromHours(1);
+    private static readonly TimeSpan CertificateRetryDelay = TimeSpan.FromSeconds(10);
 
     private readonly ActorSystem _system;
     private readonly DataFolder _folder;
     private readonly string _seedName;
     private readonly TimeProvider _time;
-    private readonly EnrolmentStore _store;
-    private readonly Action<string> _note;
+    private readonly EnrollmentStore _store;
+    private readonly Action<string> _log;
     private readonly CertificateAuthority? _authority;
-    private readonly FirstSeed _first;
-    private readonly HostAddresses _own;
-    private readonly RefusalReport _refusals;
-    private readonly ICancelable _looks;
-    private readonly ITimer _renewal;
-    private volatile EnrollmentRegistry _book;
+    private readonly IssuingSeedClient _issuingSeed;
+    private readonly HostAddresses _localAddresses;
+    private readonly RejectionReporter _rejectionReporter;
+    private readonly ICancelable _pollTimer;
+    private readonly ITimer _renewalTimer;
+    private volatile EnrollmentRegistry _registry;
     private FileStamp _stamp;
-    private string _problem = "";
-    private (string Name, string NodeId)? _ownAgent;
+    private string _lastError = "";
+    private (string Name, string NodeId)? _embeddedAgent;
 
-    /// <summary>Guards a system that has just started, before it has any actors of its own.</summary>
-    /// <param name="store">The address of the database that all seeds share; empty: each has its own.</param>
+    /// <summary>Installs authorization on a newly started actor system. Must be called before application actors are created.</summary>
+    /// <param name="store">The address of the shared database, or an empty string if each seed has its own database.</param>
     public SeedTrust(
         ActorSystem system,
         DataFolder folder,
         string seedName,
         TimeProvider time,
         ICanTell membership,
-        Action<string> note,
-        TimeSpan? renewEvery = null,
+        Action<string> log,
+        TimeSpan? renewalInterval = null,
         string store = "")
     {
         _system = system;
         _folder = folder;
         _seedName = seedName;
         _time = time;
-        _note = note;
-        _store = new EnrolmentStore(folder, time);
+        _log = log;
+        _store = new EnrollmentStore(folder, time);
         _stamp = _store.Stamp;
-        _book = _store.Read();
-        _own = new HostAddresses(time);
-        _refusals = new RefusalReport(time, refused => membership.Tell(refused, ActorRefs.NoSender));
-        _first = new FirstSeed(system, folder);
-        _authority = IsSecond(folder) ? null : AuthorityFiles.Open(folder, time, note);
-        ICertificateIssuer desk = _authority is null
-            ? new EnrollmentRedirector(X509CertificateLoader.LoadCertificateFromFile(folder.SeedCertificate.Authority), _first, time, Refused)
-            : new EnrollmentHandler(_authority, _store, time, note, Refused);
-        PeerLinks.Of(system).Open(new LinkAuthorizer(Refuse, Judge, desk));
-        system.ActorOf(Props.Create(() => new CertificateRenewalHandler(desk, store)), RenewalOptions.DoorName);
-        _looks = system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(LookEvery, LookEvery, Look);
-        _renewal = time.CreateTimer(_ => _ = RenewOwnAsync(), null, renewEvery ?? RenewEvery, renewEvery ?? RenewEvery);
+        _registry = _store.Read();
+        _localAddresses = new HostAddresses(time);
+        _rejectionReporter = new RejectionReporter(time, refused => membership.Tell(refused, ActorRefs.NoSender));
+        _issuingSeed = new IssuingSeedClient(system, folder);
+        _authority = IsJoinedSeed(folder) ? null : CertificateAuthorityStore.LoadOrCreate(folder, time, log);
+        ICertificateIssuer issuer = _authority is null
+            ? new EnrollmentRedirector(X509CertificateLoader.LoadCertificateFromFile(folder.SeedCertificate.CaCertificate), _issuingSeed, time, OnEnrollmentRejected)
+            : new EnrollmentHandler(_authority, _store, time, log, OnEnrollmentRejected);
+        PeerLinks.Get(system).StartAccepting(new LinkAuthorizer(GetRejectionReason, AuthorizeMessage, issuer));
+        system.ActorOf(Props.Create(() => new CertificateRenewalHandler(issuer, store)), RenewalOptions.EnrollmentActorName);
+        _pollTimer = system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(PollInterval, PollInterval, ReloadIfChanged);
+        _renewalTimer = time.CreateTimer(_ => _ = RenewLocalCertificatesAsync(), null, renewalInterval ?? RenewalInterval, renewalInterval ?? RenewalInterval);
     }
 
-    /// <summary>Prepares the certificates of this machine's own programs before the system starts; revoked ones are replaced.</summary>
-    /// <returns>Whether any was replaced.</returns>
+    /// <summary>
+    /// Creates or renews the certificates of the local programs before the actor system starts, and replaces revoked ones.
+    /// </summary>
+    /// <returns>True if any certificate was replaced.</returns>
     public static async Task<bool> PrepareAsync(
-        DataFolder folder, string seedName, TimeProvider time, Action<string> note, (string Name, string NodeId)? agent = null)
+        DataFolder folder, string seedName, TimeProvider time, Action<string> log, (string Name, string NodeId)? agent = null)
     {
-        if (IsSecond(folder))
+        if (IsJoinedSeed(folder))
         {
-            // It got them when it joined, and gets new ones while it runs.
+            // A joined seed receives its certificates when it joins and renews them at run time.
             return false;
         }
 
-        var store = new EnrolmentStore(folder, time);
-        var book = store.Read();
-        LocalCertificates.Prepare(folder, seedName, time, note, book.IsRevoked, agent);
-        var own = LocalCertificates.All(folder).Select(Entry).Where(c => !book.Certificates.ContainsKey(c.Serial)).ToList();
-        if (own.Count > 0)
+        var store = new EnrollmentStore(folder, time);
+        var registry = store.Read();
+        LocalCertificates.Prepare(folder, seedName, time, log, registry.IsRevoked, agent);
+        var newEntries = LocalCertificates.GetAll(folder).Select(ReadEntry).Where(c => !registry.Certificates.ContainsKey(c.Serial)).ToList();
+        if (newEntries.Count > 0)
         {
-            await store.UpdateAsync(b => (own.Aggregate(b, (all, c) => all.Record(c)), true)).ConfigureAwait(false);
+            await store.UpdateAsync(b => (newEntries.Aggregate(b, (all, c) => all.AddCertificate(c)), true)).ConfigureAwait(false);
         }
 
-        return own.Count > 0;
+        return newEntries.Count > 0;
     }
 
     public void Dispose()
     {
-        _looks.Cancel();
-        _renewal.DisposeAsync().AsTask().Wait(); // one that runs still looks at the folder
+        _pollTimer.Cancel();
+        _renewalTimer.DisposeAsync().AsTask().Wait(); // Waits for a running callback.
         _authority?.Dispose();
     }
 
-    /// <summary>Whether this folder's seed has joined the cluster of another one, which gives the certificates.</summary>
-    public static bool IsSecond(DataFolder folder) => !folder.HasAuthority && File.Exists(folder.JoinedSeed);
+    /// <summary>Returns true if the data directory belongs to a seed that joined an existing cluster and does not hold the CA.</summary>
+    public static bool IsJoinedSeed(DataFolder folder) => !folder.HasCaKey && File.Exists(folder.JoinedSeedFile);
 
-    /// <summary>From now on the seed's own agent has a certificate of its own, by which other seeds know it; done when it has.</summary>
-    public async Task CertifyAgentAsync(string name, string nodeId, CancellationToken stop)
+    /// <summary>
+    /// Obtains a dedicated certificate that identifies the embedded agent to other seeds. Retries until the certificate has been issued.
+    /// </summary>
+    public async Task EnsureAgentCertificateAsync(string name, string nodeId, CancellationToken cancellationToken)
     {
-        _ownAgent = (name, nodeId);
-        while (!File.Exists(_folder.JoinedAgentCertificate(name).Certificate))
+        _embeddedAgent = (name, nodeId);
+        while (!File.Exists(_folder.GetJoinedAgentCertificate(name).Certificate))
         {
-            await RenewOwnAsync().ConfigureAwait(false);
-            await Task.Delay(File.Exists(_folder.JoinedAgentCertificate(name).Certificate) ? TimeSpan.Zero : CertifyAgain, _time, stop)
+            await RenewLocalCertificatesAsync().ConfigureAwait(false);
+            await Task.Delay(File.Exists(_folder.GetJoinedAgentCertificate(name).Certificate) ? TimeSpan.Zero : CertificateRetryDelay, _time, cancellationToken)
                 .ConfigureAwait(false);
         }
     }
 
-    private static CertificateEntry Entry(CertificateFiles files)
+    private static CertificateEntry ReadEntry(CertificateFiles files)
     {
         using var certificate = KeyFiles.ReadPfx(files.Certificate, "remove it, and the seed makes a new one");
         return new CertificateEntry(
             certificate.SerialNumber,
-            CertificateNames.Name(certificate) ?? "",
-            PeerRoles.Of(certificate) ?? "",
+            CertificateNames.GetName(certificate) ?? "",
+            PeerRoles.FromCertificate(certificate) ?? "",
             "",
-            certificate.NotBefore.ToUniversalTime() + CertificateAuthority.Backdate,
+            certificate.NotBefore.ToUniversalTime() + CertificateAuthority.ClockSkewAllowance,
             certificate.NotAfter.ToUniversalTime(),
             null);
     }
 
-    /// <summary>Null: the peer may be spoken with. Asked at each handshake, and for all links when the book changes.</summary>
-    private string? Refuse(PeerIdentity peer)
+    /// <summary>
+    /// Returns the reason to reject a peer, or null if the peer is allowed. Called on each handshake, and for all open links after a
+    /// revocation.
+    /// </summary>
+    private string? GetRejectionReason(PeerIdentity peer)
     {
-        var why = _book.Certificates.GetValueOrDefault(peer.Serial)?.Revoked is { } revoked
+        var reason = _registry.Certificates.GetValueOrDefault(peer.Serial)?.Revoked is { } revoked
             ? $"the certificate of {peer.Name} was revoked at {revoked.UtcDateTime:u}; to come back, join again with a token of this seed"
-            : peer is { Role: PeerRoles.Agent, NodeId.Length: 0, Address: { } from } && !_own.Contains(from)
+            : peer is { Role: PeerRoles.Agent, NodeId.Length: 0, Address: { } remoteAddress } && !_localAddresses.Contains(remoteAddress)
                 ? "this certificate is for agents on the seed's own machine; join from here with NodeAgent join and a token of Seed token "
                     + "create"
                 : null;
-        if (why is not null)
+        if (reason is not null)
         {
-            _refusals.Add(peer.Name, peer.Who, why);
+            _rejectionReporter.Add(peer.Name, peer.Description, reason);
         }
 
-        return why;
+        return reason;
     }
 
-    private AccessDenied? Judge(PeerIdentity peer, ActorPath? to, object message)
+    private AccessDenied? AuthorizeMessage(PeerIdentity peer, ActorPath? recipient, object message)
     {
-        var refusal = RolePolicy.Judge(peer, to, message);
-        if (refusal is not null)
+        var denial = RolePolicy.Authorize(peer, recipient, message);
+        if (denial is not null)
         {
-            _refusals.Add(peer.Name, peer.Who, refusal.Why);
+            _rejectionReporter.Add(peer.Name, peer.Description, denial.Reason);
         }
 
-        return refusal;
+        return denial;
     }
 
-    /// <summary>A seed may run for years, and its certificate lasts one.</summary>
-    private async Task RenewOwnAsync()
+    /// <summary>Renews certificates at run time, because a seed can run for longer than their one-year lifetime.</summary>
+    private async Task RenewLocalCertificatesAsync()
     {
         try
         {
-            var made = _authority is null
-                ? await LocalCertificates.PrepareAsync(_folder, _seedName, _time, _note, _first.AskAsync, _ownAgent).ConfigureAwait(false)
-                : await PrepareAsync(_folder, _seedName, _time, _note, _ownAgent).ConfigureAwait(false);
-            if (made)
+            var wasRenewed = _authority is null
+                ? await LocalCertificates.PrepareAsync(_folder, _seedName, _time, _log, _issuingSeed.RequestCertificateAsync, _embeddedAgent).ConfigureAwait(false)
+                : await PrepareAsync(_folder, _seedName, _time, _log, _embeddedAgent).ConfigureAwait(false);
+            if (wasRenewed)
             {
-                PeerLinks.Of(_system).ReloadCertificate();
-                _note("the certificates of this machine's own programs were renewed and are in use");
+                PeerLinks.Get(_system).ReloadCertificate();
+                _log("the certificates of this machine's own programs were renewed and are in use");
             }
         }
         catch (UserError e)
         {
-            _note($"the certificates of this machine's own programs could not be renewed, will try again: {e.Message}");
+            _log($"the certificates of this machine's own programs could not be renewed, will try again: {e.Message}");
         }
     }
 
-    private void Refused(string name, string who, string why)
+    private void OnEnrollmentRejected(string name, string peerDescription, string reason)
     {
-        _note($"refused {(name.Length > 0 ? name + ", " : "")}{who}: {why}");
-        _refusals.Add(name, who, why);
+        _log($"refused {(name.Length > 0 ? name + ", " : "")}{peerDescription}: {reason}");
+        _rejectionReporter.Add(name, peerDescription, reason);
     }
 
-    private void Look()
+    private void ReloadIfChanged()
     {
         var stamp = _store.Stamp;
         if (stamp == _stamp)
@@ -187,81 +194,82 @@ internal sealed partial class SeedTrust : IDisposable
 
         try
         {
-            var before = _book;
-            _book = _store.Read();
+            var previous = _registry;
+            _registry = _store.Read();
             _stamp = stamp;
-            _problem = "";
-            var revoked = _book.Certificates.Values
-                .Where(c => c.Revoked is not null && before.Certificates.GetValueOrDefault(c.Serial)?.Revoked is null)
+            _lastError = "";
+            var revoked = _registry.Certificates.Values
+                .Where(c => c.Revoked is not null && previous.Certificates.GetValueOrDefault(c.Serial)?.Revoked is null)
                 .ToList();
             if (revoked.Count > 0)
             {
-                _note($"revoked: {string.Join(", ", revoked.Select(c => $"{c.Name} ({c.Role})").Distinct())}");
-                PeerLinks.Of(_system).Recheck();
+                _log($"revoked: {string.Join(", ", revoked.Select(c => $"{c.Name} ({c.Role})").Distinct())}");
+                PeerLinks.Get(_system).ReauthorizeLinks();
             }
 
-            TellPeers(before);
+            PublishChanges(previous);
         }
         catch (UserError e)
         {
-            // The book in memory still holds; who was revoked stays out.
-            if (_problem != e.Message)
+            // Keep the last loaded registry so that existing revocations remain in effect.
+            if (_lastError != e.Message)
             {
-                _note($"tokens and revocations can't be read, goes on with those it knows: {_problem = e.Message}");
+                _log($"tokens and revocations can't be read, goes on with those it knows: {_lastError = e.Message}");
             }
         }
     }
 }
 
 /// <summary>
-/// Adds refusals to the events: the same one at most every ten minutes, and a limited number an hour, whatever strangers do.
+/// Publishes rejected peers as events. Duplicates are suppressed for ten minutes and the hourly total is capped, so untrusted peers cannot
+/// flood the event log.
 /// </summary>
-internal sealed class RefusalReport(TimeProvider time, Action<PeerRefused> tell)
+internal sealed class RejectionReporter(TimeProvider time, Action<PeerRefused> publish)
 {
-    private const int MostPerHour = 200;
-    private static readonly TimeSpan Silence = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+    private const int MaxEventsPerHour = 200;
+    private static readonly TimeSpan DeduplicationWindow = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RateLimitWindow = TimeSpan.FromHours(1);
 
-    private readonly Dictionary<(string, string, string), long> _told = [];
-    private long _hourBegan = time.GetTimestamp();
-    private int _inHour;
+    private readonly Dictionary<(string, string, string), long> _lastReported = [];
+    private long _windowStart = time.GetTimestamp();
+    private int _windowCount;
 
-    public void Add(string name, string who, string why)
+    public void Add(string name, string peerDescription, string reason)
     {
-        lock (_told)
+        lock (_lastReported)
         {
             var now = time.GetTimestamp();
-            if (_told.TryGetValue((name, who, why), out var last) && time.GetElapsedTime(last, now) < Silence)
+            if (_lastReported.TryGetValue((name, peerDescription, reason), out var last) && time.GetElapsedTime(last, now) < DeduplicationWindow)
             {
                 return;
             }
 
-            if (time.GetElapsedTime(_hourBegan, now) > Hour)
+            if (time.GetElapsedTime(_windowStart, now) > RateLimitWindow)
             {
-                _told.Clear();
-                _hourBegan = now;
-                _inHour = 0;
+                _lastReported.Clear();
+                _windowStart = now;
+                _windowCount = 0;
             }
 
-            if (++_inHour > MostPerHour)
+            if (++_windowCount > MaxEventsPerHour)
             {
                 return;
             }
 
-            _told[(name, who, why)] = now;
+            _lastReported[(name, peerDescription, reason)] = now;
         }
 
-        tell(new PeerRefused(name, who, why));
+        publish(new PeerRefused(name, peerDescription, reason));
     }
 }
 
-/// <summary>The addresses of this machine, refreshed now and then since interfaces come and go.</summary>
+/// <summary>Caches the IP addresses of this host. The cache expires periodically because network interfaces can change.</summary>
 internal sealed class HostAddresses(TimeProvider time)
 {
-    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CacheDuration = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentDictionary<IPAddress, bool> _known = new();
-    private long _since = time.GetTimestamp();
+    private readonly ConcurrentDictionary<IPAddress, bool> _cache = new();
+    private long _cacheTimestamp = time.GetTimestamp();
 
     public bool Contains(IPAddress address)
     {
@@ -270,13 +278,13 @@ internal sealed class HostAddresses(TimeProvider time)
             return true;
         }
 
-        if (time.GetElapsedTime(Interlocked.Read(ref _since)) > Fresh)
+        if (time.GetElapsedTime(Interlocked.Read(ref _cacheTimestamp)) > CacheDuration)
         {
-            _known.Clear();
-            Interlocked.Exchange(ref _since, time.GetTimestamp());
+            _cache.Clear();
+            Interlocked.Exchange(ref _cacheTimestamp, time.GetTimestamp());
         }
 
-        return _known.GetOrAdd(address, a => NetworkInterface.GetAllNetworkInterfaces()
+        return _cache.GetOrAdd(address, a => NetworkInterface.GetAllNetworkInterfaces()
             .SelectMany(i => i.GetIPProperties().UnicastAddresses)
             .Any(u => u.Address.Equals(a)));
     }

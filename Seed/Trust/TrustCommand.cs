@@ -3,46 +3,49 @@ using ClusterMonitor.Seed.Trust.Enrolment;
 
 namespace ClusterMonitor.Seed.Trust;
 
-/// <summary><c>Seed token</c> and <c>Seed cert</c>: they work on the data folder; a running seed sees it within a second.</summary>
+/// <summary>
+/// Implements <c>Seed token</c> and <c>Seed cert</c>. Both operate on the data directory, and a running seed applies changes within a
+/// second.
+/// </summary>
 internal static class TrustCommand
 {
     private const string TimeFormat = "yyyy-MM-dd HH:mm:ss'Z'";
 
-    public static void AddTo(ProgramCommand root)
+    public static void Register(ProgramCommand root)
     {
-        var token = root.Verb("token", "Tokens by which machines and people join");
-        AddCreate(token.Verb("create", "Makes a token and prints the line to paste on the other machine"));
-        token.Verb("list", "Lists tokens").OnRun(ListTokens);
-        AddRevoke(
-            token.Verb("revoke", "Withdraws a token: nobody can join with it"),
+        var token = root.AddCommand("token", "Tokens by which machines and people join");
+        ConfigureCreateCommand(token.AddCommand("create", "Makes a token and prints the line to paste on the other machine"));
+        token.AddCommand("list", "Lists tokens").SetHandler(ListTokensAsync);
+        ConfigureRevokeCommand(
+            token.AddCommand("revoke", "Withdraws a token: nobody can join with it"),
             "ID",
             "Id of the token, as Seed token list shows it",
-            RevokeToken);
-        var cert = root.Verb("cert", "Certificates of machines and people that joined");
-        cert.Verb("list", "Lists certificates").OnRun(ListCertificates);
-        AddRevoke(
-            cert.Verb("revoke", "Revokes a certificate, at once"),
+            RevokeTokenAsync);
+        var cert = root.AddCommand("cert", "Certificates of machines and people that joined");
+        cert.AddCommand("list", "Lists certificates").SetHandler(ListCertificatesAsync);
+        ConfigureRevokeCommand(
+            cert.AddCommand("revoke", "Revokes a certificate, at once"),
             "NAME|SERIAL",
             "Name or serial number, as Seed cert list shows it",
-            RevokeCertificate);
+            RevokeCertificateAsync);
     }
 
-    private static void AddCreate(ProgramCommand verb)
+    private static void ConfigureCreateCommand(ProgramCommand command)
     {
         var role = new Option<string>("--role")
         {
             HelpName = "ROLE",
             Description = "agent, dashboard, operator or seed",
             DefaultValueFactory = _ => PeerRoles.Agent,
-        }.Checked(text => PeerRoles.All.Contains(text) ? null : "must be agent, dashboard, operator or seed");
+        }.WithValidator(text => PeerRoles.All.Contains(text) ? null : "must be agent, dashboard, operator or seed");
         var ttl = new Option<string>("--ttl")
         {
             HelpName = "TIME",
             Description = "Lifetime: 10m, 1h, 7d",
             DefaultValueFactory = _ => "1h",
-        }.Checked(OptionChecks.Duration);
+        }.WithValidator(OptionValidators.ValidateDuration);
         var uses = new Option<int>("--uses") { HelpName = "N", Description = "Number of uses", DefaultValueFactory = _ => 1 }
-            .Checked(text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var n) && n >= 1
+            .WithValidator(text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var n) && n >= 1
                 ? null
                 : "must be a number of at least 1");
         var pattern = new Option<string>("--name")
@@ -51,34 +54,34 @@ internal static class TrustCommand
             Description = "Names that it allows: * matches any letters, ? one",
             DefaultValueFactory = _ => "*",
         };
-        verb.Add(role, ttl, uses, pattern);
-        verb.OnRun(run =>
+        command.Add(role, ttl, uses, pattern);
+        command.SetHandler(run =>
         {
             HoconUnits.TryDuration(run.Arguments.GetValue(ttl)!, out var time);
             return CreateAsync(run, run.Arguments.GetValue(role)!, time, run.Arguments.GetValue(uses), run.Arguments.GetValue(pattern)!);
         });
     }
 
-    private static void AddRevoke(ProgramCommand verb, string name, string description, Func<ProgramRun, string, Task<int>> revoke)
+    private static void ConfigureRevokeCommand(ProgramCommand command, string name, string description, Func<ProgramRun, string, Task<int>> revoke)
     {
-        var which = new Argument<string>(name) { Description = description };
-        verb.Command.Add(which);
-        verb.OnRun(run => revoke(run, run.Arguments.GetValue(which)!));
+        var argument = new Argument<string>(name) { Description = description };
+        command.Command.Add(argument);
+        command.SetHandler(run => revoke(run, run.Arguments.GetValue(argument)!));
     }
 
     private static async Task<int> CreateAsync(ProgramRun run, string role, TimeSpan ttl, int uses, string pattern)
     {
         var context = run.Context;
-        var line = await JoinLine.MakeAsync(
-            run.Folder(), run.Settings, context.Time, new TokenRequest(role, pattern, uses, ttl), context.Complain).ConfigureAwait(false);
-        await context.Out.WriteLineAsync(line).ConfigureAwait(false);
-        return ExitCodes.Done;
+        var joinCommand = await JoinCommandFactory.CreateAsync(
+            run.GetDataFolder(), run.Settings, context.Time, new TokenRequest(role, pattern, uses, ttl), context.WriteError).ConfigureAwait(false);
+        await context.Out.WriteLineAsync(joinCommand).ConfigureAwait(false);
+        return ExitCodes.Success;
     }
 
-    private static async Task<int> ListTokens(ProgramRun run)
+    private static async Task<int> ListTokensAsync(ProgramRun run)
     {
         var now = run.Context.Time.GetUtcNow();
-        var rows = Store(run).Read().Tokens.Values.OrderBy(t => t.Created).Select(t => new[]
+        var rows = OpenStore(run).Read().Tokens.Values.OrderBy(t => t.Created).Select(t => new[]
         {
             t.Id,
             t.Role,
@@ -91,32 +94,32 @@ internal static class TrustCommand
             },
             $"{t.Used}/{t.Uses}",
             t.Pattern,
-            Text(t.Expires),
+            FormatTime(t.Expires),
         });
-        await WriteAsync(run, ["TOKEN", "ROLE", "STATE", "USED", "NAMES", "EXPIRES"], rows).ConfigureAwait(false);
-        return ExitCodes.Done;
+        await WriteTableAsync(run, ["TOKEN", "ROLE", "STATE", "USED", "NAMES", "EXPIRES"], rows).ConfigureAwait(false);
+        return ExitCodes.Success;
     }
 
-    private static async Task<int> ListCertificates(ProgramRun run)
+    private static async Task<int> ListCertificatesAsync(ProgramRun run)
     {
         var now = run.Context.Time.GetUtcNow();
-        var rows = Store(run).Read().Certificates.Values.OrderBy(c => c.Name, StringComparer.Ordinal).ThenBy(c => c.Issued)
+        var rows = OpenStore(run).Read().Certificates.Values.OrderBy(c => c.Name, StringComparer.Ordinal).ThenBy(c => c.Issued)
             .Select(c => new[]
             {
                 c.Name,
                 c.Role,
                 c.Revoked is not null ? "revoked" : now >= c.Expires ? "expired" : "valid",
-                Text(c.Expires),
+                FormatTime(c.Expires),
                 c.Token.Length > 0 ? c.Token : "this machine",
                 c.Serial,
             });
-        await WriteAsync(run, ["NAME", "ROLE", "STATE", "EXPIRES", "BY", "SERIAL"], rows).ConfigureAwait(false);
-        return ExitCodes.Done;
+        await WriteTableAsync(run, ["NAME", "ROLE", "STATE", "EXPIRES", "BY", "SERIAL"], rows).ConfigureAwait(false);
+        return ExitCodes.Success;
     }
 
-    private static async Task<int> RevokeToken(ProgramRun run, string id)
+    private static async Task<int> RevokeTokenAsync(ProgramRun run, string id)
     {
-        var found = await Store(run).UpdateAsync(book => book.RevokeToken(id, run.Context.Time.GetUtcNow())).ConfigureAwait(false);
+        var found = await OpenStore(run).UpdateAsync(registry => registry.RevokeToken(id, run.Context.Time.GetUtcNow())).ConfigureAwait(false);
         if (!found)
         {
             throw new UserError($"there is no token {id}; see Seed token list");
@@ -124,49 +127,49 @@ internal static class TrustCommand
 
         await run.Context.Out.WriteLineAsync($"token {id} is withdrawn; machines that joined with it stay (see Seed cert list)")
             .ConfigureAwait(false);
-        return ExitCodes.Done;
+        return ExitCodes.Success;
     }
 
-    private static async Task<int> RevokeCertificate(ProgramRun run, string which)
+    private static async Task<int> RevokeCertificateAsync(ProgramRun run, string nameOrSerial)
     {
-        var revoked = await Store(run).UpdateAsync(book => book.RevokeCertificates(which, run.Context.Time.GetUtcNow()))
+        var revoked = await OpenStore(run).UpdateAsync(registry => registry.RevokeCertificates(nameOrSerial, run.Context.Time.GetUtcNow()))
             .ConfigureAwait(false);
         if (revoked.Count == 0)
         {
-            throw new UserError($"there is no certificate in force of the name or serial number {which}; see Seed cert list");
+            throw new UserError($"there is no certificate in force of the name or serial number {nameOrSerial}; see Seed cert list");
         }
 
         foreach (var c in revoked)
         {
-            var remark = c.Token.Length == 0 ? "; this machine's own programs get a new one when the seed restarts" : "";
-            await run.Context.Out.WriteLineAsync($"revoked {c.Name} ({c.Role}, {c.Serial}){remark}").ConfigureAwait(false);
+            var hint = c.Token.Length == 0 ? "; this machine's own programs get a new one when the seed restarts" : "";
+            await run.Context.Out.WriteLineAsync($"revoked {c.Name} ({c.Role}, {c.Serial}){hint}").ConfigureAwait(false);
         }
 
-        var folder = run.Folder();
-        var isShared = File.Exists(folder.StoreMarker)
-            || JoinSeedCommand.Remembered(folder, run.Settings).OptionalText(SeedStorage.StoreKey) is not null;
-        if (isShared && revoked.Any(c => c.Role == PeerRoles.Seed))
+        var folder = run.GetDataFolder();
+        var usesSharedDatabase = File.Exists(folder.StoreMarkerFile)
+            || JoinSeedCommand.ApplySavedSettings(folder, run.Settings).GetOptionalString(SeedStorage.StoreKey) is not null;
+        if (usesSharedDatabase && revoked.Any(c => c.Role == PeerRoles.Seed))
         {
             await run.Context.Out.WriteLineAsync(
                 $"A revoked seed still knows the database password: change it in PostgreSQL, and in {SeedStorage.StoreKey} of each "
                     + "remaining seed (DATA/seed/joined on a seed that joined)").ConfigureAwait(false);
         }
 
-        return ExitCodes.Done;
+        return ExitCodes.Success;
     }
 
-    private static async Task WriteAsync(ProgramRun run, string[] head, IEnumerable<string[]> rows)
+    private static async Task WriteTableAsync(ProgramRun run, string[] header, IEnumerable<string[]> rows)
     {
-        var all = rows.Prepend(head).ToList();
-        var widths = Enumerable.Range(0, head.Length).Select(i => all.Max(r => r[i].Length)).ToList();
-        foreach (var row in all)
+        var tableRows = rows.Prepend(header).ToList();
+        var widths = Enumerable.Range(0, header.Length).Select(i => tableRows.Max(r => r[i].Length)).ToList();
+        foreach (var row in tableRows)
         {
             var cells = row.Select((cell, i) => i == row.Length - 1 ? cell : cell.PadRight(widths[i]));
             await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(string.Join("  ", cells))).ConfigureAwait(false);
         }
     }
 
-    private static string Text(DateTimeOffset time) => time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
+    private static string FormatTime(DateTimeOffset time) => time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
 
-    private static EnrolmentStore Store(ProgramRun run) => new(run.Folder(), run.Context.Time);
+    private static EnrollmentStore OpenStore(ProgramRun run) => new(run.GetDataFolder(), run.Context.Time);
 }

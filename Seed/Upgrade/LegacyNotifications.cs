@@ -1,34 +1,34 @@
 namespace ClusterMonitor.Seed.Upgrade;
 
-/// <summary>former outbox -> alerts: the content of its journal.</summary>
-/// <param name="Waiting">Pages that were not delivered yet, oldest first.</param>
-/// <param name="Ended">Keys of notifications that were delivered or given up.</param>
-internal sealed record LegacyNotificationsLoaded(IReadOnlyList<PagePlanned> Waiting, IReadOnlySet<string> Ended)
+/// <summary>Carries the contents of the legacy outbox journal to the alerts actor.</summary>
+/// <param name="Pending">The undelivered notifications, oldest first.</param>
+/// <param name="CompletedKeys">The keys of notifications that were delivered or abandoned.</param>
+internal sealed record LegacyNotificationsLoaded(IReadOnlyList<PagePlanned> Pending, IReadOnlySet<string> CompletedKeys)
 {
-    public bool IsEmpty => Waiting.Count + Ended.Count == 0;
+    public bool IsEmpty => Pending.Count + CompletedKeys.Count == 0;
 
-    /// <summary>The events that bring a book of alerts up to date.</summary>
-    public IReadOnlyList<IMessage> EventsFor(IReadOnlyDictionary<string, PagePlanned> notifications) =>
+    /// <summary>Returns the events that migrate the legacy notifications into the alert state.</summary>
+    public IReadOnlyList<IMessage> GetMigrationEvents(IReadOnlyDictionary<string, PagePlanned> notifications) =>
     [
-        .. notifications.Keys.Where(Ended.Contains).Select(key => new PageTaken { Key = key }),
-        .. Waiting.Where(notification => !notifications.ContainsKey(notification.Key)),
+        .. notifications.Keys.Where(CompletedKeys.Contains).Select(key => new PageTaken { Key = key }),
+        .. Pending.Where(notification => !notifications.ContainsKey(notification.Key)),
     ];
 }
 
-/// <summary>alerts -> former outbox: the book of alerts has its notifications, so its journal can go.</summary>
+/// <summary>Instructs the legacy outbox to delete its journal after the notifications have been migrated.</summary>
 internal sealed record DeleteLegacyNotifications;
 
-/// <summary>former outbox -> alerts: its journal is deleted, or can't be.</summary>
+/// <summary>Notifies the alerts actor that deletion of the legacy journal has completed or failed.</summary>
 internal sealed record LegacyNotificationsDeleted;
 
 /// <summary>
-/// Release 0.1.0 stored messages to people in a journal of their own (persistence id <c>notifications</c>). This reads it once, when an
-/// updated seed starts for the first time, and deletes it. To be removed with the last update from that release.
+/// Migrates the separate notification journal of version 0.1.0 (persistence ID <c>notifications</c>). The journal is read on the first
+/// start after an upgrade and then deleted. Remove this type when upgrades from 0.1.0 are no longer supported.
 /// </summary>
 internal sealed class LegacyNotifications : ReceivePersistentActor
 {
     private readonly List<PageQueued> _queued = [];
-    private readonly HashSet<string> _ended = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _completedKeys = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
     public LegacyNotifications()
@@ -37,16 +37,16 @@ internal sealed class LegacyNotifications : ReceivePersistentActor
         {
             var snapshot = (NotificationsSnapshot)offer.Snapshot;
             _queued.AddRange(snapshot.Waiting);
-            _ended.UnionWith(snapshot.Settled.Select(s => s.Key));
+            _completedKeys.UnionWith(snapshot.Settled.Select(s => s.Key));
         });
         Recover<PageQueued>(_queued.Add);
-        Recover<PageSettled>(settled => _ended.Add(settled.Key));
-        Recover<RecoveryCompleted>(_ => Tell());
+        Recover<PageSettled>(settled => _completedKeys.Add(settled.Key));
+        Recover<RecoveryCompleted>(_ => PublishRecoveredState());
         Command<DeleteLegacyNotifications>(_ => DeleteMessages(LastSequenceNr));
         Command<DeleteMessagesSuccess>(_ => DeleteSnapshots(SnapshotSelectionCriteria.Latest));
-        Command<DeleteSnapshotsSuccess>(_ => End());
-        Command<DeleteMessagesFailure>(failure => End(failure.Cause));
-        Command<DeleteSnapshotsFailure>(failure => End(failure.Cause));
+        Command<DeleteSnapshotsSuccess>(_ => CompleteDeletion());
+        Command<DeleteMessagesFailure>(failure => CompleteDeletion(failure.Cause));
+        Command<DeleteSnapshotsFailure>(failure => CompleteDeletion(failure.Cause));
     }
 
     public override string PersistenceId => "notifications";
@@ -57,28 +57,28 @@ internal sealed class LegacyNotifications : ReceivePersistentActor
         Context.Parent.Tell(new LegacyNotificationsLoaded([], new HashSet<string>()), Self);
     }
 
-    private void Tell()
+    private void PublishRecoveredState()
     {
-        var waiting = _queued.Where(q => !_ended.Contains(q.Key)).DistinctBy(q => q.Key).Select(PlanOf).ToList();
-        Context.Parent.Tell(new LegacyNotificationsLoaded(waiting, _ended), Self);
-        if (_queued.Count + _ended.Count == 0)
+        var pending = _queued.Where(q => !_completedKeys.Contains(q.Key)).DistinctBy(q => q.Key).Select(ToPlannedNotification).ToList();
+        Context.Parent.Tell(new LegacyNotificationsLoaded(pending, _completedKeys), Self);
+        if (_queued.Count + _completedKeys.Count == 0)
         {
             Context.Stop(Self);
         }
     }
 
-    private void End(Exception? trouble = null)
+    private void CompleteDeletion(Exception? error = null)
     {
-        if (trouble is not null)
+        if (error is not null)
         {
-            _log.Warning("The journal of release 0.1.0's messages can't be deleted, the next start retries: {Why}", trouble.Message);
+            _log.Warning("The journal of release 0.1.0's messages can't be deleted, the next start retries: {Why}", error.Message);
         }
 
         Context.Parent.Tell(new LegacyNotificationsDeleted(), Self);
         Context.Stop(Self);
     }
 
-    private static PagePlanned PlanOf(PageQueued queued)
+    private static PagePlanned ToPlannedNotification(PageQueued queued)
     {
         var planned = new PagePlanned
         {

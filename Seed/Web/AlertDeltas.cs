@@ -2,67 +2,67 @@ using System.Text.Json;
 
 namespace ClusterMonitor.Seed.Web;
 
-/// <summary>The alerts for pages. Each part has the number of the frame in which it last changed, so a page is sent only news.</summary>
+/// <summary>Tracks the frame in which alerts and silences last changed, so that web clients receive only changes.</summary>
 internal sealed class AlertDeltas
 {
-    private long _alertsIn;
-    private long _silencesIn;
-    private string _problem = "";
+    private long _alertsChangedFrame;
+    private long _silencesChangedFrame;
+    private string _error = "";
 
-    /// <summary>All alerts; empty until the seed has sent them.</summary>
-    public AlertListState Board { get; private set; } = new();
+    /// <summary>Gets the current alerts. The state is empty until the seed has responded.</summary>
+    public AlertListState State { get; private set; } = new();
 
-    /// <summary>Takes the seed's answer to <see cref="AlertListState.Pull"/>.</summary>
-    /// <param name="frame">The number that what changed gets.</param>
-    public void Take(object answer, long frame)
+    /// <summary>Applies the seed's response to <see cref="AlertListState.CreatePull"/>.</summary>
+    /// <param name="frame">The frame number to assign to any changes.</param>
+    public void Apply(object response, long frame)
     {
-        if (answer is not AlertsFrame changes)
+        if (response is not AlertsFrame changes)
         {
-            _problem = answer is QueryRefused no ? no.Text : "the seed does not send its alerts at the moment";
-            Board = new AlertListState();
+            _error = response is QueryRefused refused ? refused.Text : "the seed does not send its alerts at the moment";
+            State = new AlertListState();
             return;
         }
 
-        var isNew = !Board.IsKnown;
-        var troubles = Board.Troubles;
-        var rules = Board.RulesProblem;
-        var silences = Board.Silences;
-        if (!Board.Apply(changes))
+        var isInitial = !State.IsLoaded;
+        var previousErrors = State.ReceiverErrors;
+        var previousRulesError = State.RulesError;
+        var previousSilences = State.Silences;
+        if (!State.Apply(changes))
         {
             return;
         }
 
-        if (isNew || changes.Alerts.Count + changes.Removed.Count > 0
-            || rules != Board.RulesProblem || !troubles.SequenceEqual(Board.Troubles))
+        if (isInitial || changes.Alerts.Count + changes.Removed.Count > 0
+            || previousRulesError != State.RulesError || !previousErrors.SequenceEqual(State.ReceiverErrors))
         {
-            _alertsIn = frame;
+            _alertsChangedFrame = frame;
         }
 
-        if (isNew || !silences.SequenceEqual(Board.Silences))
+        if (isInitial || !previousSilences.SequenceEqual(State.Silences))
         {
-            _silencesIn = frame;
+            _silencesChangedFrame = frame;
         }
     }
 
-    /// <summary>Writes the parts that changed since a frame, into an object that is begun.</summary>
-    /// <param name="known">The frame that a page has; 0: none.</param>
-    public void Write(Utf8JsonWriter json, long known)
+    /// <summary>Writes the properties that changed after the specified frame into the current JSON object.</summary>
+    /// <param name="sinceFrame">The last frame that the client received, or 0 if none.</param>
+    public void Write(Utf8JsonWriter writer, long sinceFrame)
     {
-        if (!Board.IsKnown)
+        if (!State.IsLoaded)
         {
-            json.WriteString("error", _problem);
+            writer.WriteString("error", _error);
             return;
         }
 
-        if (_alertsIn > known)
+        if (_alertsChangedFrame > sinceFrame)
         {
-            Json.Write(json, "alerts", Board.Alerts.Select(a => new AlertDto(a)));
-            Json.Write(json, "troubles", AlertFormatter.Troubles(Board.Troubles, Board.RulesProblem));
+            Json.Write(writer, "alerts", State.Alerts.Select(a => new AlertDto(a)));
+            Json.Write(writer, "troubles", AlertFormatter.FormatErrors(State.ReceiverErrors, State.RulesError));
         }
 
-        if (_silencesIn > known)
+        if (_silencesChangedFrame > sinceFrame)
         {
-            Json.Write(json, "silences", Board.Silences.Select(s => new SilenceDto(s)));
+            Json.Write(writer, "silences", State.Silences.Select(s => new SilenceDto(s)));
         }
     }
 }

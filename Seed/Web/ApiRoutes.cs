@@ -4,44 +4,44 @@ using Microsoft.AspNetCore.Http;
 
 namespace ClusterMonitor.Seed.Web;
 
-/// <param name="Query">Parameters after the question mark, with their meaning.</param>
-/// <param name="Body">Null: the request has none.</param>
-internal sealed record ApiRoute(string Method, string Path, string About, (string Name, string About)[] Query, Type Answer, Type? Body);
+/// <param name="QueryParameters">The query parameters and their descriptions.</param>
+/// <param name="RequestBodyType">The type of the request body, or null if the request has no body.</param>
+internal sealed record ApiRoute(string Method, string Path, string Summary, (string Name, string About)[] QueryParameters, Type ResponseType, Type? RequestBodyType);
 
-/// <summary>The addresses of the API. Each gets a request and returns a report, which is sent as JSON.</summary>
-internal sealed class ApiRoutes(WebApplication app, IActorRef door, TimeProvider time)
+/// <summary>Registers API routes whose handler results are serialized as JSON.</summary>
+internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvider time)
 {
-    private const string Root = "/api/v1";
+    private const string RoutePrefix = "/api/v1";
 
-    private readonly List<ApiRoute> _all = [];
+    private readonly List<ApiRoute> _routes = [];
 
-    public void Get<T>(string path, string about, Func<ApiRequest, Task<T>> answer, params (string Name, string About)[] query) =>
-        Add(new ApiRoute(HttpMethods.Get, Root + path, about, query, typeof(T), null), answer);
+    public void Get<T>(string path, string summary, Func<ApiRequest, Task<T>> handler, params (string Name, string About)[] queryParameters) =>
+        MapRoute(new ApiRoute(HttpMethods.Get, RoutePrefix + path, summary, queryParameters, typeof(T), null), handler);
 
-    public void Post<TBody, T>(string path, string about, Func<ApiRequest, TBody, Task<T>> change) => Add(
-        new ApiRoute(HttpMethods.Post, Root + path, about, [], typeof(T), typeof(TBody)),
-        async request => await change(request, await request.ReadAsync<TBody>().ConfigureAwait(false)).ConfigureAwait(false));
+    public void Post<TBody, T>(string path, string summary, Func<ApiRequest, TBody, Task<T>> handler) => MapRoute(
+        new ApiRoute(HttpMethods.Post, RoutePrefix + path, summary, [], typeof(T), typeof(TBody)),
+        async request => await handler(request, await request.ReadBodyAsync<TBody>().ConfigureAwait(false)).ConfigureAwait(false));
 
-    /// <param name="basePath">The path below which a proxy serves the API; empty: none.</param>
-    public void Describe(string basePath) => app.MapGet(Root + "/openapi.json", http =>
+    /// <param name="basePath">The path prefix under which a reverse proxy serves the API, or an empty string if there is none.</param>
+    public void MapOpenApi(string basePath) => app.MapGet(RoutePrefix + "/openapi.json", context =>
     {
-        // A proxy may have taken the base path away.
-        var server = new Uri(new Uri($"{http.Request.Scheme}://{http.Request.Host}"), basePath).ToString().TrimEnd('/');
-        return new CompressedResponse(CompressedResponse.JsonType, JsonSerializer.SerializeToUtf8Bytes(ApiDescription.Of(_all, server))).SendAsync(http);
+        // Add the base path explicitly because a reverse proxy may have stripped it from the request.
+        var serverUrl = new Uri(new Uri($"{context.Request.Scheme}://{context.Request.Host}"), basePath).ToString().TrimEnd('/');
+        return new CompressedResponse(CompressedResponse.JsonContentType, JsonSerializer.SerializeToUtf8Bytes(OpenApiDocumentBuilder.Build(_routes, serverUrl))).SendAsync(context);
     });
 
-    private void Add<T>(ApiRoute route, Func<ApiRequest, Task<T>> answer)
+    private void MapRoute<T>(ApiRoute route, Func<ApiRequest, Task<T>> handler)
     {
-        _all.Add(route);
-        app.MapMethods(route.Path, [route.Method], async http =>
+        _routes.Add(route);
+        app.MapMethods(route.Path, [route.Method], async context =>
         {
             try
             {
-                await CompressedResponse.Of(await answer(new ApiRequest(http, door, time)).ConfigureAwait(false)).SendAsync(http).ConfigureAwait(false);
+                await CompressedResponse.FromJson(await handler(new ApiRequest(context, router, time)).ConfigureAwait(false)).SendAsync(context).ConfigureAwait(false);
             }
-            catch (UserError e) when (e is UsageError || route.Body is not null)
+            catch (UserError e) when (e is UsageError || route.RequestBodyType is not null)
             {
-                // Any other is a damaged file of the seed.
+                // Any other UserError indicates a corrupt file on the seed and is not a client error.
                 throw new BadHttpRequestException(e.Message, e);
             }
         });

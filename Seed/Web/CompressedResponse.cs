@@ -6,62 +6,62 @@ using Microsoft.Net.Http.Headers;
 
 namespace ClusterMonitor.Seed.Web;
 
-/// <summary>An answer that is made and compressed once, however many ask for it.</summary>
-/// <param name="level">A file that is sent for as long as the seed runs is worth more than the fastest.</param>
-internal sealed class CompressedResponse(string type, byte[] plain, CompressionLevel level = CompressionLevel.Fastest)
+/// <summary>A response body that is compressed once and can be sent to any number of clients.</summary>
+/// <param name="level">The compression level. Use a higher level for content that is reused for the lifetime of the process.</param>
+internal sealed class CompressedResponse(string contentType, byte[] content, CompressionLevel level = CompressionLevel.Fastest)
 {
-    public const string JsonType = "application/json";
+    public const string JsonContentType = "application/json";
 
-    /// <summary>Weak, as it is the same with and without compression (RFC 9110, 8.8.3.3).</summary>
-    private readonly EntityTagHeaderValue _tag = new(
-        $"\"{Convert.ToHexStringLower(SHA256.HashData(plain).AsSpan(0, 8))}\"", isWeak: true);
+    /// <summary>The ETag is weak because the compressed and uncompressed representations share it (RFC 9110, section 8.8.3.3).</summary>
+    private readonly EntityTagHeaderValue _etag = new(
+        $"\"{Convert.ToHexStringLower(SHA256.HashData(content).AsSpan(0, 8))}\"", isWeak: true);
 
-    public byte[] Gzip { get; } = Compress(plain, level);
+    public byte[] GzipContent { get; } = Compress(content, level);
 
-    public static CompressedResponse Of<T>(T report) => new(JsonType, JsonSerializer.SerializeToUtf8Bytes(report, Json.Type<T>()));
+    public static CompressedResponse FromJson<T>(T value) => new(JsonContentType, JsonSerializer.SerializeToUtf8Bytes(value, Json.GetTypeInfo<T>()));
 
-    /// <summary>A report for a live page, gzipped.</summary>
-    public static byte[] Live<T>(T report) => Live(json => JsonSerializer.Serialize(json, report, Json.Type<T>()));
+    /// <summary>Serializes a value as gzip-compressed JSON for a WebSocket client.</summary>
+    public static byte[] CreateLiveMessage<T>(T value) => CreateLiveMessage(writer => JsonSerializer.Serialize(writer, value, Json.GetTypeInfo<T>()));
 
-    /// <summary>Writes one JSON value for a live page, gzipped.</summary>
-    public static byte[] Live(Action<Utf8JsonWriter> write)
+    /// <summary>Writes a single JSON value as a gzip-compressed message for a WebSocket client.</summary>
+    public static byte[] CreateLiveMessage(Action<Utf8JsonWriter> write)
     {
         using var buffer = new MemoryStream();
         using (var gzip = new GZipStream(buffer, CompressionLevel.Optimal))
-        using (var json = new Utf8JsonWriter(gzip))
+        using (var writer = new Utf8JsonWriter(gzip))
         {
-            write(json);
+            write(writer);
         }
 
         return buffer.ToArray();
     }
 
-    /// <summary>Answers a request with it, or that what the asker has is still the same.</summary>
-    /// <param name="cache">How long it may be kept: <c>no-cache</c> to ask each time.</param>
-    public Task SendChangedAsync(HttpContext http, string cache)
+    /// <summary>Sends the content, or 304 Not Modified if the client's ETag matches.</summary>
+    /// <param name="cacheControl">The Cache-Control header value. Use <c>no-cache</c> to require revalidation on every request.</param>
+    public Task SendIfModifiedAsync(HttpContext context, string cacheControl)
     {
-        http.Response.Headers.ETag = _tag.ToString();
-        http.Response.Headers.CacheControl = cache;
-        var known = http.Request.GetTypedHeaders().IfNoneMatch;
-        if (!known.Any(t => t == EntityTagHeaderValue.Any || t.Compare(_tag, useStrongComparison: false)))
+        context.Response.Headers.ETag = _etag.ToString();
+        context.Response.Headers.CacheControl = cacheControl;
+        var ifNoneMatch = context.Request.GetTypedHeaders().IfNoneMatch;
+        if (!ifNoneMatch.Any(t => t == EntityTagHeaderValue.Any || t.Compare(_etag, useStrongComparison: false)))
         {
-            return SendAsync(http);
+            return SendAsync(context);
         }
 
-        http.Response.Headers.Vary = HeaderNames.AcceptEncoding;
-        http.Response.StatusCode = StatusCodes.Status304NotModified;
+        context.Response.Headers.Vary = HeaderNames.AcceptEncoding;
+        context.Response.StatusCode = StatusCodes.Status304NotModified;
         return Task.CompletedTask;
     }
 
-    public Task SendAsync(HttpContext http)
+    public Task SendAsync(HttpContext context)
     {
-        var response = http.Response;
-        var takesGzip = TakesGzip(http.Request);
-        var body = takesGzip ? Gzip : plain;
-        response.ContentType = type;
+        var response = context.Response;
+        var acceptsGzip = AcceptsGzip(context.Request);
+        var body = acceptsGzip ? GzipContent : content;
+        response.ContentType = contentType;
         response.ContentLength = body.Length;
         response.Headers.Vary = HeaderNames.AcceptEncoding;
-        if (takesGzip)
+        if (acceptsGzip)
         {
             response.Headers.ContentEncoding = "gzip";
         }
@@ -71,11 +71,11 @@ internal sealed class CompressedResponse(string type, byte[] plain, CompressionL
             response.Headers.CacheControl = "no-store";
         }
 
-        return response.Body.WriteAsync(body, http.RequestAborted).AsTask();
+        return response.Body.WriteAsync(body, context.RequestAborted).AsTask();
     }
 
-    /// <summary><c>gzip;q=0</c> refuses it, and <c>*</c> means every encoding that is not named.</summary>
-    private static bool TakesGzip(HttpRequest request)
+    /// <summary>In Accept-Encoding, <c>gzip;q=0</c> disallows gzip, and <c>*</c> matches any encoding that is not listed.</summary>
+    private static bool AcceptsGzip(HttpRequest request)
     {
         var encodings = request.GetTypedHeaders().AcceptEncoding;
         var gzip = encodings.FirstOrDefault(e => e.Value.Equals("gzip", StringComparison.OrdinalIgnoreCase))
@@ -83,12 +83,12 @@ internal sealed class CompressedResponse(string type, byte[] plain, CompressionL
         return gzip is { Quality: null or > 0 };
     }
 
-    private static byte[] Compress(byte[] plain, CompressionLevel level)
+    private static byte[] Compress(byte[] content, CompressionLevel level)
     {
         using var buffer = new MemoryStream();
         using (var gzip = new GZipStream(buffer, level))
         {
-            gzip.Write(plain);
+            gzip.Write(content);
         }
 
         return buffer.ToArray();

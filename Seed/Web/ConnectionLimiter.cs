@@ -1,74 +1,76 @@
 namespace ClusterMonitor.Seed.Web;
 
-/// <summary>When all places are taken, a newcomer gets the place of the holder that has been silent for longest.</summary>
-internal sealed class ConnectionLimiter(int most)
+/// <summary>
+/// Limits the number of connections. When the limit is reached, a new connection evicts the one that has been idle the longest.
+/// </summary>
+internal sealed class ConnectionLimiter(int maxConnections)
 {
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
 
-    /// <summary>The longest silent first; busy ones are not in it.</summary>
-    private readonly List<Place> _silent = [];
+    /// <summary>The idle slots, least recently active first. Busy slots are not included.</summary>
+    private readonly List<Slot> _idleSlots = [];
     private int _count;
 
-    /// <summary>Takes a place until it is disposed of.</summary>
-    /// <param name="giveWay">Called when the place is taken away.</param>
-    public Place Take(Action giveWay)
+    /// <summary>Acquires a slot, which is held until it is disposed or evicted.</summary>
+    /// <param name="onEvicted">Called when the slot is evicted.</param>
+    public Slot Acquire(Action onEvicted)
     {
-        var place = new Place(this, giveWay);
-        var loser = (Place?)null;
-        lock (_gate)
+        var slot = new Slot(this, onEvicted);
+        var evicted = (Slot?)null;
+        lock (_lock)
         {
-            _silent.Add(place);
-            if (++_count > most)
+            _idleSlots.Add(slot);
+            if (++_count > maxConnections)
             {
-                // The newcomer itself when all others are busy.
-                loser = _silent[0];
-                Free(loser);
+                // If all other slots are busy, the new slot itself is evicted.
+                evicted = _idleSlots[0];
+                Release(evicted);
             }
         }
 
-        loser?.GiveWay();
-        return place;
+        evicted?.OnEvicted();
+        return slot;
     }
 
-    private void Free(Place place)
+    private void Release(Slot slot)
     {
-        _silent.Remove(place);
-        _count -= place.IsTaken ? 1 : 0;
-        place.IsTaken = false;
+        _idleSlots.Remove(slot);
+        _count -= slot.IsHeld ? 1 : 0;
+        slot.IsHeld = false;
     }
 
-    internal sealed class Place(ConnectionLimiter all, Action giveWay) : IDisposable
+    internal sealed class Slot(ConnectionLimiter limiter, Action onEvicted) : IDisposable
     {
-        private int _works;
+        private int _activeOperations;
 
-        public Action GiveWay => giveWay;
+        public Action OnEvicted => onEvicted;
 
-        /// <summary>False after it was taken away or left.</summary>
-        public bool IsTaken { get; set; } = true;
+        /// <summary>Gets or sets a value indicating whether the slot is held. The value is false after eviction or disposal.</summary>
+        public bool IsHeld { get; set; } = true;
 
-        /// <summary>The holder has sent something: the others are silent for longer.</summary>
-        public void Speak() => Work(0);
+        /// <summary>Moves the slot to the end of the eviction order.</summary>
+        public void RecordActivity() => AddActiveOperations(0);
 
-        /// <summary>Keeps the place until as many tasks have ended as have started.</summary>
-        /// <param name="begun">1 = a task starts, -1 = one has ended.</param>
-        public void Work(int begun)
+        /// <summary>Updates the number of active operations. A slot with active operations cannot be evicted.</summary>
+        /// <param name="delta">1 when an operation starts, or -1 when one completes.</param>
+        public void AddActiveOperations(int delta)
         {
-            lock (all._gate)
+            lock (limiter._lock)
             {
-                _works += begun;
-                all._silent.Remove(this);
-                if (_works == 0 && IsTaken)
+                _activeOperations += delta;
+                limiter._idleSlots.Remove(this);
+                if (_activeOperations == 0 && IsHeld)
                 {
-                    all._silent.Add(this);
+                    limiter._idleSlots.Add(this);
                 }
             }
         }
 
         public void Dispose()
         {
-            lock (all._gate)
+            lock (limiter._lock)
             {
-                all.Free(this);
+                limiter.Release(this);
             }
         }
     }

@@ -3,47 +3,47 @@ using Microsoft.AspNetCore.WebUtilities;
 
 namespace ClusterMonitor.Seed.Web;
 
-/// <summary>Answers requests that fail with an error in words, and logs errors of the seed itself.</summary>
-internal sealed class ErrorMiddleware(Action<string> warn)
+/// <summary>Converts failed requests to JSON error responses and logs internal server errors.</summary>
+internal sealed class ErrorMiddleware(Action<string> logWarning)
 {
-    public static Task SendAsync(HttpContext http, int status, string text)
+    public static Task WriteErrorAsync(HttpContext context, int statusCode, string message)
     {
-        http.Response.StatusCode = status;
-        return CompressedResponse.Of(new ErrorDto(text)).SendAsync(http);
+        context.Response.StatusCode = statusCode;
+        return CompressedResponse.FromJson(new ErrorDto(message)).SendAsync(context);
     }
 
-    public async Task GuardAsync(HttpContext http, RequestDelegate next)
+    public async Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
         try
         {
-            await next(http).ConfigureAwait(false);
-            if (http.Response is { HasStarted: false, StatusCode: >= 400 and var status, ContentLength: null })
+            await next(context).ConfigureAwait(false);
+            if (context.Response is { HasStarted: false, StatusCode: >= 400 and var statusCode, ContentLength: null })
             {
-                // Routing refuses an unknown address or method without a word.
-                var why = $"{ReasonPhrases.GetReasonPhrase(status)}: {http.Request.Method} {http.Request.Path}";
-                await SendAsync(http, status, why).ConfigureAwait(false);
+                // Routing rejects unknown paths and methods with an empty body.
+                var reason = $"{ReasonPhrases.GetReasonPhrase(statusCode)}: {context.Request.Method} {context.Request.Path}";
+                await WriteErrorAsync(context, statusCode, reason).ConfigureAwait(false);
             }
         }
-        catch (OperationCanceledException) when (http.RequestAborted.IsCancellationRequested)
+        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
             // The client closed the connection.
         }
-        catch (Exception e) when (!http.Response.HasStarted)
+        catch (Exception e) when (!context.Response.HasStarted)
         {
-            var (status, text) = e switch
+            var (statusCode, message) = e switch
             {
-                BadHttpRequestException refused => (refused.StatusCode, refused.Message),
+                BadHttpRequestException badRequest => (badRequest.StatusCode, badRequest.Message),
                 AskTimeoutException => (StatusCodes.Status503ServiceUnavailable, "the seed is busy; ask again"),
                 _ => (StatusCodes.Status500InternalServerError, "the seed failed to answer; its log has the reason"),
             };
-            if (status == StatusCodes.Status500InternalServerError)
+            if (statusCode == StatusCodes.Status500InternalServerError)
             {
-                warn($"{http.Request.Method} {http.Request.Path} failed: {e}");
+                logWarning($"{context.Request.Method} {context.Request.Path} failed: {e}");
             }
 
-            http.Response.Headers.ETag = default;
-            http.Response.Headers.CacheControl = default;
-            await SendAsync(http, status, text).ConfigureAwait(false);
+            context.Response.Headers.ETag = default;
+            context.Response.Headers.CacheControl = default;
+            await WriteErrorAsync(context, statusCode, message).ConfigureAwait(false);
         }
     }
 }

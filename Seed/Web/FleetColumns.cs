@@ -2,200 +2,208 @@ using System.Text.Json;
 
 namespace ClusterMonitor.Seed.Web;
 
-/// <summary>The fleet for pages in columns, a third of the bytes of an object for each node. A page gets only what is new to it.</summary>
+/// <summary>
+/// Serializes the fleet for web clients in a columnar format, which is about a third the size of one object per node. Clients receive only
+/// the values that changed.
+/// </summary>
 internal sealed class FleetColumns
 {
-    /// <summary>Stands for a value that the page has.</summary>
-    private const int AsBefore = -1;
+    /// <summary>Written in place of a value that the client already has.</summary>
+    private const int UnchangedMarker = -1;
 
     private readonly IColumn[] _columns =
     [
-        Text("name", r => r.Name),
-        Text("rack", r => r.Identity.Labels.GetValueOrDefault("rack") ?? ""),
-        new Column<NodeIdentity>("labels", r => r.Identity, (json, node) => json.WriteStringValue(MetricSelectors.Pairs(node.Labels))),
+        CreateTextColumn("name", r => r.Name),
+        CreateTextColumn("rack", r => r.Identity.Labels.GetValueOrDefault("rack") ?? ""),
+        new Column<NodeIdentity>("labels", r => r.Identity, (writer, node) => writer.WriteStringValue(MetricSelectors.FormatPairs(node.Labels))),
         new Column<NodeIdentity>(
             "label_map",
             r => r.Identity,
-            (json, node) => JsonSerializer.Serialize(json, Json.Map(node.Labels), Json.Type<SortedList<string, string>>())),
-        Text("address", r => r.Identity.Address),
-        Text("os", r => r.Identity.Os),
-        Text("state", r => r.State.Word()),
-        new Column<long>("since", r => r.Standing.SinceMs, (json, time) => json.WriteNumberValue(time)),
-        Text("reason", r => r.State == AvailabilityState.AvailabilityUp ? "" : r.Standing.Reason),
+            (writer, node) => JsonSerializer.Serialize(writer, Json.ToSortedMap(node.Labels), Json.GetTypeInfo<SortedList<string, string>>())),
+        CreateTextColumn("address", r => r.Identity.Address),
+        CreateTextColumn("os", r => r.Identity.Os),
+        CreateTextColumn("state", r => r.State.Word()),
+        new Column<long>("since", r => r.Standing.SinceMs, (writer, time) => writer.WriteNumberValue(time)),
+        CreateTextColumn("reason", r => r.State == AvailabilityState.AvailabilityUp ? "" : r.Standing.Reason),
         new Column<double>("day", r => Math.Floor(r.Standing.Availability24H * 10_000) / 10_000, WriteNumber),
-        .. SummaryColumn.All.Where(IsInTable).Select(Numbers),
+        .. SummaryColumn.All.Where(IsInTable).Select(CreateNumericColumn),
     ];
 
-    /// <summary>Numbers that only filters name.</summary>
-    private readonly IColumn[] _rare = [.. SummaryColumn.All.Where(c => !IsInTable(c)).Select(Numbers)];
+    /// <summary>Numeric columns that are used only by filters.</summary>
+    private readonly IColumn[] _extraColumns = [.. SummaryColumn.All.Where(c => !IsInTable(c)).Select(CreateNumericColumn)];
 
     private FleetState _fleet = new();
     private AlertListState? _alerts;
     private List<FleetRow> _rows = [];
-    private int _shape = -1;
-    private long _listedIn;
+    private int _shapeVersion = -1;
+    private long _rowsChangedFrame;
 
-    /// <summary>Number of the newest frame.</summary>
+    /// <summary>Gets the number of the latest frame.</summary>
     public long Frame { get; private set; }
 
-    /// <param name="alerts">Null: the fleet is shown as it was, and its alerts are not known.</param>
-    public void Take(FleetState fleet, AlertListState? alerts = null)
+    /// <param name="alerts">The current alerts, or null for a historical snapshot, for which alerts are unavailable.</param>
+    public void Update(FleetState fleet, AlertListState? alerts = null)
     {
         Frame++;
         _alerts = alerts;
-        if (_fleet != fleet || _shape != fleet.Shape)
+        if (_fleet != fleet || _shapeVersion != fleet.StructureVersion)
         {
             _fleet = fleet;
-            _shape = fleet.Shape;
+            _shapeVersion = fleet.StructureVersion;
             _rows = [.. fleet.Rows];
-            _listedIn = Frame;
+            _rowsChangedFrame = Frame;
         }
 
-        foreach (var column in _columns.Concat(_rare))
+        foreach (var column in _columns.Concat(_extraColumns))
         {
-            column.Take(_rows, Frame, isNew: _listedIn == Frame);
+            column.Update(_rows, Frame, reset: _rowsChangedFrame == Frame);
         }
     }
 
-    /// <summary>Writes the changes since a frame.</summary>
-    /// <param name="known">The frame that a page has; 0: none, so it gets everything, with the CPU of the last minute.</param>
-    /// <param name="withRare">Also the numbers that the table does not show.</param>
-    public void Write(Utf8JsonWriter json, long known = 0, bool withRare = false)
+    /// <summary>Writes the changes since the specified frame.</summary>
+    /// <param name="sinceFrame">
+    /// The last frame that the client received, or 0 for a full snapshot that includes the last minute of CPU usage.
+    /// </param>
+    /// <param name="includeExtraColumns">Whether to include the numeric columns that the table does not display.</param>
+    public void Write(Utf8JsonWriter writer, long sinceFrame = 0, bool includeExtraColumns = false)
     {
-        json.WriteStartObject();
-        WriteTime(json, _fleet, _alerts);
-        json.WriteNumber("frame", Frame);
-        WriteAnswer(json, StatusSummary.Of(_fleet, _alerts));
-        json.WriteString("warning", _fleet.Seed.Warning);
-        foreach (var column in withRare ? _columns.Concat(_rare) : _columns)
+        writer.WriteStartObject();
+        WriteHeader(writer, _fleet, _alerts);
+        writer.WriteNumber("frame", Frame);
+        WriteSummary(writer, StatusSummary.From(_fleet, _alerts));
+        writer.WriteString("warning", _fleet.Seed.Warning);
+        foreach (var column in includeExtraColumns ? _columns.Concat(_extraColumns) : _columns)
         {
-            // If the list of nodes has changed, all positions are new.
-            column.Write(json, known < _listedIn || known > Frame ? 0 : known);
+            // A change to the node list invalidates all row indexes.
+            column.Write(writer, sinceFrame < _rowsChangedFrame || sinceFrame > Frame ? 0 : sinceFrame);
 
-            // Bytes go on to be compressed while they are few.
-            json.Flush();
+            // Flush after each column to keep the uncompressed buffer small.
+            writer.Flush();
         }
 
-        if (known == 0)
+        if (sinceFrame == 0)
         {
-            json.WriteStartArray("trail");
-            _rows.ForEach(r => json.WriteBase64StringValue(r.Trail.ToArray().AsSpan(^CpuTrail.Minute..)));
-            json.WriteEndArray();
+            writer.WriteStartArray("trail");
+            _rows.ForEach(r => writer.WriteBase64StringValue(r.Trail.ToArray().AsSpan(^CpuTrail.Minute..)));
+            writer.WriteEndArray();
         }
 
-        json.WriteEndObject();
+        writer.WriteEndObject();
     }
 
     /// <summary>
-    /// Writes the content of every page's first line: the seed's name and time, and the numbers of containers and firing alerts.
+    /// Writes the header data shown on every page: the seed name and time, the container count and the number of firing alerts.
     /// </summary>
-    public static void WriteTime(Utf8JsonWriter json, FleetState fleet, AlertListState? alerts)
+    public static void WriteHeader(Utf8JsonWriter writer, FleetState fleet, AlertListState? alerts)
     {
-        json.WriteString("seed", fleet.Seed.Name);
-        json.WriteNumber("time", fleet.TimeMs);
-        json.WriteNumber("containers", fleet.Seed.Containers);
-        if (alerts is { IsKnown: true })
+        writer.WriteString("seed", fleet.Seed.Name);
+        writer.WriteNumber("time", fleet.TimeMs);
+        writer.WriteNumber("containers", fleet.Seed.Containers);
+        if (alerts is { IsLoaded: true })
         {
-            json.WriteNumber("firing", AlertFormatter.Firing(alerts.Counts));
+            writer.WriteNumber("firing", AlertFormatter.CountFiring(alerts.Counts));
         }
     }
 
-    /// <summary>The sentence in two parts, as its time is written by the browser, in its own time zone.</summary>
-    private static void WriteAnswer(Utf8JsonWriter json, StatusSummary verdict)
+    /// <summary>Writes the status summary in parts so that the browser can format the timestamp in its local time zone.</summary>
+    private static void WriteSummary(Utf8JsonWriter writer, StatusSummary summary)
     {
-        json.WriteStartObject("answer");
-        json.WriteString("level", verdict.Level switch { StatusLevel.Good => "good", StatusLevel.Warn => "warn", _ => "bad" });
-        json.WriteString("text", verdict.Text);
-        json.WriteNumber("since", verdict.SinceMs);
-        json.WriteString("rest", verdict.Rest);
-        json.WriteEndObject();
+        writer.WriteStartObject("answer");
+        writer.WriteString("level", summary.Level switch { StatusLevel.Ok => "good", StatusLevel.Warning => "warn", _ => "bad" });
+        writer.WriteString("text", summary.Text);
+        writer.WriteNumber("since", summary.SinceMs);
+        writer.WriteString("rest", summary.Suffix);
+        writer.WriteEndObject();
     }
 
     private static bool IsInTable(SummaryColumn column) =>
         column.JsonName is "cpu" or "mem" or "disk" or "rx_bytes_per_s" or "tx_bytes_per_s" or "load1";
 
-    private static IColumn Text(string key, Func<FleetRow, string> read) =>
-        new Column<string>(key, read, (json, text) => json.WriteStringValue(text));
+    private static IColumn CreateTextColumn(string key, Func<FleetRow, string> getValue) =>
+        new Column<string>(key, getValue, (writer, text) => writer.WriteStringValue(text));
 
-    private static IColumn Numbers(SummaryColumn column) =>
-        new Column<double>(column.JsonName, r => Shown(r.ValueOf(column), column.Unit), WriteNumber);
+    private static IColumn CreateNumericColumn(SummaryColumn column) =>
+        new Column<double>(column.JsonName, r => RoundForDisplay(r.GetValue(column), column.Unit), WriteNumber);
 
-    /// <summary>As a list writes it: whole percents, three digits of a rate; the others would be most of what is sent.</summary>
-    private static double Shown(double value, string unit) => unit switch
+    /// <summary>
+    /// Rounds a value to display precision (whole percentages, three significant digits for rates). Extra digits would dominate the payload
+    /// size.
+    /// </summary>
+    private static double RoundForDisplay(double value, string unit) => unit switch
     {
         "1" => Math.Round(value * 100),
-        "By/s" when value >= 1_000 && Math.Pow(10, Math.Floor(Math.Log10(value)) - 2) is var digit => Math.Round(value / digit) * digit,
+        "By/s" when value >= 1_000 && Math.Pow(10, Math.Floor(Math.Log10(value)) - 2) is var precision => Math.Round(value / precision) * precision,
         "By/s" => Math.Round(value),
         _ => Math.Round(value, 1),
     };
 
-    private static void WriteNumber(Utf8JsonWriter json, double value)
+    private static void WriteNumber(Utf8JsonWriter writer, double value)
     {
         if (double.IsFinite(value))
         {
-            json.WriteNumberValue(value);
+            writer.WriteNumberValue(value);
         }
         else
         {
-            json.WriteNullValue();
+            writer.WriteNullValue();
         }
     }
 
     private interface IColumn
     {
-        void Take(List<FleetRow> rows, long frame, bool isNew);
+        void Update(List<FleetRow> rows, long frame, bool reset);
 
-        void Write(Utf8JsonWriter json, long known);
+        void Write(Utf8JsonWriter writer, long sinceFrame);
     }
 
-    private sealed class Column<T>(string key, Func<FleetRow, T> read, Action<Utf8JsonWriter, T> write) : IColumn
+    private sealed class Column<T>(string key, Func<FleetRow, T> getValue, Action<Utf8JsonWriter, T> writeValue) : IColumn
     {
         private T[] _values = [];
-        private long[] _changedIn = [];
-        private long _newest;
+        private long[] _changedFrames = [];
+        private long _lastChangedFrame;
 
-        public void Take(List<FleetRow> rows, long frame, bool isNew)
+        public void Update(List<FleetRow> rows, long frame, bool reset)
         {
-            if (isNew)
+            if (reset)
             {
                 _values = new T[rows.Count];
-                _changedIn = new long[rows.Count];
-                _newest = frame;
+                _changedFrames = new long[rows.Count];
+                _lastChangedFrame = frame;
             }
 
             for (var i = 0; i < rows.Count; i++)
             {
-                var value = read(rows[i]);
-                if (isNew || !EqualityComparer<T>.Default.Equals(value, _values[i]))
+                var value = getValue(rows[i]);
+                if (reset || !EqualityComparer<T>.Default.Equals(value, _values[i]))
                 {
                     _values[i] = value;
-                    _changedIn[i] = frame;
-                    _newest = frame;
+                    _changedFrames[i] = frame;
+                    _lastChangedFrame = frame;
                 }
             }
         }
 
-        public void Write(Utf8JsonWriter json, long known)
+        public void Write(Utf8JsonWriter writer, long sinceFrame)
         {
-            if (_newest <= known)
+            if (_lastChangedFrame <= sinceFrame)
             {
                 return;
             }
 
-            json.WriteStartArray(key);
+            writer.WriteStartArray(key);
             for (var i = 0; i < _values.Length; i++)
             {
-                if (_changedIn[i] > known)
+                if (_changedFrames[i] > sinceFrame)
                 {
-                    write(json, _values[i]);
+                    writeValue(writer, _values[i]);
                 }
                 else
                 {
-                    json.WriteNumberValue(AsBefore);
+                    writer.WriteNumberValue(UnchangedMarker);
                 }
             }
 
-            json.WriteEndArray();
+            writer.WriteEndArray();
         }
     }
 }

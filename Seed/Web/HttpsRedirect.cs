@@ -6,37 +6,36 @@ using Microsoft.AspNetCore.Connections;
 namespace ClusterMonitor.Seed.Web;
 
 /// <summary>
-/// Sends a browser that asks a port with TLS without encryption to the same address with https: without it, people who leave out
-/// <c>https://</c> see an empty answer.
+/// Redirects plaintext HTTP requests on a TLS port to HTTPS. Otherwise, users who omit <c>https://</c> get an empty response.
 /// </summary>
 internal static partial class HttpsRedirect
 {
-    private const byte TlsHandshake = 22; // RFC 8446, 5.1
-    private const int LongestRequest = 4 << 10;
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
+    private const byte TlsHandshakeRecordType = 22; // RFC 8446, section 5.1
+    private const int MaxRequestBytes = 4 << 10;
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Answers such a request, and leaves all others to <paramref name="next"/>.</summary>
-    public static async Task AnswerAsync(ConnectionContext connection, ConnectionDelegate next)
+    /// <summary>Responds to a plaintext HTTP request, and passes all other connections to <paramref name="next"/>.</summary>
+    public static async Task OnConnectionAsync(ConnectionContext connection, ConnectionDelegate next)
     {
-        using (var patience = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed))
+        using (var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed))
         {
-            patience.CancelAfter(s_patience);
+            timeoutSource.CancelAfter(s_timeout);
             var input = connection.Transport.Input;
             var output = connection.Transport.Output;
             try
             {
-                if (await ReadAsync(input, patience.Token).ConfigureAwait(false) is { } request)
+                if (await PeekPlaintextRequestAsync(input, timeoutSource.Token).ConfigureAwait(false) is { } request)
                 {
-                    await output.WriteAsync(Encoding.Latin1.GetBytes(Answer(request)), patience.Token).ConfigureAwait(false);
+                    await output.WriteAsync(Encoding.Latin1.GetBytes(BuildResponse(request)), timeoutSource.Token).ConfigureAwait(false);
 
-                    // A browser that still sends would lose the answer if the connection was closed at once.
-                    await input.CopyToAsync(Stream.Null, patience.Token).ConfigureAwait(false);
+                    // Drain the input, because closing the connection while the browser is still sending would discard the response.
+                    await input.CopyToAsync(Stream.Null, timeoutSource.Token).ConfigureAwait(false);
                     return;
                 }
             }
             catch (Exception e) when (e is OperationCanceledException or IOException)
             {
-                // Silent for too long, or gone.
+                // The client timed out or disconnected.
                 return;
             }
         }
@@ -44,28 +43,28 @@ internal static partial class HttpsRedirect
         await next(connection).ConfigureAwait(false);
     }
 
-    /// <summary>The beginning of a request without encryption; null: it is something else, and still to be read.</summary>
-    private static async Task<string?> ReadAsync(PipeReader input, CancellationToken patience)
+    /// <summary>Returns the start of a plaintext request, or null for a TLS handshake or empty input. The input is not consumed.</summary>
+    private static async Task<string?> PeekPlaintextRequestAsync(PipeReader input, CancellationToken cancellationToken)
     {
-        var begin = (await input.ReadAsync(patience).ConfigureAwait(false)).Buffer;
-        var request = begin.IsEmpty || begin.FirstSpan[0] == TlsHandshake ? null
-            : Encoding.Latin1.GetString(begin.Slice(0, Math.Min(begin.Length, LongestRequest)));
-        input.AdvanceTo(begin.Start);
+        var buffer = (await input.ReadAsync(cancellationToken).ConfigureAwait(false)).Buffer;
+        var request = buffer.IsEmpty || buffer.FirstSpan[0] == TlsHandshakeRecordType ? null
+            : Encoding.Latin1.GetString(buffer.Slice(0, Math.Min(buffer.Length, MaxRequestBytes)));
+        input.AdvanceTo(buffer.Start);
         return request;
     }
 
-    private static string Answer(string request)
+    private static string BuildResponse(string request)
     {
-        const string text = "This port is encrypted: write https:// before its address.\n";
-        var (status, location) = Asked().Match(request) is { Success: true } asked
-            ? ("307 Temporary Redirect", $"Location: https://{asked.Groups["host"].Value}{asked.Groups["path"].Value}\r\n")
+        const string body = "This port is encrypted: write https:// before its address.\n";
+        var (status, location) = RequestRegex().Match(request) is { Success: true } match
+            ? ("307 Temporary Redirect", $"Location: https://{match.Groups["host"].Value}{match.Groups["path"].Value}\r\n")
             : ("400 Bad Request", "");
-        return $"HTTP/1.1 {status}\r\n{location}Content-Type: text/plain\r\nContent-Length: {text.Length}\r\n"
-            + $"Connection: close\r\n\r\n{text}";
+        return $"HTTP/1.1 {status}\r\n{location}Content-Type: text/plain\r\nContent-Length: {body.Length}\r\n"
+            + $"Connection: close\r\n\r\n{body}";
     }
 
     [GeneratedRegex(
         @"^(GET|HEAD) (?<path>/[!-~]*) HTTP/1\.[01]\r\n([^\r\n]+\r\n)*?host:[ \t]*(?<host>[a-z0-9.:[\]-]+)[ \t]*\r\n",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex Asked();
+    private static partial Regex RequestRegex();
 }

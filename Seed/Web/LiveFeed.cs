@@ -1,117 +1,117 @@
 namespace ClusterMonitor.Seed.Web;
 
-/// <summary>The fleet as it changes, requested and written once for all pages, and not at all while nobody looks.</summary>
-internal sealed class LiveFeed(IActorRef door, TimeProvider time)
+/// <summary>Polls and serializes fleet changes once for all web clients. Polling stops while no client is connected.</summary>
+internal sealed class LiveFeed(IActorRef router, TimeProvider time)
 {
-    /// <summary>Agents sample when the second changes; most of what they sent has arrived by then.</summary>
-    private const int SettledMs = 100;
+    /// <summary>Agents sample at the start of each second, and most samples arrive within this time.</summary>
+    private const int PollOffsetMs = 100;
 
-    /// <summary>Until the next look, which finds what was late. Where clocks differ, samples come at any time.</summary>
-    private const int LookEveryMs = 250;
+    /// <summary>Additional polls pick up late samples. With clock skew, samples can arrive at any time.</summary>
+    private const int PollIntervalMs = 250;
 
-    /// <summary>After this long without a frame, nobody was watching.</summary>
-    private const int PauseMs = 1_500;
+    /// <summary>The feed is considered idle if no frame has been produced for this long.</summary>
+    private const int IdleThresholdMs = 1_500;
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan s_alertPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_fleetTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_alertsTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly Lock _gate = new();
-    private readonly Lock _waiting = new();
+    private readonly Lock _stateLock = new();
+    private readonly Lock _pollLock = new();
     private readonly FleetState _fleet = new();
     private readonly AlertDeltas _alerts = new();
     private readonly FleetColumns _columns = new();
-    private readonly Dictionary<(long Known, bool WithRare), byte[]> _written = [];
-    private LiveFrame? _newest;
-    private Task<LiveFrame>? _next;
+    private readonly Dictionary<(long Known, bool WithRare), byte[]> _messageCache = [];
+    private LiveFrame? _latestFrame;
+    private Task<LiveFrame>? _pendingPoll;
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    private bool IsWatched => _newest is { } last && NowMs - last.TimeMs < PauseMs;
+    private bool IsActive => _latestFrame is { } last && NowMs - last.TimeMs < IdleThresholdMs;
 
-    /// <summary>The newest frame, as soon as it is another than the one that is shown.</summary>
-    /// <exception cref="AskTimeoutException">The seed does not answer.</exception>
-    public async Task<LiveFrame> AfterAsync(LiveFrame? shown, CancellationToken gone) =>
-        IsWatched && _newest is { } newest && newest != shown ? newest : await Next().WaitAsync(gone).ConfigureAwait(false);
+    /// <summary>Returns the latest frame, waiting for a new one if the caller already has it.</summary>
+    /// <exception cref="AskTimeoutException">The seed did not respond in time.</exception>
+    public async Task<LiveFrame> GetNextFrameAsync(LiveFrame? lastFrame, CancellationToken cancellationToken) =>
+        IsActive && _latestFrame is { } latest && latest != lastFrame ? latest : await GetOrStartPoll().WaitAsync(cancellationToken).ConfigureAwait(false);
 
-    /// <summary>The newest frame for a page, gzipped: what changed since the one that it has.</summary>
-    /// <param name="known">Number of that; 0: it has none.</param>
-    /// <param name="withRare">Also the numbers that the table does not show.</param>
-    public byte[] Fleet(long known, bool withRare = false)
+    /// <summary>Returns the fleet changes since the specified frame as a gzip-compressed message.</summary>
+    /// <param name="sinceFrame">The last frame that the client received, or 0 if none.</param>
+    /// <param name="includeExtraColumns">Whether to include the numeric columns that the table does not display.</param>
+    public byte[] GetFleetMessage(long sinceFrame, bool includeExtraColumns = false)
     {
-        lock (_gate)
+        lock (_stateLock)
         {
-            return _written.TryGetValue((known, withRare), out var written)
-                ? written
-                : _written[(known, withRare)] = CompressedResponse.Live(json => _columns.Write(json, known, withRare));
+            return _messageCache.TryGetValue((sinceFrame, includeExtraColumns), out var cached)
+                ? cached
+                : _messageCache[(sinceFrame, includeExtraColumns)] = CompressedResponse.CreateLiveMessage(writer => _columns.Write(writer, sinceFrame, includeExtraColumns));
         }
     }
 
-    /// <summary>The time alone, for pages that show something else.</summary>
-    public byte[] Time()
+    /// <summary>Returns a header-only message for pages that display neither the fleet nor alerts.</summary>
+    public byte[] GetHeaderMessage()
     {
-        lock (_gate)
+        lock (_stateLock)
         {
-            return CompressedResponse.Live(json =>
+            return CompressedResponse.CreateLiveMessage(writer =>
             {
-                json.WriteStartObject();
-                FleetColumns.WriteTime(json, _fleet, _alerts.Board);
-                json.WriteEndObject();
+                writer.WriteStartObject();
+                FleetColumns.WriteHeader(writer, _fleet, _alerts.State);
+                writer.WriteEndObject();
             });
         }
     }
 
-    /// <summary>The alerts for a page: the parts that changed since the frame that it has.</summary>
-    /// <param name="known">Number of that; 0: it has none.</param>
-    public byte[] Alerts(long known)
+    /// <summary>Returns the alert changes since the specified frame.</summary>
+    /// <param name="sinceFrame">The last frame that the client received, or 0 if none.</param>
+    public byte[] GetAlertsMessage(long sinceFrame)
     {
-        lock (_gate)
+        lock (_stateLock)
         {
-            return CompressedResponse.Live(json =>
+            return CompressedResponse.CreateLiveMessage(writer =>
             {
-                json.WriteStartObject();
-                FleetColumns.WriteTime(json, _fleet, _alerts.Board);
-                json.WriteNumber("frame", _columns.Frame);
-                _alerts.Write(json, known > _columns.Frame ? 0 : known);
-                json.WriteEndObject();
+                writer.WriteStartObject();
+                FleetColumns.WriteHeader(writer, _fleet, _alerts.State);
+                writer.WriteNumber("frame", _columns.Frame);
+                _alerts.Write(writer, sinceFrame > _columns.Frame ? 0 : sinceFrame);
+                writer.WriteEndObject();
             });
         }
     }
 
-    /// <summary>A node, with the number of alerts for the menu.</summary>
-    public byte[] Node(NodeDetail detail)
+    /// <summary>Returns the node details together with the firing alert count for the navigation menu.</summary>
+    public byte[] GetNodeMessage(NodeDetail detail)
     {
-        lock (_gate)
+        lock (_stateLock)
         {
-            return CompressedResponse.Live(new NodeDetailDto(detail, _alerts.Board.IsKnown ? AlertFormatter.Firing(_alerts.Board.Counts) : null));
+            return CompressedResponse.CreateLiveMessage(new NodeDetailDto(detail, _alerts.State.IsLoaded ? AlertFormatter.CountFiring(_alerts.State.Counts) : null));
         }
     }
 
-    private Task<LiveFrame> Next()
+    private Task<LiveFrame> GetOrStartPoll()
     {
-        lock (_waiting)
+        lock (_pollLock)
         {
-            return _next is { IsCompleted: false } ? _next : _next = LookAsync();
+            return _pendingPoll is { IsCompleted: false } ? _pendingPoll : _pendingPoll = PollAsync();
         }
     }
 
-    private async Task<LiveFrame> LookAsync()
+    private async Task<LiveFrame> PollAsync()
     {
-        // After a pause everything is asked for, with the minute that nobody saw.
-        var pull = IsWatched ? null : new FleetPull();
+        // After an idle period, request a full snapshot, which includes the last minute of samples.
+        var pull = IsActive ? null : new FleetPull();
         while (true)
         {
             if (pull is null)
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(LookEveryMs - ((NowMs - SettledMs) % LookEveryMs)), time).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(PollIntervalMs - ((NowMs - PollOffsetMs) % PollIntervalMs)), time).ConfigureAwait(false);
             }
 
             pull ??= new FleetPull { SeedIncarnation = _fleet.SeedIncarnation, KnownVersion = _fleet.Version };
-            var changes = await door.AskAsync<FleetFrame>(pull, CancellationToken.None, s_patience).ConfigureAwait(false);
-            if (changes.Nodes.Count + changes.Removed.Count > 0 || changes.TimeMs / 1_000 != _newest?.TimeMs / 1_000)
+            var changes = await router.AskAsync<FleetFrame>(pull, CancellationToken.None, s_fleetTimeout).ConfigureAwait(false);
+            if (changes.Nodes.Count + changes.Removed.Count > 0 || changes.TimeMs / 1_000 != _latestFrame?.TimeMs / 1_000)
             {
-                if (Take(changes, await AlertsAsync().ConfigureAwait(false)) is { } frame)
+                if (ApplyChanges(changes, await PullAlertsAsync().ConfigureAwait(false)) is { } frame)
                 {
-                    return _newest = frame;
+                    return _latestFrame = frame;
                 }
             }
 
@@ -119,12 +119,12 @@ internal sealed class LiveFeed(IActorRef door, TimeProvider time)
         }
     }
 
-    /// <summary>The changes of the alerts. Without an answer from the seed, pages go on without them.</summary>
-    private async Task<object> AlertsAsync()
+    /// <summary>Requests alert changes. A timeout is returned instead of thrown so that fleet updates continue without alerts.</summary>
+    private async Task<object> PullAlertsAsync()
     {
         try
         {
-            return await door.Ask<object>(_alerts.Board.Pull(), s_alertPatience).ConfigureAwait(false);
+            return await router.Ask<object>(_alerts.State.CreatePull(), s_alertsTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException e)
         {
@@ -132,20 +132,20 @@ internal sealed class LiveFeed(IActorRef door, TimeProvider time)
         }
     }
 
-    /// <summary>Gives a frame, unless the changes don't follow from what is known.</summary>
-    private LiveFrame? Take(FleetFrame changes, object alerts)
+    /// <summary>Applies the changes and returns the new frame, or null if the changes do not match the current state.</summary>
+    private LiveFrame? ApplyChanges(FleetFrame changes, object alerts)
     {
-        lock (_gate)
+        lock (_stateLock)
         {
-            _alerts.Take(alerts, _columns.Frame + 1);
+            _alerts.Apply(alerts, _columns.Frame + 1);
 
             if (!_fleet.Apply(changes))
             {
                 return null;
             }
 
-            _columns.Take(_fleet, _alerts.Board);
-            _written.Clear();
+            _columns.Update(_fleet, _alerts.State);
+            _messageCache.Clear();
             return new LiveFrame(
                 changes.TimeMs,
                 changes.Nodes.Where(n => n.Vitals is not null).Select(n => _fleet.Find(n.NodeId)!.Name).ToHashSet(StringComparer.Ordinal));
@@ -153,5 +153,5 @@ internal sealed class LiveFeed(IActorRef door, TimeProvider time)
     }
 }
 
-/// <param name="Sampled">Names of the nodes that have new numbers.</param>
-internal sealed record LiveFrame(long TimeMs, IReadOnlySet<string> Sampled);
+/// <param name="UpdatedNodes">The names of the nodes that have new samples.</param>
+internal sealed record LiveFrame(long TimeMs, IReadOnlySet<string> UpdatedNodes);

@@ -5,159 +5,161 @@ using Microsoft.AspNetCore.Http;
 namespace ClusterMonitor.Seed.Web;
 
 /// <summary>
-/// One socket for each page. The page asks (<c>fleet FRAME</c> with the number of the one that it has, <c>numbers FRAME</c> for the same
-/// with all numbers of nodes, <c>past MS</c>, <c>node NAME</c>, <c>node-at MS NAME</c>, <c>alerts FRAME</c> or <c>time</c>) and gets one
-/// answer: gzipped JSON as a binary message. It asks again when that is drawn, and gets an answer when there is something new. The first
-/// question may be in the address, <c>?ask=</c>, which saves a round trip.
+/// Serves live updates over one WebSocket per page. The client sends <c>fleet FRAME</c>, <c>numbers FRAME</c> (the fleet with all numeric
+/// columns), <c>past MS</c>, <c>node NAME</c>, <c>node-at MS NAME</c>, <c>alerts FRAME</c> or <c>time</c>, where FRAME is the last frame
+/// received. Each request gets one binary gzip-compressed JSON response when new data is available, and the client sends the next request
+/// after rendering. The first request can be passed as <c>?ask=</c> to save a round trip.
 /// </summary>
-/// <param name="mayLook">Whether the browser is still signed in.</param>
-internal sealed class LiveSocket(LiveFeed feed, IActorRef door, ConnectionLimiter places, Func<HttpContext, bool> mayLook)
+/// <param name="isAuthenticated">Returns true if the client is still signed in.</param>
+internal sealed class LiveSocket(LiveFeed feed, IActorRef router, ConnectionLimiter limiter, Func<HttpContext, bool> isAuthenticated)
 {
-    private const int LongestQuestion = 1_000;
+    private const int MaxRequestBytes = 1_000;
 
-    /// <summary>A node without samples is sent once a second; its next sample may be a little late.</summary>
-    private const int LongestWaitMs = 1_100;
+    /// <summary>A node without new samples is still sent about once per second. The extra 100 ms allows for a late sample.</summary>
+    private const int MaxNodeUpdateIntervalMs = 1_100;
 
-    /// <summary>RFC 6455 leaves 1013 to the registry of close codes, where it is "Try Again Later".</summary>
+    /// <summary>Close code 1013 is not defined by RFC 6455, but is registered with IANA as "Try Again Later".</summary>
     private const WebSocketCloseStatus TryAgainLater = (WebSocketCloseStatus)1013;
 
-    public async Task ServeAsync(HttpContext http)
+    public async Task HandleAsync(HttpContext context)
     {
-        if (!http.WebSockets.IsWebSocketRequest)
+        if (!context.WebSockets.IsWebSocketRequest)
         {
-            http.Response.StatusCode = StatusCodes.Status426UpgradeRequired;
-            http.Response.Headers.Upgrade = "websocket";
-            http.Response.Headers.Connection = "Upgrade";
+            context.Response.StatusCode = StatusCodes.Status426UpgradeRequired;
+            context.Response.Headers.Upgrade = "websocket";
+            context.Response.Headers.Connection = "Upgrade";
             return;
         }
 
-        // Pages get their places in the order in which they hear that they are connected.
-        var isNeeded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var place = places.Take(isNeeded.SetResult);
-        using var socket = await http.WebSockets.AcceptWebSocketAsync().ConfigureAwait(false);
+        // Acquire the slot before accepting the socket so that the eviction order matches the order in which clients connect.
+        var evicted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var slot = limiter.Acquire(evicted.SetResult);
+        using var socket = await context.WebSockets.AcceptWebSocketAsync().ConfigureAwait(false);
         try
         {
-            await TalkAsync(http, socket, place, isNeeded.Task).ConfigureAwait(false);
+            await ProcessRequestsAsync(context, socket, slot, evicted.Task).ConfigureAwait(false);
         }
         catch (Exception e) when (e is WebSocketException or OperationCanceledException or AskTimeoutException
             or BadHttpRequestException { StatusCode: StatusCodes.Status503ServiceUnavailable })
         {
-            // The page is gone, or the seed does not answer it just now: the page dials again.
+            // The client disconnected or the seed is temporarily unavailable. The client reconnects automatically.
         }
     }
 
-    private async Task TalkAsync(HttpContext http, WebSocket socket, ConnectionLimiter.Place place, Task isNeeded)
+    private async Task ProcessRequestsAsync(HttpContext context, WebSocket socket, ConnectionLimiter.Slot slot, Task evicted)
     {
-        // A page that was open when the seed was updated has scripts that the new one may not understand.
-        if (http.Request.Query["version"].ToString() is { Length: > 0 } version && version != ProgramContext.Version)
+        // A page loaded before an upgrade runs scripts that may be incompatible with this version.
+        if (context.Request.Query["version"].ToString() is { Length: > 0 } version && version != ProgramContext.Version)
         {
             await socket.CloseOutputAsync(
-                WebSocketCloseStatus.PolicyViolation, "reload: this page is of another version than the seed", http.RequestAborted)
+                WebSocketCloseStatus.PolicyViolation, "reload: this page is of another version than the seed", context.RequestAborted)
                     .ConfigureAwait(false);
             return;
         }
 
-        LiveFrame? shown = null;
-        var question = http.Request.Query["ask"].ToString() is { Length: > 0 } first
-            ? first
-            : await HearAsync(http, socket, isNeeded).ConfigureAwait(false);
-        while (question is not null)
+        LiveFrame? lastFrame = null;
+        var request = context.Request.Query["ask"].ToString() is { Length: > 0 } initialRequest
+            ? initialRequest
+            : await ReceiveRequestAsync(context, socket, evicted).ConfigureAwait(false);
+        while (request is not null)
         {
-            place.Speak();
-            var (what, about) = Cut(question);
-            shown = await NewsAsync(what, about, shown, http.RequestAborted).ConfigureAwait(false);
-            var answer = await AnswerAsync(what, about, http.RequestAborted).ConfigureAwait(false);
-            await socket.SendAsync(answer, WebSocketMessageType.Binary, endOfMessage: true, http.RequestAborted).ConfigureAwait(false);
-            question = await HearAsync(http, socket, isNeeded).ConfigureAwait(false);
+            slot.RecordActivity();
+            var (command, argument) = SplitFirstWord(request);
+            lastFrame = await WaitForUpdateAsync(command, argument, lastFrame, context.RequestAborted).ConfigureAwait(false);
+            var response = await CreateResponseAsync(command, argument, context.RequestAborted).ConfigureAwait(false);
+            await socket.SendAsync(response, WebSocketMessageType.Binary, endOfMessage: true, context.RequestAborted).ConfigureAwait(false);
+            request = await ReceiveRequestAsync(context, socket, evicted).ConfigureAwait(false);
         }
     }
 
-    /// <summary>The next question; null: the page is gone, has lost its access, or gives its place to another.</summary>
-    private async Task<string?> HearAsync(HttpContext http, WebSocket socket, Task isNeeded)
+    /// <summary>Returns the next request, or null if the client disconnected, was signed out or was evicted.</summary>
+    private async Task<string?> ReceiveRequestAsync(HttpContext context, WebSocket socket, Task evicted)
     {
-        var buffer = new byte[LongestQuestion];
-        var hearing = socket.ReceiveAsync(new ArraySegment<byte>(buffer), http.RequestAborted);
-        if (await Task.WhenAny(hearing, isNeeded).ConfigureAwait(false) == isNeeded)
+        var buffer = new byte[MaxRequestBytes];
+        var receiveTask = socket.ReceiveAsync(new ArraySegment<byte>(buffer), context.RequestAborted);
+        if (await Task.WhenAny(receiveTask, evicted).ConfigureAwait(false) == evicted)
         {
-            await socket.CloseOutputAsync(TryAgainLater, "another page needs the place", http.RequestAborted).ConfigureAwait(false);
+            await socket.CloseOutputAsync(TryAgainLater, "another page needs the place", context.RequestAborted).ConfigureAwait(false);
             return null;
         }
 
-        var question = await hearing.ConfigureAwait(false);
-        if (question.MessageType != WebSocketMessageType.Close && question.EndOfMessage && mayLook(http))
+        var result = await receiveTask.ConfigureAwait(false);
+        if (result.MessageType != WebSocketMessageType.Close && result.EndOfMessage && isAuthenticated(context))
         {
-            return Encoding.UTF8.GetString(buffer, 0, question.Count);
+            return Encoding.UTF8.GetString(buffer, 0, result.Count);
         }
 
-        var (why, text) = question.MessageType == WebSocketMessageType.Close ? (WebSocketCloseStatus.NormalClosure, null)
-            : question.EndOfMessage ? (WebSocketCloseStatus.PolicyViolation, "signed out")
-            : (WebSocketCloseStatus.MessageTooBig, $"a question has at most {LongestQuestion} bytes");
-        await socket.CloseOutputAsync(why, text, http.RequestAborted).ConfigureAwait(false);
+        var (closeStatus, closeReason) = result.MessageType == WebSocketMessageType.Close ? (WebSocketCloseStatus.NormalClosure, null)
+            : result.EndOfMessage ? (WebSocketCloseStatus.PolicyViolation, "signed out")
+            : (WebSocketCloseStatus.MessageTooBig, $"a question has at most {MaxRequestBytes} bytes");
+        await socket.CloseOutputAsync(closeStatus, closeReason, context.RequestAborted).ConfigureAwait(false);
         return null;
     }
 
-    /// <summary>Waits for news: of the fleet for anything, of a node for its next sample, of all else for the next second.</summary>
-    private async Task<LiveFrame> NewsAsync(string what, string about, LiveFrame? shown, CancellationToken gone)
+    /// <summary>
+    /// Waits for any change for fleet requests, the next sample for node requests, or the next second for all other requests.
+    /// </summary>
+    private async Task<LiveFrame> WaitForUpdateAsync(string command, string argument, LiveFrame? lastFrame, CancellationToken cancellationToken)
     {
-        var frame = await feed.AfterAsync(shown, gone).ConfigureAwait(false);
-        while (shown is not null && !IsNews())
+        var frame = await feed.GetNextFrameAsync(lastFrame, cancellationToken).ConfigureAwait(false);
+        while (lastFrame is not null && !HasUpdate())
         {
-            frame = await feed.AfterAsync(frame, gone).ConfigureAwait(false);
+            frame = await feed.GetNextFrameAsync(frame, cancellationToken).ConfigureAwait(false);
         }
 
         return frame;
 
-        bool IsNews() => what switch
+        bool HasUpdate() => command switch
         {
             "fleet" or "numbers" => true,
-            "node" => frame.Sampled.Contains(about) || Math.Abs(frame.TimeMs - shown.TimeMs) > LongestWaitMs,
-            _ => frame.TimeMs / 1_000 != shown.TimeMs / 1_000,
+            "node" => frame.UpdatedNodes.Contains(argument) || Math.Abs(frame.TimeMs - lastFrame.TimeMs) > MaxNodeUpdateIntervalMs,
+            _ => frame.TimeMs / 1_000 != lastFrame.TimeMs / 1_000,
         };
     }
 
-    private async Task<byte[]> AnswerAsync(string what, string about, CancellationToken gone)
+    private async Task<byte[]> CreateResponseAsync(string command, string argument, CancellationToken cancellationToken)
     {
         try
         {
-            switch (what)
+            switch (command)
             {
                 case "time":
-                    return feed.Time();
+                    return feed.GetHeaderMessage();
                 case "fleet":
-                    return feed.Fleet(Number(about));
+                    return feed.GetFleetMessage(ParseInt64OrZero(argument));
                 case "numbers":
-                    return feed.Fleet(Number(about), withRare: true);
+                    return feed.GetFleetMessage(ParseInt64OrZero(argument), includeExtraColumns: true);
                 case "past":
-                    var past = await door.AskAsync<FleetAt>(new FleetAtQuery { TimeMs = Number(about) }, gone).ConfigureAwait(false);
-                    return CompressedResponse.Live(json => WritePast(json, past));
+                    var snapshot = await router.AskAsync<FleetAt>(new FleetAtQuery { TimeMs = ParseInt64OrZero(argument) }, cancellationToken).ConfigureAwait(false);
+                    return CompressedResponse.CreateLiveMessage(writer => WriteSnapshot(writer, snapshot));
                 case "node":
-                    return feed.Node(await door.AskAsync<NodeDetail>(new NodeQuery { Node = about }, gone).ConfigureAwait(false));
+                    return feed.GetNodeMessage(await router.AskAsync<NodeDetail>(new NodeQuery { Node = argument }, cancellationToken).ConfigureAwait(false));
                 case "node-at":
-                    var (at, name) = Cut(about);
-                    return CompressedResponse.Live(
-                        new NodeDetailDto(await NodeAtTime.ReadAsync(door, name, Number(at), gone).ConfigureAwait(false)));
+                    var (at, name) = SplitFirstWord(argument);
+                    return CompressedResponse.CreateLiveMessage(
+                        new NodeDetailDto(await HistoricalNodeReader.ReadAsync(router, name, ParseInt64OrZero(at), cancellationToken).ConfigureAwait(false)));
                 case "alerts":
-                    return feed.Alerts(Number(about));
+                    return feed.GetAlertsMessage(ParseInt64OrZero(argument));
                 default:
-                    return CompressedResponse.Live(new ErrorDto($"there is no question \"{what}\""));
+                    return CompressedResponse.CreateLiveMessage(new ErrorDto($"there is no question \"{command}\""));
             }
         }
         catch (BadHttpRequestException e)
         {
-            return CompressedResponse.Live(new ErrorDto(e.Message));
+            return CompressedResponse.CreateLiveMessage(new ErrorDto(e.Message));
         }
     }
 
-    private static void WritePast(Utf8JsonWriter json, FleetAt past)
+    private static void WriteSnapshot(Utf8JsonWriter writer, FleetAt snapshot)
     {
         var columns = new FleetColumns();
-        columns.Take(FleetState.Of(past));
-        columns.Write(json, withRare: true);
+        columns.Update(FleetState.From(snapshot));
+        columns.Write(writer, includeExtraColumns: true);
     }
 
-    private static (string Word, string About) Cut(string text) =>
+    private static (string Word, string About) SplitFirstWord(string text) =>
         text.IndexOf(' ', StringComparison.Ordinal) is > 0 and var space ? (text[..space], text[(space + 1)..]) : (text, "");
 
-    private static long Number(string text) =>
+    private static long ParseInt64OrZero(string text) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
 }

@@ -5,71 +5,71 @@ using Microsoft.AspNetCore.Http;
 namespace ClusterMonitor.Seed.Web;
 
 /// <summary>
-/// <c>/report?period=2026-11&amp;zone=Europe/Berlin</c>, for reading and printing, and <c>/report.csv</c> with its tables.
+/// Serves the printable report at <c>/report?period=2026-11&amp;zone=Europe/Berlin</c> and its tables at <c>/report.csv</c>.
 /// </summary>
-internal sealed class ReportPage(IActorRef door, TimeProvider time)
+internal sealed class ReportPage(IActorRef router, TimeProvider time)
 {
-    /// <summary>As for other pages, but the page brings its styles along, as a mail does. It has no script, and none may run.</summary>
-    private const string Policy =
+    /// <summary>Unlike other pages, the report uses inline styles, as its email version does. Scripts are not allowed.</summary>
+    private const string ContentSecurityPolicy =
         "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromMinutes(5);
 
     public void Map(WebApplication app)
     {
-        app.MapGet("/report", PageAsync);
-        app.MapGet("/report.csv", SheetAsync);
+        app.MapGet("/report", HandleHtmlAsync);
+        app.MapGet("/report.csv", HandleCsvAsync);
     }
 
-    private async Task PageAsync(HttpContext http)
+    private async Task HandleHtmlAsync(HttpContext context)
     {
-        var report = await AskAsync(http).ConfigureAwait(false);
-        var period = ReportMail.PeriodOf(report, time.LocalTimeZone);
-        http.Response.Headers.ContentSecurityPolicy = Policy;
+        var report = await QueryReportAsync(context).ConfigureAwait(false);
+        var period = ReportMail.ParsePeriod(report, time.LocalTimeZone);
+        context.Response.Headers.ContentSecurityPolicy = ContentSecurityPolicy;
         await new CompressedResponse(
             "text/html; charset=utf-8",
-            Encoding.UTF8.GetBytes(ReportMail.Page(report, time.LocalTimeZone, Links(period)))).SendAsync(http).ConfigureAwait(false);
+            Encoding.UTF8.GetBytes(ReportMail.RenderHtml(report, time.LocalTimeZone, RenderNavigation(period)))).SendAsync(context).ConfigureAwait(false);
     }
 
-    private async Task SheetAsync(HttpContext http)
+    private async Task HandleCsvAsync(HttpContext context)
     {
-        var name = http.Request.Query["table"].ToString() is { Length: > 0 } wanted ? wanted : ReportSheets.Nodes;
-        if (!ReportSheets.Names.Contains(name))
+        var name = context.Request.Query["table"].ToString() is { Length: > 0 } requestedTable ? requestedTable : ReportCsvWriter.Nodes;
+        if (!ReportCsvWriter.SheetNames.Contains(name))
         {
-            throw new BadHttpRequestException($"table must be one of {string.Join(", ", ReportSheets.Names)}");
+            throw new BadHttpRequestException($"table must be one of {string.Join(", ", ReportCsvWriter.SheetNames)}");
         }
 
-        var report = await AskAsync(http).ConfigureAwait(false);
-        var sheets = new ReportSheets(
-            report, ReportMail.PeriodOf(report, time.LocalTimeZone).Zone, decimalComma: http.Request.Query["decimal"] == "comma");
-        http.Response.Headers.ContentDisposition = $"attachment; filename=\"{name}-{report.Period}.csv\"";
-        var csv = Encoding.UTF8.GetBytes(sheets.WriteFile(name));
-        await new CompressedResponse("text/csv; charset=utf-8", csv).SendAsync(http).ConfigureAwait(false);
+        var report = await QueryReportAsync(context).ConfigureAwait(false);
+        var csvWriter = new ReportCsvWriter(
+            report, ReportMail.ParsePeriod(report, time.LocalTimeZone).Zone, useDecimalComma: context.Request.Query["decimal"] == "comma");
+        context.Response.Headers.ContentDisposition = $"attachment; filename=\"{name}-{report.Period}.csv\"";
+        var csv = Encoding.UTF8.GetBytes(csvWriter.WriteWithBom(name));
+        await new CompressedResponse("text/csv; charset=utf-8", csv).SendAsync(context).ConfigureAwait(false);
     }
 
-    private Task<ReportAnswer> AskAsync(HttpContext http)
+    private Task<ReportAnswer> QueryReportAsync(HttpContext context)
     {
-        var period = http.Request.Query["period"].ToString();
-        var zone = http.Request.Query["zone"].ToString();
-        var last = ReportPeriod.At(ReportLength.Month, time.LocalTimeZone, time.GetUtcNow().ToUnixTimeMilliseconds()).Before;
-        var query = new ReportQuery { Period = period.Length > 0 ? period : last.Id, Zone = zone };
-        return door.AskAsync<ReportAnswer>(query, http.RequestAborted, Patience);
+        var period = context.Request.Query["period"].ToString();
+        var zone = context.Request.Query["zone"].ToString();
+        var previousMonth = ReportPeriod.FromTimestamp(ReportLength.Month, time.LocalTimeZone, time.GetUtcNow().ToUnixTimeMilliseconds()).Previous;
+        var query = new ReportQuery { Period = period.Length > 0 ? period : previousMonth.Id, Zone = zone };
+        return router.AskAsync<ReportAnswer>(query, context.RequestAborted, QueryTimeout);
     }
 
-    private string Links(ReportPeriod period)
+    private string RenderNavigation(ReportPeriod period)
     {
-        var next = ReportPeriod.At(period.Length, period.Zone, period.ToMs);
+        var next = ReportPeriod.FromTimestamp(period.Length, period.Zone, period.ToMs);
         var hasNext = next.FromMs < time.GetUtcNow().ToUnixTimeMilliseconds();
         var zone = Uri.EscapeDataString(period.Zone.Id);
-        var sheets = ReportSheets.Names.Select(n => Link(Sheet(n), $"{n} as CSV"));
-        var withComma = ReportSheets.Names.Select(n => Link(Sheet(n) + "&amp;decimal=comma", n));
+        var csvLinks = ReportCsvWriter.SheetNames.Select(n => RenderLink(GetCsvUrl(n), $"{n} as CSV"));
+        var decimalCommaLinks = ReportCsvWriter.SheetNames.Select(n => RenderLink(GetCsvUrl(n) + "&amp;decimal=comma", n));
         return "<style>@media print{nav{display:none}}nav a{margin-right:14px;color:#2463a8}</style><nav style=\"margin:0 0 14px\">"
-            + Link("./", "all nodes") + Link($"report?period={period.Before.Id}&amp;zone={zone}", $"← {period.Before.Id}")
-            + (hasNext ? Link($"report?period={next.Id}&amp;zone={zone}", $"{next.Id} →") : "")
-            + string.Concat(sheets) + "<br>CSV with decimal commas: " + string.Concat(withComma) + "</nav>";
+            + RenderLink("./", "all nodes") + RenderLink($"report?period={period.Previous.Id}&amp;zone={zone}", $"← {period.Previous.Id}")
+            + (hasNext ? RenderLink($"report?period={next.Id}&amp;zone={zone}", $"{next.Id} →") : "")
+            + string.Concat(csvLinks) + "<br>CSV with decimal commas: " + string.Concat(decimalCommaLinks) + "</nav>";
 
-        string Sheet(string table) => $"report.csv?period={period.Id}&amp;zone={zone}&amp;table={table}";
+        string GetCsvUrl(string table) => $"report.csv?period={period.Id}&amp;zone={zone}&amp;table={table}";
 
-        static string Link(string address, string text) => $"<a href=\"{address}\">{text}</a>";
+        static string RenderLink(string url, string text) => $"<a href=\"{url}\">{text}</a>";
     }
 }

@@ -4,82 +4,88 @@ using CookieHeaderValue = Microsoft.Net.Http.Headers.CookieHeaderValue;
 
 namespace ClusterMonitor.Seed.Web;
 
-/// <summary>Identifies the sender of a request, and the page that it comes from.</summary>
-internal sealed class SessionAuthenticator(WebSettings settings, WebUserStore guests, TimeProvider time)
+/// <summary>Authenticates web requests and validates their origin.</summary>
+internal sealed class SessionAuthenticator(WebSettings settings, WebUserStore userStore, TimeProvider time)
 {
-    /// <summary>Browsers share cookies between the ports of a host, so each seed appends its id. Cookies without one are older.</summary>
-    private const string Cookie = "clustermonitor";
+    /// <summary>
+    /// Browsers share cookies across the ports of a host, so each seed appends its ID to this prefix. Legacy cookies have no ID.
+    /// </summary>
+    private const string CookiePrefix = "clustermonitor";
 
-    /// <summary>The guest whose secret comes in a cookie or, from scripts, behind <c>Authorization: Bearer</c>; null: no guest.</summary>
-    public WebUser? Find(HttpRequest request)
+    /// <summary>
+    /// Returns the user identified by a session cookie or an <c>Authorization: Bearer</c> header, or null if the request is not
+    /// authenticated.
+    /// </summary>
+    public WebUser? Authenticate(HttpRequest request)
     {
         var secrets = CookieHeaderValue.TryParseList(request.Headers.Cookie, out var cookies)
-            ? cookies.Where(c => c.Name.StartsWith(Cookie, StringComparison.Ordinal)).Select(c => c.Value.ToString())
+            ? cookies.Where(c => c.Name.StartsWith(CookiePrefix, StringComparison.Ordinal)).Select(c => c.Value.ToString())
             : [];
-        if (AuthenticationHeaderValue.TryParse(request.Headers.Authorization, out var proof)
-            && proof.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase))
+        if (AuthenticationHeaderValue.TryParse(request.Headers.Authorization, out var authorization)
+            && authorization.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase))
         {
-            // A proxy that signs people in may add a token of its own to the requests of a browser: the cookies count too.
-            secrets = secrets.Prepend(proof.Parameter ?? "");
+            // An authenticating proxy may add its own bearer token to browser requests, so cookies are checked as well.
+            secrets = secrets.Prepend(authorization.Parameter ?? "");
         }
 
-        var book = guests.Read();
+        var users = userStore.Read();
         var now = time.GetUtcNow();
-        return secrets.Where(s => s.Length is > 0 and < 100).Select(s => book.Find(s, now)).FirstOrDefault(g => g is not null);
+        return secrets.Where(s => s.Length is > 0 and < 100).Select(s => users.Find(s, now)).FirstOrDefault(candidate => candidate is not null);
     }
 
-    /// <summary>Signs the browser in that shows the secret of a link.</summary>
-    /// <returns>False: nobody was invited with it.</returns>
-    public bool SignIn(HttpContext http, string invitation)
+    /// <summary>Redeems an invitation and sets the session cookie.</summary>
+    /// <returns>False if the invitation is unknown, used or expired.</returns>
+    public bool SignIn(HttpContext context, string invitationSecret)
     {
-        var session = WebUsers.NewSecret();
+        var sessionSecret = WebUsers.GenerateSecret();
         var now = time.GetUtcNow();
-        var (guest, seed) = guests.Update(book =>
+        var (user, seedId) = userStore.Update(users =>
         {
-            var (after, signed) = book.SignIn(invitation, session, now);
-            return (after, (signed, after.Id));
+            var (updated, signedInUser) = users.SignIn(invitationSecret, sessionSecret, now);
+            return (updated, (signedInUser, updated.Id));
         });
-        if (guest is null)
+        if (user is null)
         {
             return false;
         }
 
-        http.Response.Cookies.Append($"{Cookie}-{seed}", session, new CookieOptions
+        context.Response.Cookies.Append($"{CookiePrefix}-{seedId}", sessionSecret, new CookieOptions
         {
             HttpOnly = true,
             SameSite = SameSiteMode.Lax,
-            Secure = IsEncrypted(http.Request),
+            Secure = IsSecure(context.Request),
 
-            // A proxy may take its path away; the browser, which knows it, then uses that of this request (RFC 6265, 5.1.4).
-            Path = http.Request.PathBase.Value is { Length: > 0 } path ? path : null,
+            // A proxy may strip the base path. Without a Path attribute, the browser derives the path from the request URL (RFC 6265,
+            // section 5.1.4).
+            Path = context.Request.PathBase.Value is { Length: > 0 } path ? path : null,
 
-            // Not a date: the browser's clock may be wrong.
-            MaxAge = guest.Until - now,
+            // Use Max-Age instead of Expires because the browser clock may be wrong.
+            MaxAge = user.Until - now,
             IsEssential = true,
         });
         return true;
     }
 
-    /// <summary>Whether a page of this seed makes the browser ask. Scripts name no page.</summary>
-    public bool ComeFromHere(HttpRequest request)
+    /// <summary>Returns true if the Origin header matches this seed or is absent, as it is for non-browser clients.</summary>
+    public bool IsSameOrigin(HttpRequest request)
     {
         if (request.Headers.Origin.ToString() is not { Length: > 0 } origin)
         {
             return true;
         }
 
-        // A proxy may leave out the port or the scheme that the browser sees; monitor.seed.web.address has them.
-        return Uri.TryCreate(origin, UriKind.Absolute, out var page)
-            && (IsSame(settings.Address)
-                || ((page.Scheme == Uri.UriSchemeHttps || !IsEncrypted(request))
-                    && Uri.TryCreate($"{page.Scheme}://{request.Host}", UriKind.Absolute, out var asked) && IsSame(asked)));
+        // A proxy may not forward the original port or scheme, so also compare with monitor.seed.web.address.
+        return Uri.TryCreate(origin, UriKind.Absolute, out var originUri)
+            && (MatchesOrigin(settings.PublicUrl)
+                || ((originUri.Scheme == Uri.UriSchemeHttps || !IsSecure(request))
+                    && Uri.TryCreate($"{originUri.Scheme}://{request.Host}", UriKind.Absolute, out var requestUri) && MatchesOrigin(requestUri)));
 
-        bool IsSame(Uri? own) => own is not null
-            && Uri.Compare(page, own, UriComponents.SchemeAndServer, UriFormat.UriEscaped, StringComparison.OrdinalIgnoreCase) == 0;
+        bool MatchesOrigin(Uri? expected) => expected is not null
+            && Uri.Compare(originUri, expected, UriComponents.SchemeAndServer, UriFormat.UriEscaped, StringComparison.OrdinalIgnoreCase) == 0;
     }
 
-    /// <summary>Whether the browser's connection is encrypted, also behind a proxy that does not report it.</summary>
-    private bool IsEncrypted(HttpRequest request) => request.IsHttps
-        || (settings.Address is { } address && address.Scheme == Uri.UriSchemeHttps
+    /// <summary>Returns true if the browser connection uses HTTPS, including behind a proxy that does not forward the scheme.</summary>
+    private bool IsSecure(HttpRequest request) => request.IsHttps
+        || (settings.PublicUrl is { } address && address.Scheme == Uri.UriSchemeHttps
             && address.Host.Equals(request.Host.Host, StringComparison.OrdinalIgnoreCase));
 }

@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Web.Public;
 
 namespace ClusterMonitor.Seed.Web;
 
-/// <summary>Reading and writing books without reflection.</summary>
+/// <summary>Source-generated JSON serialization for the web user and incident files.</summary>
 [JsonSourceGenerationOptions(
     WriteIndented = true,
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,

@@ -14,78 +14,79 @@ using Microsoft.Extensions.Hosting;
 
 namespace ClusterMonitor.Seed.Web;
 
-/// <summary>The pages for browsers: who is let in, and which address shows what.</summary>
+/// <summary>Hosts the web UI and API, including routing, authentication and authorization.</summary>
 internal sealed class WebServer : IAsyncDisposable
 {
-    private const int MostConnections = 1_000;
-    private const int MostLivePages = 500;
+    private const int MaxConnections = 1_000;
+    private const int MaxWebSockets = 500;
 
-    /// <summary>A page that is silent for this long gets a ping, and is given up after as long again.</summary>
-    private static readonly TimeSpan s_silence = TimeSpan.FromSeconds(10);
+    /// <summary>The idle time before a WebSocket is pinged, and also the time allowed for the pong.</summary>
+    private static readonly TimeSpan s_keepAliveInterval = TimeSpan.FromSeconds(10);
 
-    private const string Policy =
+    private const string ContentSecurityPolicy =
         "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; frame-ancestors 'none'; base-uri "
             + "'none'; form-action 'self'";
 
     private readonly WebSettings _settings;
-    private readonly IActorRef _door;
-    private readonly SessionAuthenticator _visitors;
-    private readonly RenewedCertificate? _certificate;
-    private readonly ConnectionLimiter _places = new(MostConnections);
+    private readonly IActorRef _router;
+    private readonly SessionAuthenticator _authenticator;
+    private readonly ReloadingCertificate? _certificate;
+    private readonly ConnectionLimiter _connectionLimiter = new(MaxConnections);
     private readonly WebApplication _app;
 
     private WebServer(
-        WebSettings settings, IActorRef door, WebUserStore guests, TimeProvider time, PublicPage? everybody, Action<string> warn)
+        WebSettings settings, IActorRef router, WebUserStore userStore, TimeProvider time, StatusPageService? statusPage, Action<string> logWarning)
     {
         _settings = settings;
-        _door = door;
-        _visitors = new SessionAuthenticator(settings, guests, time);
-        _certificate = settings.Certificate is { } files ? RenewedCertificate.Open(files.Certificate, files.Key) : null;
+        _router = router;
+        _authenticator = new SessionAuthenticator(settings, userStore, time);
+        _certificate = settings.Certificate is { } files ? ReloadingCertificate.Open(files.Certificate, files.Key) : null;
 
-        // Empty: no settings from the working folder or from ASPNETCORE_…, no words on a console where a dashboard may be drawn.
+        // The empty builder ignores configuration from the working directory and ASPNETCORE_ variables, and adds no console logging that
+        // would corrupt the terminal dashboard.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddRoutingCore().AddSingleton<IHostLifetime, GuestLifetime>();
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(Configure);
+        builder.Services.AddRoutingCore().AddSingleton<IHostLifetime, NoopHostLifetime>();
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(ConfigureKestrel);
         if (settings.Certificate is not null)
         {
             builder.WebHost.UseKestrelHttpsConfiguration();
         }
 
         _app = builder.Build();
-        _app.Use(AnswerHeadAsync);
-        _app.Use(new ErrorMiddleware(warn).GuardAsync);
-        _app.UseForwardedHeaders(Forwarded(settings));
+        _app.Use(MapHeadToGetAsync);
+        _app.Use(new ErrorMiddleware(logWarning).InvokeAsync);
+        _app.UseForwardedHeaders(CreateForwardedHeadersOptions(settings));
         _app.UsePathBase(settings.BasePath);
         _app.UseRouting();
-        _app.UseWebSockets(new WebSocketOptions { KeepAliveInterval = s_silence, KeepAliveTimeout = s_silence });
-        _app.Use(GuardAsync);
-        PageFiles.Map(_app);
-        _app.MapGet("/signin", AskToSignInAsync).WithMetadata(new AllowAnonymousMetadata());
+        _app.UseWebSockets(new WebSocketOptions { KeepAliveInterval = s_keepAliveInterval, KeepAliveTimeout = s_keepAliveInterval });
+        _app.Use(AuthorizeAsync);
+        WebAssets.Map(_app);
+        _app.MapGet("/signin", ShowSignInPageAsync).WithMetadata(new AllowAnonymousMetadata());
         _app.MapPost("/signin", SignInAsync).WithMetadata(new AllowAnonymousMetadata());
-        new Readiness(door).Map(_app);
-        var feed = new LiveFeed(door, time);
-        new WebApi(door, time, everybody).Map(_app, settings.BasePath);
-        new ReportPage(door, time).Map(_app);
-        everybody?.Map(_app);
+        new ReadinessEndpoint(router).Map(_app);
+        var feed = new LiveFeed(router, time);
+        new WebApi(router, time, statusPage).Map(_app, settings.BasePath);
+        new ReportPage(router, time).Map(_app);
+        statusPage?.Map(_app);
 
-        // Over HTTP/2 browsers open a socket with CONNECT (RFC 8441).
-        var live = new LiveSocket(feed, door, new ConnectionLimiter(MostLivePages), http => _visitors.Find(http.Request) is not null);
-        _app.MapMethods("/live", [HttpMethods.Get, HttpMethods.Connect], live.ServeAsync);
+        // Over HTTP/2, browsers open WebSockets with the CONNECT method (RFC 8441).
+        var liveSocket = new LiveSocket(feed, router, new ConnectionLimiter(MaxWebSockets), context => _authenticator.Authenticate(context.Request) is not null);
+        _app.MapMethods("/live", [HttpMethods.Get, HttpMethods.Connect], liveSocket.HandleAsync);
     }
 
     public Uri Address { get; private set; } = new("http://127.0.0.1");
 
-    /// <param name="everybody">The public page; null: there is none.</param>
-    /// <exception cref="UserError">The port is taken, or the certificate can't be read.</exception>
+    /// <param name="statusPage">The status page, or null if it is disabled.</param>
+    /// <exception cref="UserError">The port is in use, or the certificate cannot be read.</exception>
     public static async Task<WebServer> StartAsync(
         WebSettings settings,
-        IActorRef door,
-        WebUserStore guests,
+        IActorRef router,
+        WebUserStore userStore,
         TimeProvider time,
-        PublicPage? everybody = null,
-        Action<string>? warn = null)
+        StatusPageService? statusPage = null,
+        Action<string>? logWarning = null)
     {
-        var server = new WebServer(settings, door, guests, time, everybody, warn ?? (_ => { }));
+        var server = new WebServer(settings, router, userStore, time, statusPage, logWarning ?? (_ => { }));
         try
         {
             await server._app.StartAsync().ConfigureAwait(false);
@@ -105,16 +106,16 @@ internal sealed class WebServer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-        await _app.StopAsync(patience.Token).ConfigureAwait(false);
+        using var timeoutSource = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+        await _app.StopAsync(timeoutSource.Token).ConfigureAwait(false);
         await _app.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Takes the scheme and host that a browser asked for from a proxy; from anybody else they are ignored.</summary>
-    private static ForwardedHeadersOptions Forwarded(WebSettings settings)
+    /// <summary>Creates options that accept the forwarded scheme and host from trusted proxies only.</summary>
+    private static ForwardedHeadersOptions CreateForwardedHeadersOptions(WebSettings settings)
     {
         var options = new ForwardedHeadersOptions { ForwardedHeaders = ForwardedHeaders.XForwardedProto | ForwardedHeaders.XForwardedHost };
-        foreach (var proxy in settings.Proxies)
+        foreach (var proxy in settings.TrustedProxies)
         {
             options.KnownProxies.Add(proxy);
         }
@@ -122,7 +123,7 @@ internal sealed class WebServer : IAsyncDisposable
         return options;
     }
 
-    private void Configure(KestrelServerOptions kestrel)
+    private void ConfigureKestrel(KestrelServerOptions kestrel)
     {
         kestrel.AddServerHeader = false;
         kestrel.Limits.MaxRequestBodySize = 16 << 10;
@@ -135,152 +136,154 @@ internal sealed class WebServer : IAsyncDisposable
         {
             listen.Use(next => async connection =>
             {
-                using var place = _places.Take(() => connection.Abort(new ConnectionAbortedException("others need its place")));
-                connection.Features.Set(place);
+                using var slot = _connectionLimiter.Acquire(() => connection.Abort(new ConnectionAbortedException("others need its place")));
+                connection.Features.Set(slot);
                 await next(connection).ConfigureAwait(false);
             });
-            if (_certificate is { } held)
+            if (_certificate is { } certificate)
             {
-                listen.Use(next => connection => HttpsRedirect.AnswerAsync(connection, next));
+                listen.Use(next => connection => HttpsRedirect.OnConnectionAsync(connection, next));
                 listen.UseHttps(new TlsHandshakeCallbackOptions
                 {
-                    OnConnection = _ => new(new SslServerAuthenticationOptions { ServerCertificateContext = held.Now() }),
+                    OnConnection = _ => new(new SslServerAuthenticationOptions { ServerCertificateContext = certificate.GetCurrent() }),
                 });
             }
         });
     }
 
-    /// <summary>HEAD is GET without a body (RFC 9110, 9.3.2), which Kestrel leaves out by itself.</summary>
-    private static Task AnswerHeadAsync(HttpContext http, RequestDelegate next)
+    /// <summary>Handles HEAD as GET (RFC 9110, section 9.3.2). Kestrel omits the response body automatically.</summary>
+    private static Task MapHeadToGetAsync(HttpContext context, RequestDelegate next)
     {
-        if (HttpMethods.IsHead(http.Request.Method))
+        if (HttpMethods.IsHead(context.Request.Method))
         {
-            http.Request.Method = HttpMethods.Get;
+            context.Request.Method = HttpMethods.Get;
         }
 
-        return next(http);
+        return next(context);
     }
 
-    /// <summary>Before anything is answered: who asks, from where, and by which page.</summary>
-    private Task GuardAsync(HttpContext http, RequestDelegate next)
+    /// <summary>Sets the security headers and enforces the TLS, origin, authentication and role requirements.</summary>
+    private Task AuthorizeAsync(HttpContext context, RequestDelegate next)
     {
-        var request = http.Request;
-        var headers = http.Response.Headers;
+        var request = context.Request;
+        var headers = context.Response.Headers;
 
-        // Nothing from elsewhere and nothing inline: a node's name can't become a script.
-        headers.ContentSecurityPolicy = Policy;
+        // Block external and inline content so that untrusted values such as node names cannot inject scripts.
+        headers.ContentSecurityPolicy = ContentSecurityPolicy;
         headers.XContentTypeOptions = "nosniff";
         headers["Referrer-Policy"] = "same-origin";
-        var open = http.GetEndpoint()?.Metadata.GetMetadata<AllowAnonymousMetadata>();
-        if (_settings.Certificate is null && open is not { Unencrypted: true }
-            && !_settings.IsProxy(http.Connection.RemoteIpAddress ?? IPAddress.None))
+        var allowAnonymous = context.GetEndpoint()?.Metadata.GetMetadata<AllowAnonymousMetadata>();
+        if (_settings.Certificate is null && allowAnonymous is not { AllowInsecure: true }
+            && !_settings.IsTrustedProxy(context.Connection.RemoteIpAddress ?? IPAddress.None))
         {
-            http.Response.StatusCode = StatusCodes.Status403Forbidden;
-            http.Response.ContentType = "text/plain; charset=utf-8";
-            return http.Response.WriteAsync(
-                "Only the proxies that monitor.seed.web.proxies names may ask without encryption.\n", http.RequestAborted);
+            context.Response.StatusCode = StatusCodes.Status403Forbidden;
+            context.Response.ContentType = "text/plain; charset=utf-8";
+            return context.Response.WriteAsync(
+                "Only the proxies that monitor.seed.web.proxies names may ask without encryption.\n", context.RequestAborted);
         }
 
         if (!request.Path.HasValue)
         {
-            // The relative addresses on a page start at its own: without the last slash, one step too high.
-            http.Response.Redirect(request.PathBase + "/");
+            // Without a trailing slash, relative URLs would resolve against the parent path.
+            context.Response.Redirect(request.PathBase + "/");
             return Task.CompletedTask;
         }
 
-        // Browsers name the page that makes them post, or open a socket; scripts have no such page.
-        var isSocket = http.WebSockets.IsWebSocketRequest;
-        var isAct = !isSocket && !HttpMethods.IsGet(request.Method);
-        if ((isAct || isSocket) && !_visitors.ComeFromHere(request))
+        // Browsers send an Origin header with POST and WebSocket requests. Non-browser clients omit the header.
+        var isWebSocket = context.WebSockets.IsWebSocketRequest;
+        var isMutation = !isWebSocket && !HttpMethods.IsGet(request.Method);
+        if ((isMutation || isWebSocket) && !_authenticator.IsSameOrigin(request))
         {
-            var why = $"A page of {request.Headers.Origin} asked for this, and the seed's pages are at "
+            var reason = $"A page of {request.Headers.Origin} asked for this, and the seed's pages are at "
                 + $"{request.Scheme}://{request.Host}. If both are the same, the proxy between hides "
                 + "it: name the address of the pages in monitor.seed.web.address.";
             return request.Path.StartsWithSegments("/api")
-                ? ErrorMiddleware.SendAsync(http, StatusCodes.Status403Forbidden, why)
-                : SendDoorAsync(http, StatusCodes.Status403Forbidden, "Another page asked for this", HtmlEncoder.Default.Encode(why));
+                ? ErrorMiddleware.WriteErrorAsync(context, StatusCodes.Status403Forbidden, reason)
+                : WriteMessagePageAsync(context, StatusCodes.Status403Forbidden, "Another page asked for this", HtmlEncoder.Default.Encode(reason));
         }
 
-        if (http.GetEndpoint() is null || open is not null)
+        if (context.GetEndpoint() is null || allowAnonymous is not null)
         {
-            return next(http);
+            return next(context);
         }
 
-        if (_visitors.Find(request) is not { } guest)
+        if (_authenticator.Authenticate(request) is not { } user)
         {
             headers.WWWAuthenticate = "Bearer realm=\"ClusterMonitor\"";
             return request.Path.StartsWithSegments("/api")
-                ? ErrorMiddleware.SendAsync(
-                    http,
+                ? ErrorMiddleware.WriteErrorAsync(
+                    context,
                     StatusCodes.Status401Unauthorized,
                     "Sign in first: Seed web invite NAME prints a link, Seed web token NAME a secret for scripts.")
-                : SendDoorAsync(
-                    http,
+                : WriteMessagePageAsync(
+                    context,
                     StatusCodes.Status401Unauthorized,
                     "This page is closed",
                     "On the seed's machine, <code>Seed web invite NAME</code> prints a link that opens it for one browser.");
         }
 
-        if (isAct && !guest.IsOperator)
+        if (isMutation && !user.IsOperator)
         {
-            return ErrorMiddleware.SendAsync(http, StatusCodes.Status403Forbidden, _door.Refuse(guest));
+            return ErrorMiddleware.WriteErrorAsync(context, StatusCodes.Status403Forbidden, _router.DenyViewer(user));
         }
 
-        http.Items[nameof(WebUser)] = guest;
-        return KeepPlaceAsync(http, next);
+        context.Items[nameof(WebUser)] = user;
+        return InvokeWithoutEvictionAsync(context, next);
     }
 
-    /// <summary>A guest keeps the connection while the answer is made; a stranger who asks slowly makes place for others.</summary>
-    private static async Task KeepPlaceAsync(HttpContext http, RequestDelegate next)
+    /// <summary>
+    /// Protects an authenticated request from eviction while it is processed. Slow unauthenticated connections remain evictable.
+    /// </summary>
+    private static async Task InvokeWithoutEvictionAsync(HttpContext context, RequestDelegate next)
     {
-        var place = http.Features.GetRequiredFeature<ConnectionLimiter.Place>();
-        place.Work(1);
+        var slot = context.Features.GetRequiredFeature<ConnectionLimiter.Slot>();
+        slot.AddActiveOperations(1);
         try
         {
-            await next(http).ConfigureAwait(false);
+            await next(context).ConfigureAwait(false);
         }
         finally
         {
-            place.Work(-1);
+            slot.AddActiveOperations(-1);
         }
     }
 
-    /// <summary>A link is used up by a click on its page, not by a program that looks at it first, as messengers do.</summary>
-    private Task AskToSignInAsync(HttpContext http)
+    /// <summary>Shows a confirmation form so that link previews in messaging apps do not consume the single-use link.</summary>
+    private Task ShowSignInPageAsync(HttpContext context)
     {
-        var secret = HtmlEncoder.Default.Encode(http.Request.Query["k"].ToString() is { Length: < 100 } k ? k : "");
-        return SendDoorAsync(
-            http,
+        var secret = HtmlEncoder.Default.Encode(context.Request.Query["k"].ToString() is { Length: < 100 } k ? k : "");
+        return WriteMessagePageAsync(
+            context,
             StatusCodes.Status200OK,
             "Welcome",
             "Sign in on the browser that you use for it: the link works once.",
             $"""<form method="post" action="signin"><input type="hidden" name="k" value="{secret}"><button class="first">Sign this browser in</button></form>""");
     }
 
-    private async Task SignInAsync(HttpContext http)
+    private async Task SignInAsync(HttpContext context)
     {
-        var form = http.Request.HasFormContentType
-            ? await http.Request.ReadFormAsync(http.RequestAborted).ConfigureAwait(false)
+        var form = context.Request.HasFormContentType
+            ? await context.Request.ReadFormAsync(context.RequestAborted).ConfigureAwait(false)
             : FormCollection.Empty;
-        if (!_visitors.SignIn(http, form["k"].ToString()))
+        if (!_authenticator.SignIn(context, form["k"].ToString()))
         {
-            // The link may be the only address of the pages that somebody kept.
-            var (text, way) = _visitors.Find(http.Request) is { } guest
-                ? ($"This browser is signed in already, as {guest.Role}.",
+            // Users may have bookmarked the sign-in link, so offer a way to continue if they are already signed in.
+            var (text, continueForm) = _authenticator.Authenticate(context.Request) is { } user
+                ? ($"This browser is signed in already, as {user.Role}.",
                     """<form action="./"><button class="first">Open the pages</button></form>""")
                 : ("On the seed's machine, <code>Seed web invite NAME</code> prints another one.", "");
-            await SendDoorAsync(http, StatusCodes.Status403Forbidden, "This link has been used, or is too old", text, way)
+            await WriteMessagePageAsync(context, StatusCodes.Status403Forbidden, "This link has been used, or is too old", text, continueForm)
                 .ConfigureAwait(false);
             return;
         }
 
-        http.Response.StatusCode = StatusCodes.Status303SeeOther;
-        http.Response.Headers.Location = "./";
+        context.Response.StatusCode = StatusCodes.Status303SeeOther;
+        context.Response.Headers.Location = "./";
     }
 
-    private static Task SendDoorAsync(HttpContext http, int status, string title, string text, string form = "")
+    private static Task WriteMessagePageAsync(HttpContext context, int status, string title, string text, string form = "")
     {
-        http.Response.StatusCode = status;
+        context.Response.StatusCode = status;
         return new CompressedResponse("text/html; charset=utf-8", Encoding.UTF8.GetBytes($"""
             <!doctype html>
             <html lang="en">
@@ -293,11 +296,11 @@ internal sealed class WebServer : IAsyncDisposable
             <main><p class="brand">ClusterMonitor</p><h1>{title}</h1><p>{text}</p>{form}</main>
             </body>
             </html>
-            """)).SendAsync(http);
+            """)).SendAsync(context);
     }
 
-    /// <summary>The program decides when the server stops; ASP.NET Core's own lifetime would stop it at the first Ctrl-C.</summary>
-    private sealed class GuestLifetime : IHostLifetime
+    /// <summary>Leaves shutdown to the application. The default ASP.NET Core lifetime would stop the server on the first Ctrl+C.</summary>
+    private sealed class NoopHostLifetime : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

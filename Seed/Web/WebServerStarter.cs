@@ -1,49 +1,49 @@
 namespace ClusterMonitor.Seed.Web;
 
-/// <summary>Opens the pages of a running seed, and tries again while their port is taken or their key can't be read.</summary>
+/// <summary>Starts the web server in the background and retries while the port is in use or the certificate cannot be read.</summary>
 internal sealed class WebServerStarter : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _end = new();
-    private readonly Task<WebServer?> _opening;
+    private readonly CancellationTokenSource _shutdown = new();
+    private readonly Task<WebServer?> _startTask;
 
-    /// <param name="start">Starts the server; fails with a <see cref="UserError"/>.</param>
-    /// <param name="pause">Time between two attempts.</param>
-    /// <param name="warn">Called once for each reason.</param>
-    public WebServerStarter(Func<Task<WebServer>> start, TimeProvider time, TimeSpan pause, Action<WebServer> opened, Action<string> warn) =>
-        _opening = OpenAsync(start, time, pause, opened, warn);
+    /// <param name="start">Starts the server, or throws a <see cref="UserError"/> on failure.</param>
+    /// <param name="retryDelay">The delay between attempts.</param>
+    /// <param name="logWarning">Called with the error message whenever it differs from the previous one.</param>
+    public WebServerStarter(Func<Task<WebServer>> start, TimeProvider time, TimeSpan retryDelay, Action<WebServer> onStarted, Action<string> logWarning) =>
+        _startTask = StartWithRetryAsync(start, time, retryDelay, onStarted, logWarning);
 
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync().ConfigureAwait(false);
-        if (await _opening.ConfigureAwait(false) is { } server)
+        await _shutdown.CancelAsync().ConfigureAwait(false);
+        if (await _startTask.ConfigureAwait(false) is { } server)
         {
             await server.DisposeAsync().ConfigureAwait(false);
         }
 
-        _end.Dispose();
+        _shutdown.Dispose();
     }
 
-    private async Task<WebServer?> OpenAsync(
-        Func<Task<WebServer>> start, TimeProvider time, TimeSpan pause, Action<WebServer> opened, Action<string> warn)
+    private async Task<WebServer?> StartWithRetryAsync(
+        Func<Task<WebServer>> start, TimeProvider time, TimeSpan retryDelay, Action<WebServer> onStarted, Action<string> logWarning)
     {
-        var told = "";
-        while (!_end.IsCancellationRequested)
+        var lastError = "";
+        while (!_shutdown.IsCancellationRequested)
         {
             try
             {
                 var server = await start().ConfigureAwait(false);
-                opened(server);
+                onStarted(server);
                 return server;
             }
             catch (UserError e)
             {
-                if (e.Message != told)
+                if (e.Message != lastError)
                 {
-                    warn(told = e.Message);
+                    logWarning(lastError = e.Message);
                 }
             }
 
-            await Task.Delay(pause, time, _end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(retryDelay, time, _shutdown.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return null;

@@ -1,60 +1,62 @@
 namespace ClusterMonitor.Seed.Web;
 
-/// <summary>Where the pages are served: <c>monitor.seed.web</c>.</summary>
-/// <param name="Port">0: any free one.</param>
-/// <param name="Proxies">Who may ask without encryption, besides this machine.</param>
+/// <summary>The web server settings from <c>monitor.seed.web</c>.</summary>
+/// <param name="Port">The port to listen on, or 0 to use any free port.</param>
+/// <param name="TrustedProxies">The addresses that can connect without TLS, in addition to loopback.</param>
 internal sealed record WebSettings(
     IPAddress Host,
     int Port,
     (string Certificate, string Key)? Certificate,
-    IReadOnlyList<IPAddress> Proxies)
+    IReadOnlyList<IPAddress> TrustedProxies)
 {
-    /// <summary>Address that people write in a browser; null: the one at which the seed listens.</summary>
-    public Uri? Address { get; init; }
+    /// <summary>Gets the public URL of the web UI, or null to use the listen address.</summary>
+    public Uri? PublicUrl { get; init; }
 
-    /// <summary>Path below which a proxy serves the pages, as <c>/monitor</c>; empty: none.</summary>
-    public string BasePath => Address?.AbsolutePath.TrimEnd('/') ?? "";
+    /// <summary>
+    /// Gets the path prefix under which a reverse proxy serves the web UI, such as <c>/monitor</c>, or an empty string if there is none.
+    /// </summary>
+    public string BasePath => PublicUrl?.AbsolutePath.TrimEnd('/') ?? "";
 
-    /// <summary>Whether a connection from there is a proxy's: its forwarded host and scheme count, and it need not encrypt.</summary>
-    public bool IsProxy(IPAddress from) =>
-        (from.IsIPv4MappedToIPv6 ? from.MapToIPv4() : from) is var address && (IPAddress.IsLoopback(address) || Proxies.Contains(address));
+    /// <summary>Returns true if the address can connect without TLS and its forwarded host and scheme are trusted.</summary>
+    public bool IsTrustedProxy(IPAddress remoteAddress) =>
+        (remoteAddress.IsIPv4MappedToIPv6 ? remoteAddress.MapToIPv4() : remoteAddress) is var address && (IPAddress.IsLoopback(address) || TrustedProxies.Contains(address));
 
-    /// <summary>Reads them; null: the pages are off.</summary>
-    /// <exception cref="UserError">They would be open to others without encryption, or one is wrong.</exception>
+    /// <summary>Reads the settings, or returns null if the web UI is disabled.</summary>
+    /// <exception cref="UserError">A setting is invalid, or the web UI would be exposed to other hosts without TLS.</exception>
     public static WebSettings? From(MonitorSettings settings)
     {
-        if (!settings.Flag("monitor.seed.web.enabled"))
+        if (!settings.GetBoolean("monitor.seed.web.enabled"))
         {
             return null;
         }
 
-        var text = settings.Host("monitor.seed.web.host");
-        var host = IPAddress.TryParse(text, out var literal)
-            ? literal
-            : throw new UserError($"monitor.seed.web.host is \"{text}\"; it must be an address of this machine, as 127.0.0.1 or 0.0.0.0");
-        var certificate = settings.OptionalText("monitor.seed.web.certificate");
-        var key = settings.OptionalText("monitor.seed.web.key");
+        var hostText = settings.GetHost("monitor.seed.web.host");
+        var host = IPAddress.TryParse(hostText, out var parsedHost)
+            ? parsedHost
+            : throw new UserError($"monitor.seed.web.host is \"{hostText}\"; it must be an address of this machine, as 127.0.0.1 or 0.0.0.0");
+        var certificate = settings.GetOptionalString("monitor.seed.web.certificate");
+        var key = settings.GetOptionalString("monitor.seed.web.key");
         if (certificate is null != key is null)
         {
             throw new UserError($"monitor.seed.web.certificate and monitor.seed.web.key go together: name both files");
         }
 
-        var proxies = settings.Texts("monitor.seed.web.proxies")
+        var proxies = settings.GetStrings("monitor.seed.web.proxies")
             .Select(p => IPAddress.TryParse(p, out var proxy)
                 ? proxy
                 : throw new UserError($"monitor.seed.web.proxies names \"{p}\"; it must be an address, as 10.0.0.2"))
             .ToList();
         return IPAddress.IsLoopback(host) || certificate is not null || proxies.Count > 0
-            ? new WebSettings(host, settings.Port("monitor.seed.web.port"), certificate is null ? null : (certificate, key!), proxies)
+            ? new WebSettings(host, settings.GetPort("monitor.seed.web.port"), certificate is null ? null : (certificate, key!), proxies)
             {
-                Address = AddressOf(settings),
+                PublicUrl = ReadPublicUrl(settings),
             }
             : throw new UserError(
                 "monitor.seed.web.host opens the pages to others without encryption: name monitor.seed.web.certificate and "
                     + "monitor.seed.web.key, or the proxy in front that encrypts, in monitor.seed.web.proxies");
     }
 
-    private static Uri? AddressOf(MonitorSettings settings) => settings.OptionalText("monitor.seed.web.address") is not { } address ? null
+    private static Uri? ReadPublicUrl(MonitorSettings settings) => settings.GetOptionalString("monitor.seed.web.address") is not { } address ? null
         : Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" ? uri
-        : throw settings.Wrong("monitor.seed.web.address", "an address such as https://monitor.example/");
+        : throw settings.InvalidValueError("monitor.seed.web.address", "an address such as https://monitor.example/");
 }

@@ -4,43 +4,43 @@ namespace ClusterMonitor.Tui;
 
 internal static class AlertsCommand
 {
-    public static void Add(ProgramRunner runner)
+    public static void Register(ProgramRunner runner)
     {
-        var verb = runner.Root.Verb("alerts", "Lists alerts, worst first; with --since or --from, those of the past");
-        var json = JsonLines.Option();
-        var span = new TimeSpanOptions();
-        verb.Add([.. span.All, json]);
-        verb.OnRun(async run =>
+        var command = runner.Root.AddCommand("alerts", "Lists alerts, worst first; with --since or --from, those of the past");
+        var json = JsonLines.CreateOption();
+        var rangeOptions = new TimeRangeOptions();
+        command.Add([.. rangeOptions.All, json]);
+        command.SetHandler(async run =>
         {
             var time = run.Context.Time;
-            (long FromMs, long ToMs)? range = span.IsGiven(run.Arguments) ? span.Read(run.Arguments, time) : null;
+            (long FromMs, long ToMs)? range = rangeOptions.IsSpecified(run.Arguments) ? rangeOptions.GetRange(run.Arguments, time) : null;
             await using var link = SeedLink.Open(run);
-            var (alerts, now) = await AskAsync(link, range).ConfigureAwait(false);
+            var (alerts, currentFrame) = await QueryAlertsAsync(link, range).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
                 JsonLines.Write(run, alerts.Select(alert => new AlertDto(alert)));
             }
             else
             {
-                AlertTables.WriteTable(run.Context, alerts, now, new Clock(time));
+                AlertTables.WriteTable(run.Context, alerts, currentFrame, new Clock(time));
             }
 
-            return ExitCodes.Done;
+            return ExitCodes.Success;
         });
     }
 
-    private static async Task<(IReadOnlyList<AlertInfo> Alerts, AlertsFrame? Now)> AskAsync(SeedLink link, (long FromMs, long ToMs)? range)
+    private static async Task<(IReadOnlyList<AlertInfo> Alerts, AlertsFrame? Now)> QueryAlertsAsync(SeedLink link, (long FromMs, long ToMs)? range)
     {
         if (range is var (from, to))
         {
-            var was = await link.AskAsync<AlertsAnswer>(new AlertsQuery { FromMs = from, ToMs = to }).ConfigureAwait(false);
-            return ([.. was.Alerts], null);
+            var history = await link.AskAsync<AlertsAnswer>(new AlertsQuery { FromMs = from, ToMs = to }).ConfigureAwait(false);
+            return ([.. history.Alerts], null);
         }
 
-        var now = await link.AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false);
-        return ([.. now.Alerts
+        var currentFrame = await link.AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false);
+        return ([.. currentFrame.Alerts
             .Where(a => a.State != AlertState.Resolved)
             .OrderByDescending(a => a.Severity)
-            .ThenByDescending(a => a.FiredMs)], now);
+            .ThenByDescending(a => a.FiredMs)], currentFrame);
     }
 }

@@ -4,31 +4,31 @@ namespace ClusterMonitor.Tui;
 
 internal static class ChecksCommand
 {
-    public static void Add(ProgramRunner runner)
+    public static void Register(ProgramRunner runner)
     {
-        var verb = runner.Root.Verb("checks", "Shows checked services; with NAME, one in detail");
+        var command = runner.Root.AddCommand("checks", "Shows checked services; with NAME, one in detail");
         var name = new Argument<string>("NAME") { Description = "Name of a check", Arity = ArgumentArity.ZeroOrOne };
-        var json = JsonLines.Option();
-        verb.Add(name, json);
-        verb.OnRun(async run =>
+        var json = JsonLines.CreateOption();
+        command.Add(name, json);
+        command.SetHandler(async run =>
         {
             await using var link = SeedLink.Open(run);
-            var one = run.Arguments.GetValue(name) ?? "";
-            var frame = await link.AskAsync<ChecksFrame>(new ChecksPull { Check = one }).ConfigureAwait(false);
+            var checkName = run.Arguments.GetValue(name) ?? "";
+            var frame = await link.AskAsync<ChecksFrame>(new ChecksPull { Check = checkName }).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
-                JsonLines.Write(run, frame.Services.Select(service => new ServiceDto(service, withPast: one.Length > 0)));
+                JsonLines.Write(run, frame.Services.Select(check => new CheckDto(check, includeHistory: checkName.Length > 0)));
             }
-            else if (one.Length > 0)
+            else if (checkName.Length > 0)
             {
-                CheckTables.WriteOne(run.Context, frame.Services[0], new Clock(run.Context.Time));
+                CheckTables.WriteDetails(run.Context, frame.Services[0], new Clock(run.Context.Time));
             }
             else
             {
                 CheckTables.WriteTable(run.Context, frame, new Clock(run.Context.Time));
             }
 
-            return ExitCodes.Done;
+            return ExitCodes.Success;
         });
     }
 }

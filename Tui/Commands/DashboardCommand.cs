@@ -4,102 +4,102 @@ namespace ClusterMonitor.Tui;
 
 internal static class DashboardCommand
 {
-    public static void Add(ProgramRunner runner)
+    public static void Register(ProgramRunner runner)
     {
-        runner.Root.Option(
+        runner.Root.AddOption(
             "--seed", "monitor.dashboard.seed", "HOST:PORT",
-            "The seed to watch [default: 127.0.0.1:4053]", OptionChecks.Address, recursive: true);
-        runner.Root.Option(
+            "The seed to watch [default: 127.0.0.1:4053]", OptionValidators.ValidateAddress, recursive: true);
+        runner.Root.AddOption(
             "--colors", "monitor.dashboard.colors", "DEPTH",
-            "auto, none, 16, 256 or truecolor [default: auto]", OptionChecks.OneOf(Appearance.Depths));
-        runner.Root.Option(
+            "auto, none, 16, 256 or truecolor [default: auto]", OptionValidators.OneOf(Appearance.ColorDepths));
+        runner.Root.AddOption(
             "--glyphs", "monitor.dashboard.glyphs", "TIER",
-            "auto, full, basic or ascii [default: auto]", OptionChecks.OneOf(Appearance.Tiers));
-        runner.Root.Option(
+            "auto, full, basic or ascii [default: auto]", OptionValidators.OneOf(Appearance.GlyphTiers));
+        runner.Root.AddOption(
             "--theme", "monitor.dashboard.theme", "NAME",
-            "Colours of what is drawn: auto, dark, light, contrast, colour-blind, or one of your own [default: auto]", OptionChecks.Any);
-        runner.Root.Flag("--no-mouse", "monitor.dashboard.mouse", value: false, "Leave the mouse to the terminal");
-        runner.Root.OnRun(run => RunAsync(run, JoinedSeed.Address(run.Settings)));
+            "Colours of what is drawn: auto, dark, light, contrast, colour-blind, or one of your own [default: auto]", OptionValidators.ValidateNotEmpty);
+        runner.Root.AddFlag("--no-mouse", "monitor.dashboard.mouse", value: false, "Leave the mouse to the terminal");
+        runner.Root.SetHandler(run => RunAsync(run, JoinedSeed.ResolveAddress(run.Settings)));
     }
 
     public static async Task<int> RunAsync(ProgramRun run, HostPort seed)
     {
-        var end = await DrawAsync(run, seed, options => options, CancellationToken.None).ConfigureAwait(false);
+        var exitReason = await RunDashboardAsync(run, seed, options => options, CancellationToken.None).ConfigureAwait(false);
 
-        // The exit code that shells expect of a program that a signal ended.
-        return end == ExitReason.Ended ? 143 : ExitCodes.Done;
+        // Shells expect exit code 143 (128 + SIGTERM) from a process terminated by a signal.
+        return exitReason == ExitReason.Ended ? 143 : ExitCodes.Success;
     }
 
-    /// <summary>Draws it until the person quits, the terminal goes away, or the token is cancelled.</summary>
-    /// <exception cref="UserError">There is no terminal to draw on, or the seed can't be reached.</exception>
-    public static async Task<ExitReason> DrawAsync(
-        ProgramRun run, HostPort seed, Func<DashboardOptions, DashboardOptions> change, CancellationToken cancel)
+    /// <summary>Runs the dashboard until the user quits, the terminal closes or the token is canceled.</summary>
+    /// <exception cref="UserError">No suitable terminal is available, or the seed is unreachable.</exception>
+    public static async Task<ExitReason> RunDashboardAsync(
+        ProgramRun run, HostPort seed, Func<DashboardOptions, DashboardOptions> configure, CancellationToken cancellationToken)
     {
-        string? Variable(string name) => run.Context.Environment.GetValueOrDefault(name);
-        if (!run.Context.Terminals.CanDraw)
+        string? GetEnvironmentVariable(string name) => run.Context.Environment.GetValueOrDefault(name);
+        if (!run.Context.Terminals.IsInteractive)
         {
             throw new UserError("the dashboard needs a terminal; in a script use Tui status, Tui events, Tui history or Tui frame");
         }
 
-        if (Variable("TERM") is null or "" or "dumb")
+        if (GetEnvironmentVariable("TERM") is null or "" or "dumb")
         {
             throw new UserError(
-                $"the dashboard can't be drawn on a terminal of type \"{Variable("TERM")}\"; set TERM to what it is, or use Tui status");
+                $"the dashboard can't be drawn on a terminal of type \"{GetEnvironmentVariable("TERM")}\"; set TERM to what it is, or use Tui status");
         }
 
-        var certificate = OperatorVerb.Certificate(run);
-        var used = SeedLink.CheckCertificate(run, certificate); // before the terminal shows anything else
-        var connecting = Task.Run(() => SeedLink.OpenAny(run, seed, certificate), CancellationToken.None);
-        var options = Options(run, seed) with { MayOperate = IsOperators(used) };
-        return await Dashboard.RunAsync(connecting, change(options), cancel).ConfigureAwait(false);
+        var certificate = OperatorCommandRunner.TryGetOperatorCertificate(run);
+        var certificateFiles = SeedLink.CheckCertificate(run, certificate); // Fail before drawing starts.
+        var connectTask = Task.Run(() => SeedLink.OpenAny(run, seed, certificate), CancellationToken.None);
+        var options = CreateOptions(run, seed) with { IsOperator = IsOperatorCertificate(certificateFiles) };
+        return await Dashboard.RunAsync(connectTask, configure(options), cancellationToken).ConfigureAwait(false);
     }
 
-    private static bool IsOperators(CertificateFiles files)
+    private static bool IsOperatorCertificate(CertificateFiles files)
     {
         using var certificate = LocalCertificateFile.TryRead(files);
-        return certificate is null || CertificateNames.Role(certificate) == PeerRoles.Operator;
+        return certificate is null || CertificateNames.GetRole(certificate) == PeerRoles.Operator;
     }
 
-    public static DashboardOptions Options(ProgramRun run, HostPort seed)
+    public static DashboardOptions CreateOptions(ProgramRun run, HostPort seed)
     {
         var themes = ThemeCatalog.Read(run.Settings, run.Context.Environment.GetValueOrDefault);
         return new()
         {
             Themes = themes,
-            Theme = run.Settings.Word("monitor.dashboard.theme", [.. themes.Names]),
-            Preferences = run.Settings.Flag("monitor.dashboard.remember")
-                ? PreferencesFile.For(run.Context.Environment.GetValueOrDefault)
+            Theme = run.Settings.GetChoice("monitor.dashboard.theme", [.. themes.Names]),
+            Preferences = run.Settings.GetBoolean("monitor.dashboard.remember")
+                ? PreferencesFile.Locate(run.Context.Environment.GetValueOrDefault)
                 : null,
             SeedAddress = seed.ToString(),
-            Who = CurrentUser.Name(run.Context.Environment.GetValueOrDefault),
+            User = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
             Version = ProgramContext.Version,
             Time = run.Context.Time,
             Environment = run.Context.Environment.GetValueOrDefault,
-            Depth = Appearance.Depth(run.Settings),
-            Tier = Appearance.Tier(run.Settings),
-            Mouse = run.Settings.Flag("monitor.dashboard.mouse"),
-            MaySuspend = TerminalSignals.HasJobControl,
+            ColorDepthOverride = Appearance.GetColorDepth(run.Settings),
+            GlyphTierOverride = Appearance.GetGlyphTier(run.Settings),
+            EnableMouse = run.Settings.GetBoolean("monitor.dashboard.mouse"),
+            AllowSuspend = TerminalSignals.HasJobControl,
         };
     }
 }
 
 internal static class Appearance
 {
-    public static readonly string[] Depths = ["auto", "none", "16", "256", "truecolor"];
-    public static readonly string[] Tiers = ["auto", "full", "basic", "ascii"];
+    public static readonly string[] ColorDepths = ["auto", "none", "16", "256", "truecolor"];
+    public static readonly string[] GlyphTiers = ["auto", "full", "basic", "ascii"];
 
-    /// <summary>Null: from the terminal.</summary>
-    public static ColourDepth? Depth(MonitorSettings settings) => settings.Word("monitor.dashboard.colors", Depths) switch
+    /// <summary>Returns the configured color depth, or null to detect it from the terminal.</summary>
+    public static ColorDepth? GetColorDepth(MonitorSettings settings) => settings.GetChoice("monitor.dashboard.colors", ColorDepths) switch
     {
-        "none" => ColourDepth.None,
-        "16" => ColourDepth.Ansi16,
-        "256" => ColourDepth.Xterm256,
-        "truecolor" => ColourDepth.TrueColour,
+        "none" => ColorDepth.None,
+        "16" => ColorDepth.Ansi16,
+        "256" => ColorDepth.Xterm256,
+        "truecolor" => ColorDepth.TrueColor,
         _ => null,
     };
 
-    /// <summary>Null: from the terminal.</summary>
-    public static GlyphTier? Tier(MonitorSettings settings) => settings.Word("monitor.dashboard.glyphs", Tiers) switch
+    /// <summary>Returns the configured glyph tier, or null to detect it from the terminal.</summary>
+    public static GlyphTier? GetGlyphTier(MonitorSettings settings) => settings.GetChoice("monitor.dashboard.glyphs", GlyphTiers) switch
     {
         "full" => GlyphTier.Full,
         "basic" => GlyphTier.Basic,

@@ -4,18 +4,18 @@ namespace ClusterMonitor.Tui;
 
 internal static class EventsCommand
 {
-    public static void Add(ProgramRunner runner)
+    public static void Register(ProgramRunner runner)
     {
-        var verb = runner.Root.Verb("events", "Lists changes of state and actions on machines, oldest first");
-        var json = JsonLines.Option();
-        var span = new TimeSpanOptions();
+        var command = runner.Root.AddCommand("events", "Lists changes of state and actions on machines, oldest first");
+        var json = JsonLines.CreateOption();
+        var rangeOptions = new TimeRangeOptions();
         var follow = new Option<bool>("--follow", "-f") { Description = "Keep printing new events" };
-        verb.Add([.. span.All, json, follow]);
-        verb.OnRun(async run =>
+        command.Add([.. rangeOptions.All, json, follow]);
+        command.SetHandler(async run =>
         {
-            var (from, to) = span.Read(run.Arguments, run.Context.Time);
-            var follows = run.Arguments.GetValue(follow);
-            if (follows && span.HasEnd(run.Arguments))
+            var (from, to) = rangeOptions.GetRange(run.Arguments, run.Context.Time);
+            var isFollowing = run.Arguments.GetValue(follow);
+            if (isFollowing && rangeOptions.HasEnd(run.Arguments))
             {
                 throw new UsageError("--follow and --to exclude each other");
             }
@@ -24,22 +24,22 @@ internal static class EventsCommand
             var log = new EventLog();
             var clock = new Clock(run.Context.Time);
             var isJson = run.Arguments.GetValue(json);
-            var query = new EventsQuery { FromMs = from, ToMs = follows ? long.MaxValue : to };
-            async Task<IReadOnlyList<EventLine>> ReadAsync()
+            var query = new EventsQuery { FromMs = from, ToMs = isFollowing ? long.MaxValue : to };
+            async Task<IReadOnlyList<EventLine>> ReadEventsAsync()
             {
-                var changes = await EventPages.ReadAllAsync(page => link.AskAsync<EventsAnswer>(page), query).ConfigureAwait(false);
-                var actions = await link.AskAsync<object>(log.AskForActions(from, query.ToMs)).ConfigureAwait(false);
+                var changes = await EventPager.ReadAllAsync(page => link.AskAsync<EventsAnswer>(page), query).ConfigureAwait(false);
+                var actions = await link.AskAsync<object>(log.CreateActionsQuery(from, query.ToMs)).ConfigureAwait(false);
                 if (actions is QueryRefused refused)
                 {
-                    run.Context.Complain($"actions on machines are missing: {refused.Text}");
+                    run.Context.WriteError($"actions on machines are missing: {refused.Text}");
                 }
 
-                return [.. log.Take(changes).Concat(log.Take(actions as AlertsAnswer ?? new())).OrderBy(l => l.TimeMs)];
+                return [.. log.Append(changes).Concat(log.Append(actions as AlertsAnswer ?? new())).OrderBy(l => l.TimeMs)];
             }
 
-            if (!follows)
+            if (!isFollowing)
             {
-                var lines = await ReadAsync().ConfigureAwait(false);
+                var lines = await ReadEventsAsync().ConfigureAwait(false);
                 if (isJson)
                 {
                     JsonLines.Write(run, lines.Select(line => new EventDto(line)));
@@ -49,20 +49,20 @@ internal static class EventsCommand
                     ReportTables.WriteEvents(run.Context, lines, clock);
                 }
 
-                return ExitCodes.Done;
+                return ExitCodes.Success;
             }
 
             return await FollowOption.RunAsync(run, async () =>
             {
-                var news = await ReadAsync().ConfigureAwait(false);
+                var newEvents = await ReadEventsAsync().ConfigureAwait(false);
                 query.FromMs = log.Lines.Find(l => l.Action is null)?.TimeMs ?? query.FromMs;
                 if (isJson)
                 {
-                    JsonLines.Write(run, news.Select(line => new EventDto(line)));
+                    JsonLines.Write(run, newEvents.Select(line => new EventDto(line)));
                 }
                 else
                 {
-                    ReportTables.WriteNews(run.Context, news, clock);
+                    ReportTables.WriteEventStream(run.Context, newEvents, clock);
                 }
             }).ConfigureAwait(false);
         });

@@ -1,34 +1,35 @@
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// <c>--follow</c>: reports each second, until the reader or the person has had enough. A seed that goes away is waited for.
+/// Implements <c>--follow</c>. Polls every second until the output is closed or the user interrupts, and keeps retrying while the seed is
+/// unavailable.
 /// </summary>
 internal static class FollowOption
 {
-    private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
-    /// <param name="report">Asks and writes once. Each reason for a failure is printed once.</param>
-    public static async Task<int> RunAsync(ProgramRun run, Func<Task> report)
+    /// <param name="poll">Runs one query and writes the result. Consecutive identical errors are printed only once.</param>
+    public static async Task<int> RunAsync(ProgramRun run, Func<Task> poll)
     {
-        using var pulse = new PeriodicTimer(Every, run.Context.Time);
-        var said = "";
+        using var timer = new PeriodicTimer(PollInterval, run.Context.Time);
+        var lastError = "";
         do
         {
             try
             {
-                await report().ConfigureAwait(false);
-                said = "";
+                await poll().ConfigureAwait(false);
+                lastError = "";
             }
             catch (UserError e) when (e is not UsageError)
             {
-                if (e.Message != said)
+                if (e.Message != lastError)
                 {
-                    run.Context.Complain(e.Message);
-                    said = e.Message;
+                    run.Context.WriteError(e.Message);
+                    lastError = e.Message;
                 }
             }
         }
-        while (!PipedOutput.ReaderIsGone() && await pulse.WaitForNextTickAsync().ConfigureAwait(false));
-        return ExitCodes.Done;
+        while (!PipedOutput.IsStandardOutputClosed() && await timer.WaitForNextTickAsync().ConfigureAwait(false));
+        return ExitCodes.Success;
     }
 }

@@ -5,72 +5,72 @@ namespace ClusterMonitor.Tui;
 
 internal static class FrameCommand
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LoadTimeout = TimeSpan.FromSeconds(5);
 
-    public static void Add(ProgramRunner runner)
+    public static void Register(ProgramRunner runner)
     {
-        var names = ViewCatalog.Names.ToArray();
-        var verb = runner.Root.Verb("frame", "Prints one frame of the dashboard as plain text");
-        var view = new Option<string>("--view") { HelpName = "NAME", Description = $"{string.Join(", ", names)} [default: {names[0]}]" };
+        var viewNames = ViewCatalog.Names.ToArray();
+        var command = runner.Root.AddCommand("frame", "Prints one frame of the dashboard as plain text");
+        var view = new Option<string>("--view") { HelpName = "NAME", Description = $"{string.Join(", ", viewNames)} [default: {viewNames[0]}]" };
         var size = new Option<string>("--size") { HelpName = "COLUMNSxROWS", Description = "[default: 120x40]" };
         var node = new Option<string>("--node") { HelpName = "NODE", Description = "The node of the view \"node\" [default: the first]" };
         var at = new Option<string>("--at") { HelpName = "TIME", Description = $"Show the past: {TimeParser.Hint}" };
-        verb.Add(view, size, node, at);
-        verb.OnRun(async run =>
+        command.Add(view, size, node, at);
+        command.SetHandler(async run =>
         {
-            var name = run.Arguments.GetValue(view) ?? names[0];
-            if (!names.Contains(name))
+            var name = run.Arguments.GetValue(view) ?? viewNames[0];
+            if (!viewNames.Contains(name))
             {
-                throw new UsageError($"--view is \"{name}\"; it must be one of {string.Join(", ", names)}");
+                throw new UsageError($"--view is \"{name}\"; it must be one of {string.Join(", ", viewNames)}");
             }
 
-            var (width, height) = ReadSize(run.Arguments.GetValue(size) ?? "120x40");
-            var then = run.Arguments.GetValue(at) is { } time
-                ? TimeSpanOptions.Moment("--at", time, run.Context.Time).ToUnixTimeMilliseconds()
+            var (width, height) = ParseSize(run.Arguments.GetValue(size) ?? "120x40");
+            var atMs = run.Arguments.GetValue(at) is { } time
+                ? TimeRangeOptions.ParseTime("--at", time, run.Context.Time).ToUnixTimeMilliseconds()
                 : (long?)null;
-            var text = await RenderAsync(run, name, new Wish(run.Arguments.GetValue(node), then), width, height).ConfigureAwait(false);
+            var text = await RenderAsync(run, name, new FrameOptions(run.Arguments.GetValue(node), atMs), width, height).ConfigureAwait(false);
             run.Context.Out.Write(text);
-            return ExitCodes.Done;
+            return ExitCodes.Success;
         });
     }
 
-    /// <param name="Node">Null: the first.</param>
-    /// <param name="AtMs">Null: now.</param>
-    internal sealed record Wish(string? Node = null, long? AtMs = null);
+    /// <param name="Node">The node to show, or null for the first node.</param>
+    /// <param name="AtMs">The time to show in Unix milliseconds, or null for the current time.</param>
+    internal sealed record FrameOptions(string? Node = null, long? AtMs = null);
 
-    internal static (int Width, int Height) ReadSize(string text)
+    internal static (int Width, int Height) ParseSize(string text)
     {
         var parts = text.Split('x');
-        return parts.Length == 2 && Side(parts[0], out var width) && Side(parts[1], out var height)
+        return parts.Length == 2 && TryParseDimension(parts[0], out var width) && TryParseDimension(parts[1], out var height)
             ? (width, height)
             : throw new UsageError($"--size is \"{text}\"; it must be COLUMNSxROWS such as 120x40, each from 1 to 1000");
 
-        static bool Side(string part, out int value) =>
+        static bool TryParseDimension(string part, out int value) =>
             int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out value) && value is >= 1 and <= 1000;
     }
 
-    private static async Task<string> RenderAsync(ProgramRun run, string viewName, Wish wish, int width, int height)
+    private static async Task<string> RenderAsync(ProgramRun run, string viewName, FrameOptions options, int width, int height)
     {
         await using var link = SeedLink.Open(run);
-        string? Variable(string name) => run.Context.Environment.GetValueOrDefault(name);
-        var theme = new Theme(ColourDepth.None, Theme.IsUtf8(Variable) ? GlyphTier.Full : GlyphTier.Ascii);
+        string? GetEnvironmentVariable(string name) => run.Context.Environment.GetValueOrDefault(name);
+        var theme = new Theme(ColorDepth.None, Theme.IsUtf8(GetEnvironmentVariable) ? GlyphTier.Full : GlyphTier.Ascii);
         var time = run.Context.Time;
         var state = new AppState(new Clock(time), link.Seed.ToString(), theme, ViewCatalog.Pages);
         var channel = Channel.CreateUnbounded<Action<AppState>>();
-        var settings = new SeedPollerOptions(CurrentUser.Name(Variable), ProgramContext.Version, time) { Doors = link.Doors };
+        var settings = new SeedPollerOptions(CurrentUser.GetName(GetEnvironmentVariable), ProgramContext.Version, time) { Failover = link.Failover };
         Action<Action<AppState>> post = change => channel.Writer.TryWrite(change);
-        var door = link.Door;
-        var asker = link.System.ActorOf(Props.Create(() => new SeedPoller(door, settings, post)), "dashboard-asker");
+        var router = link.Router;
+        var poller = link.System.ActorOf(Props.Create(() => new SeedPoller(router, settings, post)), "dashboard-asker");
         var view = state.Views.Single(v => v.Name == viewName);
         var screen = new Screen(width, height);
         Action draw = () => Page.Draw(screen, state);
-        await FillAsync(state, view, wish, draw, channel.Reader, wanted => asker.Tell(wanted, ActorRefs.NoSender), time)
+        await LoadViewDataAsync(state, view, options, draw, channel.Reader, requests => poller.Tell(requests, ActorRefs.NoSender), time)
             .ConfigureAwait(false);
-        if (!state.Fleet.IsKnown)
+        if (!state.Fleet.IsLoaded)
         {
-            var why = state.ConnectionProblem.Length > 0 ? $": {state.ConnectionProblem}" : "";
+            var detail = state.ConnectionError.Length > 0 ? $": {state.ConnectionError}" : "";
             throw new UserError(
-                $"no answer from seed {link.Seed} in {Patience.TotalSeconds:0} s{why}; is it running there? Start it with Seed, or say "
+                $"no answer from seed {link.Seed} in {LoadTimeout.TotalSeconds:0} s{detail}; is it running there? Start it with Seed, or say "
                     + "where it is with --seed HOST:PORT");
         }
 
@@ -78,49 +78,50 @@ internal static class FrameCommand
     }
 
     /// <summary>
-    /// Takes answers until the view has everything, or patience ends. A view knows its questions only after it has been drawn.
+    /// Applies responses until the view is fully loaded or the timeout elapses. The view is redrawn after each response because drawing
+    /// determines its requests.
     /// </summary>
-    internal static async Task FillAsync(
-        AppState state, IView view, Wish wish, Action draw, ChannelReader<Action<AppState>> changes, Action<ActiveRequests> ask, TimeProvider time)
+    internal static async Task LoadViewDataAsync(
+        AppState state, IView view, FrameOptions options, Action draw, ChannelReader<Action<AppState>> changes, Action<ActiveRequests> sendRequests, TimeProvider time)
     {
-        using var patience = new CancellationTokenSource(Patience, time);
+        using var timeoutSource = new CancellationTokenSource(LoadTimeout, time);
         try
         {
             while (true)
             {
                 draw();
-                // Every page counts alerts in its first line.
-                if (state.Fleet.IsKnown && state.Alerts.IsKnown && state.View == view && view.IsReady(state))
+                // Every view shows the alert count in its header.
+                if (state.Fleet.IsLoaded && state.Alerts.IsLoaded && state.View == view && view.IsReady(state))
                 {
                     return;
                 }
 
-                state.FrameOwed = false;
-                ask(new ActiveRequests([.. state.Questions()], state.Handled));
-                var change = await changes.ReadAsync(patience.Token).ConfigureAwait(false);
+                state.IsFramePending = false;
+                sendRequests(new ActiveRequests([.. state.GetRequests()], state.HandledResponseCount));
+                var change = await changes.ReadAsync(timeoutSource.Token).ConfigureAwait(false);
                 change(state);
-                if (state.Live.IsKnown)
+                if (state.LiveFleet.IsLoaded)
                 {
-                    Open(state, view, wish);
+                    NavigateTo(state, view, options);
                 }
             }
         }
         catch (OperationCanceledException)
         {
-            // It shows what is there; the caller looks whether anything is.
+            // On timeout, keep the partial data. The caller checks whether any data was received.
         }
     }
 
-    private static void Open(AppState state, IView view, Wish wish)
+    private static void NavigateTo(AppState state, IView view, FrameOptions options)
     {
-        if (wish.AtMs is { } at && !state.Past.Active)
+        if (options.AtMs is { } at && !state.History.IsActive)
         {
-            state.TravelTo(at);
+            state.SeekTo(at);
         }
 
-        if (wish.Node is { } nodeName)
+        if (options.Node is { } nodeName)
         {
-            var row = state.Live.FindByName(nodeName) ?? throw new UserError($"the seed knows no node {nodeName}; Tui status lists them");
+            var row = state.LiveFleet.FindByName(nodeName) ?? throw new UserError($"the seed knows no node {nodeName}; Tui status lists them");
             state.Nodes.Select(row.Id);
             state.Node.Open(row.Id);
         }

@@ -4,13 +4,13 @@ namespace ClusterMonitor.Tui;
 
 internal static class HistoryCommand
 {
-    /// <summary>Steps that make readable series; the first that gives no more than <see cref="Readable"/> points is taken.</summary>
+    /// <summary>The candidate default steps. The smallest step that yields at most <see cref="MaxDefaultPoints"/> points is used.</summary>
     private static readonly int[] StepsInSeconds = [10, 30, 60, 300, 600, 1800, 3600, 21_600, 86_400];
-    private const int Readable = 2000;
+    private const int MaxDefaultPoints = 2000;
 
-    public static void Add(ProgramRunner runner)
+    public static void Register(ProgramRunner runner)
     {
-        var verb = runner.Root.Verb("history", "Prints metrics of nodes over time");
+        var command = runner.Root.AddCommand("history", "Prints metrics of nodes over time");
         var node = new Argument<string>("NODE")
         {
             Description = "Name or id; several with commas, and * for any part of a name. Or a service that is checked",
@@ -32,9 +32,9 @@ internal static class HistoryCommand
         };
         var json = new Option<bool>("--json") { Description = "As one JSON object; many series as JSON lines" };
         var csv = new Option<bool>("--csv") { Description = "Print comma-separated values" };
-        var span = new TimeSpanOptions();
-        verb.Add([node, metrics, attributes, .. span.All, step, json, csv]);
-        verb.OnRun(async run =>
+        var rangeOptions = new TimeRangeOptions();
+        command.Add([node, metrics, attributes, .. rangeOptions.All, step, json, csv]);
+        command.SetHandler(async run =>
         {
             var arguments = run.Arguments;
             if (arguments.GetValue(json) && arguments.GetValue(csv))
@@ -42,38 +42,37 @@ internal static class HistoryCommand
                 throw new UsageError("give either --json or --csv, not both");
             }
 
-            var (from, to) = span.Read(arguments, run.Context.Time);
-            var every = TimeSpanOptions.Duration("--step", arguments.GetValue(step), DefaultStep(to - from));
-            var query = new HistoryQuery { FromMs = from, ToMs = to, StepMs = (long)every.TotalMilliseconds };
+            var (from, to) = rangeOptions.GetRange(arguments, run.Context.Time);
+            var stepDuration = TimeRangeOptions.ParseDuration("--step", arguments.GetValue(step), GetDefaultStep(to - from));
+            var query = new HistoryQuery { FromMs = from, ToMs = to, StepMs = (long)stepDuration.TotalMilliseconds };
             foreach (var metric in arguments.GetValue(metrics) ?? [])
             {
                 query.Selectors.Add(MetricSelectors.Parse(metric, arguments.GetValue(attributes) ?? []));
             }
 
             await using var link = SeedLink.Open(run);
-            var asked = arguments.GetRequiredValue(node);
+            var nodePattern = arguments.GetRequiredValue(node);
             var nodes = await (query.Selectors.Count == 0
-                ? ServiceHistory.AskForAsync(query, asked, link)
-                : NodesAsync(link, asked)).ConfigureAwait(false);
-            var many = nodes.Count > 1 || query.Selectors.Count > 1;
-            IHistoryWriter writer = (arguments.GetValue(csv), arguments.GetValue(json), many) switch
+                ? CheckHistoryQuery.PrepareAsync(query, nodePattern, link)
+                : ResolveNodesAsync(link, nodePattern)).ConfigureAwait(false);
+            var isMultiSeries = nodes.Count > 1 || query.Selectors.Count > 1;
+            IHistoryWriter writer = (arguments.GetValue(csv), arguments.GetValue(json), isMultiSeries) switch
             {
-                (true, _, _) => new HistoryCsvWriter(run.Context.Out, many),
+                (true, _, _) => new HistoryCsvWriter(run.Context.Out, isMultiSeries),
                 (_, false, _) => new HistoryTableWriter(run.Context),
                 (_, _, true) => new HistoryJsonLinesWriter(run.Context.Out),
                 _ => new HistoryJsonWriter(run.Context.Out, query.Selectors[0]),
             };
-            await CopyAsync(run.Context, link, nodes, query, writer).ConfigureAwait(false);
-            return ExitCodes.Done;
+            await WriteHistoryAsync(run.Context, link, nodes, query, writer).ConfigureAwait(false);
+            return ExitCodes.Success;
         });
     }
 
-    /// <summary>10 s as long as that stays readable.</summary>
-    internal static TimeSpan DefaultStep(long spanMs)
+    internal static TimeSpan GetDefaultStep(long spanMs)
     {
         foreach (var seconds in StepsInSeconds)
         {
-            if (spanMs / 1000 / seconds <= Readable)
+            if (spanMs / 1000 / seconds <= MaxDefaultPoints)
             {
                 return TimeSpan.FromSeconds(seconds);
             }
@@ -82,59 +81,57 @@ internal static class HistoryCommand
         return TimeSpan.FromDays(7);
     }
 
-    /// <summary>Whether a name matches one of the patterns: parts between commas, in which * matches anything.</summary>
-    internal static bool IsMeant(string name, string pattern) => pattern
+    /// <summary>Returns true if the name matches any of the comma-separated patterns, where <c>*</c> matches any characters.</summary>
+    internal static bool MatchesPattern(string name, string pattern) => pattern
         .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
         .Any(part => NamePattern.MatchesHost(part, name));
 
-    private static async Task<IReadOnlyList<string>> NodesAsync(SeedLink link, string asked)
+    private static async Task<IReadOnlyList<string>> ResolveNodesAsync(SeedLink link, string nodePattern)
     {
-        if (!asked.Contains('*', StringComparison.Ordinal) && !asked.Contains(',', StringComparison.Ordinal))
+        if (!nodePattern.Contains('*', StringComparison.Ordinal) && !nodePattern.Contains(',', StringComparison.Ordinal))
         {
-            return [asked];
+            return [nodePattern];
         }
 
         var fleet = new FleetState();
         await link.ReadAsync(fleet).ConfigureAwait(false);
-        if (fleet.FindByName(asked) is { } exactly)
+        if (fleet.FindByName(nodePattern) is { } exactMatch)
         {
-            return [exactly.Id];
+            return [exactMatch.Id];
         }
 
-        var missing = asked.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-            .FirstOrDefault(part => !fleet.Rows.Any(r => IsMeant(r.Name, part) || r.Id == part));
+        var missing = nodePattern.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .FirstOrDefault(part => !fleet.Rows.Any(r => MatchesPattern(r.Name, part) || r.Id == part));
         return missing is not null
             ? throw new UserError($"no node is called \"{missing}\": Tui status lists them")
             : [.. fleet.Rows
-                .Where(r => IsMeant(r.Name, asked) || asked.Split(',').Contains(r.Id))
+                .Where(r => MatchesPattern(r.Name, nodePattern) || nodePattern.Split(',').Contains(r.Id))
                 .Order(Comparer<FleetRow>.Create((a, b) => NaturalOrder.Compare(a.Name, b.Name)))
                 .Select(r => r.Id)];
     }
 
-    /// <summary>
-    /// One node after the other, one part after the other. Of many nodes, one without the metric is named and skipped.
-    /// </summary>
-    private static async Task CopyAsync(
+    /// <summary>Streams the history of each node to the writer. A node that fails is reported and skipped, unless all nodes fail.</summary>
+    private static async Task WriteHistoryAsync(
         ProgramContext context, SeedLink link, IReadOnlyList<string> nodes, HistoryQuery query, IHistoryWriter writer)
     {
-        var without = 0;
+        var failureCount = 0;
         foreach (var node in nodes)
         {
-            var one = query.Clone();
-            one.Node = node;
+            var nodeQuery = query.Clone();
+            nodeQuery.Node = node;
             try
             {
-                await foreach (var part in link.StreamAsync(one).ConfigureAwait(false))
+                await foreach (var part in link.StreamAsync(nodeQuery).ConfigureAwait(false))
                 {
                     writer.Write(part);
                 }
             }
-            catch (UserError e) when (nodes.Count > 1 && e is not UsageError && ++without < nodes.Count)
+            catch (UserError e) when (nodes.Count > 1 && e is not UsageError && ++failureCount < nodes.Count)
             {
-                context.Complain(e.Message);
+                context.WriteError(e.Message);
             }
         }
 
-        writer.End();
+        writer.Complete();
     }
 }

@@ -1,41 +1,41 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>Takes a history part by part; only one part is in memory.</summary>
+/// <summary>Writes history in chunks so that the whole result does not have to fit in memory.</summary>
 internal interface IHistoryWriter
 {
-    /// <summary>The next part of a node's series. Parts of a node follow each other in time; then comes the next node.</summary>
-    void Write(HistoryAnswer part);
+    /// <summary>Writes the next chunk. Chunks are grouped by node and arrive in chronological order.</summary>
+    void Write(HistoryAnswer chunk);
 
-    void End()
+    void Complete()
     {
     }
 }
 
-/// <summary>One series: one JSON object, whose points are written as they come.</summary>
-internal sealed class HistoryJsonWriter(TextWriter output, MetricSelector asked) : IHistoryWriter
+/// <summary>Writes a single series as one JSON object, streaming its points as they arrive.</summary>
+internal sealed class HistoryJsonWriter(TextWriter output, MetricSelector requestedSelector) : IHistoryWriter
 {
-    /// <summary>Text before the next points; null: nothing is written yet.</summary>
+    /// <summary>The separator to write before the next points, or null if nothing has been written yet.</summary>
     private string? _separator;
 
-    public void Write(HistoryAnswer part)
+    public void Write(HistoryAnswer chunk)
     {
-        var series = part.Series.Count > 0 ? part.Series[0] : new HistorySeries();
-        series.Selector ??= asked;
+        var series = chunk.Series.Count > 0 ? chunk.Series[0] : new HistorySeries();
+        series.Selector ??= requestedSelector;
         if (_separator is null)
         {
-            var empty = Json.Text(new SeriesDto(part, new HistorySeries { Selector = series.Selector, Unit = series.Unit }));
-            output.Write(empty[..^"]}".Length]);
+            var emptySeriesJson = Json.Serialize(new SeriesDto(chunk, new HistorySeries { Selector = series.Selector, Unit = series.Unit }));
+            output.Write(emptySeriesJson[..^"]}".Length]);
             _separator = "";
         }
 
         if (series.TimeMs.Count > 0)
         {
-            output.Write(_separator + Json.Text(new SeriesDto(part, series).Points)[1..^1]);
+            output.Write(_separator + Json.Serialize(new SeriesDto(chunk, series).Points)[1..^1]);
             _separator = ",";
         }
     }
 
-    public void End()
+    public void Complete()
     {
         if (_separator is not null)
         {
@@ -44,101 +44,105 @@ internal sealed class HistoryJsonWriter(TextWriter output, MetricSelector asked)
     }
 }
 
-/// <summary>Many series: a line of JSON for each part of each, of the same members as one series has.</summary>
+/// <summary>
+/// Writes multiple series as JSON Lines, with one line per series and chunk. Each line has the same shape as the single-series output.
+/// </summary>
 internal sealed class HistoryJsonLinesWriter(TextWriter output) : IHistoryWriter
 {
-    public void Write(HistoryAnswer part)
+    public void Write(HistoryAnswer chunk)
     {
-        foreach (var series in part.Series)
+        foreach (var series in chunk.Series)
         {
             if (series.TimeMs.Count > 0)
             {
-                output.WriteLine(Json.Text(new SeriesDto(part, series)));
+                output.WriteLine(Json.Serialize(new SeriesDto(chunk, series)));
             }
         }
     }
 }
 
-/// <summary>RFC 4180, numbers so that they read back the same. With many series there are columns that identify them.</summary>
-internal sealed class HistoryCsvWriter(TextWriter output, bool many) : IHistoryWriter
+/// <summary>
+/// Writes CSV (RFC 4180) with round-trip number formatting. Output with multiple series has additional columns that identify each series.
+/// </summary>
+internal sealed class HistoryCsvWriter(TextWriter output, bool isMultiSeries) : IHistoryWriter
 {
-    private readonly StringBuilder _text = new();
-    private bool _begun;
+    private readonly StringBuilder _buffer = new();
+    private bool _isHeaderWritten;
 
-    public void Write(HistoryAnswer part)
+    public void Write(HistoryAnswer chunk)
     {
-        Begin();
+        EnsureHeader();
         var culture = CultureInfo.InvariantCulture;
-        foreach (var series in part.Series)
+        foreach (var series in chunk.Series)
         {
-            var attributes = MetricSelectors.Attributes(series.Selector);
-            var which = many ? $"{Field(part.Node)},{Field(series.Selector?.Metric ?? "")},{Field(attributes)}," : "";
+            var attributes = MetricSelectors.FormatAttributes(series.Selector);
+            var seriesColumns = isMultiSeries ? $"{EscapeField(chunk.Node)},{EscapeField(series.Selector?.Metric ?? "")},{EscapeField(attributes)}," : "";
             for (var i = 0; i < series.TimeMs.Count; i++)
             {
-                _text.Append(culture, $"{series.TimeMs[i]},{which}{series.MinOf(i):R},{series.Avg[i]:R},{series.MaxOf(i):R}\r\n");
+                _buffer.Append(culture, $"{series.TimeMs[i]},{seriesColumns}{series.MinOf(i):R},{series.Avg[i]:R},{series.MaxOf(i):R}\r\n");
             }
         }
 
-        output.Write(_text);
-        _text.Clear();
+        output.Write(_buffer);
+        _buffer.Clear();
     }
 
-    public void End()
+    public void Complete()
     {
-        Begin();
-        output.Write(_text);
+        EnsureHeader();
+        output.Write(_buffer);
         output.Flush();
     }
 
-    private static string Field(string text) =>
+    private static string EscapeField(string text) =>
         text.AsSpan().IndexOfAny(",\"\r\n") < 0 ? text : $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
-    private void Begin()
+    private void EnsureHeader()
     {
-        if (!_begun)
+        if (!_isHeaderWritten)
         {
-            _begun = true;
-            _text.Append(many ? "time_ms,node,metric,attributes,min,avg,max\r\n" : "time_ms,min,avg,max\r\n");
+            _isHeaderWritten = true;
+            _buffer.Append(isMultiSeries ? "time_ms,node,metric,attributes,min,avg,max\r\n" : "time_ms,min,avg,max\r\n");
         }
     }
 }
 
-/// <summary>A table for people, of each series; what nobody would read is refused.</summary>
+/// <summary>Writes a human-readable table for each series, and rejects results that exceed the row limit.</summary>
 internal sealed class HistoryTableWriter(ProgramContext context) : IHistoryWriter
 {
-    private const int MostRows = 20_000;
+    private const int MaxRows = 20_000;
 
     private readonly List<(HistoryAnswer Part, HistorySeries Series)> _series = [];
-    private int _rows;
+    private int _rowCount;
 
-    public void Write(HistoryAnswer part)
+    public void Write(HistoryAnswer chunk)
     {
-        foreach (var series in part.Series)
+        foreach (var series in chunk.Series)
         {
-            _rows += series.TimeMs.Count;
-            if (_rows > MostRows)
+            _rowCount += series.TimeMs.Count;
+            if (_rowCount > MaxRows)
             {
                 throw new UsageError(
-                    $"that is a table of more than {MostRows} lines: ask for a longer --step or a shorter time, or for --csv or --json");
+                    $"that is a table of more than {MaxRows} lines: ask for a longer --step or a shorter time, or for --csv or --json");
             }
 
-            var known = _series.FindIndex(s => s.Part.Node == part.Node && Equals(s.Series.Selector, series.Selector));
-            if (known >= 0)
+            var existingIndex = _series.FindIndex(s => s.Part.Node == chunk.Node && Equals(s.Series.Selector, series.Selector));
+            if (existingIndex >= 0)
             {
-                _series[known].Series.MergeFrom(series);
+                _series[existingIndex].Series.MergeFrom(series);
             }
             else
             {
-                _series.Add((part, series));
+                _series.Add((chunk, series));
             }
         }
     }
 
-    public void End()
+    public void Complete()
     {
-        foreach (var (part, series) in _series)
+        foreach (var (chunk, series) in _series)
         {
-            ReportTables.WriteHistory(context, part, series, new Clock(context.Time));
+            ReportTables.WriteHistory(context, chunk, series, new Clock(context.Time));
         }
     }
 }

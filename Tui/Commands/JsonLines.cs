@@ -4,13 +4,13 @@ namespace ClusterMonitor.Tui;
 
 internal static class JsonLines
 {
-    public static Option<bool> Option() => new("--json") { Description = "One JSON object per line" };
+    public static Option<bool> CreateOption() => new("--json") { Description = "One JSON object per line" };
 
-    public static void Write<T>(ProgramRun run, IEnumerable<T> reports)
+    public static void Write<T>(ProgramRun run, IEnumerable<T> items)
     {
-        foreach (var report in reports)
+        foreach (var item in items)
         {
-            run.Context.Out.WriteLine(Json.Text(report));
+            run.Context.Out.WriteLine(Json.Serialize(item));
         }
     }
 }

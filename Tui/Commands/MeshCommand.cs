@@ -4,25 +4,25 @@ namespace ClusterMonitor.Tui;
 
 internal static class MeshCommand
 {
-    public static void Add(ProgramRunner runner)
+    public static void Register(ProgramRunner runner)
     {
-        var verb = runner.Root.Verb("mesh", "Lists distances between agents, and to the seed, worst first");
-        var json = JsonLines.Option();
-        verb.Command.Add(json);
-        verb.OnRun(async run =>
+        var command = runner.Root.AddCommand("mesh", "Lists distances between agents, and to the seed, worst first");
+        var json = JsonLines.CreateOption();
+        command.Command.Add(json);
+        command.SetHandler(async run =>
         {
             await using var link = SeedLink.Open(run);
             var frame = await link.AskAsync<MeshFrame>(new MeshPull()).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
-                JsonLines.Write(run, frame.Pairs.Select(pair => new DistanceDto(pair)));
+                JsonLines.Write(run, frame.Pairs.Select(pair => new LatencyDto(pair)));
             }
             else
             {
                 WriteTable(run.Context, frame, new Clock(run.Context.Time));
             }
 
-            return ExitCodes.Done;
+            return ExitCodes.Success;
         });
     }
 
@@ -35,17 +35,17 @@ internal static class MeshCommand
         }
 
         var buffer = new char[Quantity.BufferSize];
-        var rows = frame.Pairs.Select(p => new[]
+        var rows = frame.Pairs.Select(pair => new[]
         {
-            p.From,
-            p.To,
-            new DistanceDto(p).By,
-            CheckTables.Phase(p.RoundTripUs, buffer).ToString(),
-            p.SinceMs > 0 ? clock.Moment(p.SinceMs, buffer).ToString() : "",
-            CheckTables.Phase(p.BeforeUs, buffer).ToString(),
-            p.Reason,
+            pair.From,
+            pair.To,
+            new LatencyDto(pair).By,
+            CheckTables.FormatLatency(pair.RoundTripUs, buffer).ToString(),
+            pair.SinceMs > 0 ? clock.FormatShortTime(pair.SinceMs, buffer).ToString() : "",
+            CheckTables.FormatLatency(pair.BeforeUs, buffer).ToString(),
+            pair.Reason,
         }).ToList();
         ReportTables.Write(
-            context, ["FROM", "TO", "BY", "ROUND TRIP", "SINCE", "BEFORE", "REASON"], rows, numbersFrom: 3, numbersTo: 3);
+            context, ["FROM", "TO", "BY", "ROUND TRIP", "SINCE", "BEFORE", "REASON"], rows, firstNumericColumn: 3, lastNumericColumn: 3);
     }
 }

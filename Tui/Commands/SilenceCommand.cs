@@ -4,9 +4,9 @@ namespace ClusterMonitor.Tui;
 
 internal static class SilenceCommand
 {
-    public static void Add(ProgramRunner runner)
+    public static void Register(ProgramRunner runner)
     {
-        var verb = runner.Root.Verb("silence", "Mutes alerts that match all given options");
+        var command = runner.Root.AddCommand("silence", "Mutes alerts that match all given options");
         var id = new Argument<string?>("ID") { Description = "Id of an alert; with --end, of a silence", Arity = ArgumentArity.ZeroOrOne };
         var rule = new Option<string>("--rule") { HelpName = "PATTERN", Description = "Rules, such as filesystem-*" };
         var node = new Option<string>("--node") { HelpName = "PATTERN", Description = "Names of nodes, such as web-*" };
@@ -15,27 +15,27 @@ internal static class SilenceCommand
             HelpName = "K=V",
             Description = "A label or attribute with a pattern, such as rack=a* (may be repeated)",
         };
-        var length = new Option<string>("--for") { HelpName = "TIME", Description = "Duration: 30m, 2h, 1d" };
-        length.Validators.Add(OptionChecks.Validator(length.Name, OptionChecks.DurationUnit));
-        var why = new Option<string>("--why") { HelpName = "TEXT", Description = "A reason, shown with it", DefaultValueFactory = _ => "" };
+        var durationOption = new Option<string>("--for") { HelpName = "TIME", Description = "Duration: 30m, 2h, 1d" };
+        durationOption.Validators.Add(OptionValidators.CreateValidator(durationOption.Name, OptionValidators.ValidateDurationUnit));
+        var reason = new Option<string>("--why") { HelpName = "TEXT", Description = "A reason, shown with it", DefaultValueFactory = _ => "" };
         var end = new Option<bool>("--end") { Description = "End the silence ID instead" };
-        verb.Add(id, rule, node, labels, length, why, end);
-        verb.OnRun(run =>
+        command.Add(id, rule, node, labels, durationOption, reason, end);
+        command.SetHandler(run =>
         {
             var arguments = run.Arguments;
-            var which = arguments.GetValue(id) ?? "";
+            var targetId = arguments.GetValue(id) ?? "";
             if (arguments.GetValue(end))
             {
-                return OperatorVerb.RunAsync(
-                    run, who => new EndSilence { Id = Given(which, "name the silence: Tui alerts lists them"), Who = who });
+                return OperatorCommandRunner.RunAsync(
+                    run, userName => new EndSilence { Id = RequireNonEmpty(targetId, "name the silence: Tui alerts lists them"), Who = userName });
             }
 
             var silence = new SetSilence
             {
-                AlertId = which,
+                AlertId = targetId,
                 Rule = arguments.GetValue(rule) ?? "",
                 Node = arguments.GetValue(node) ?? "",
-                Why = arguments.GetValue(why),
+                Why = arguments.GetValue(reason),
             };
             foreach (var label in arguments.GetValue(labels) ?? [])
             {
@@ -45,18 +45,18 @@ internal static class SilenceCommand
                 silence.Labels[key] = value;
             }
 
-            Given(
+            RequireNonEmpty(
                 silence.AlertId + silence.Rule + silence.Node + string.Concat(silence.Labels.Keys),
                 "name what to silence: an alert's ID, --rule, --node or --label");
-            var time = TimeSpanOptions.Duration("--for", Given(arguments.GetValue(length) ?? "", "add a time: --for 2h"), default);
-            silence.ForMs = (long)time.TotalMilliseconds;
-            return OperatorVerb.RunAsync(run, who =>
+            var duration = TimeRangeOptions.ParseDuration("--for", RequireNonEmpty(arguments.GetValue(durationOption) ?? "", "add a time: --for 2h"), default);
+            silence.ForMs = (long)duration.TotalMilliseconds;
+            return OperatorCommandRunner.RunAsync(run, userName =>
             {
-                silence.Who = who;
+                silence.Who = userName;
                 return silence;
             });
         });
     }
 
-    private static string Given(string value, string otherwise) => value.Length > 0 ? value : throw new UsageError(otherwise);
+    private static string RequireNonEmpty(string value, string errorMessage) => value.Length > 0 ? value : throw new UsageError(errorMessage);
 }

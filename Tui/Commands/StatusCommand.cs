@@ -4,36 +4,36 @@ namespace ClusterMonitor.Tui;
 
 internal static class StatusCommand
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(30);
 
-    public static void Add(ProgramRunner runner)
+    public static void Register(ProgramRunner runner)
     {
-        var verb = runner.Root.Verb("status", "Prints the fleet, now or at a time of the past");
+        var command = runner.Root.AddCommand("status", "Prints the fleet, now or at a time of the past");
         var json = new Option<bool>("--json") { Description = "As one JSON object" };
         var at = new Option<string>("--at") { Description = $"Show the past: {TimeParser.Hint}", HelpName = "TIME" };
         var follow = new Option<bool>("--follow", "-f") { Description = "With --json: again each second, an object per line" };
-        verb.Add(json, at, follow);
-        verb.OnRun(async run =>
+        command.Add(json, at, follow);
+        command.SetHandler(async run =>
         {
-            var then = run.Arguments.GetValue(at) is { } text and not "now"
-                ? TimeSpanOptions.Moment("--at", text, run.Context.Time)
+            var requestedTime = run.Arguments.GetValue(at) is { } text and not "now"
+                ? TimeRangeOptions.ParseTime("--at", text, run.Context.Time)
                 : (DateTimeOffset?)null;
-            var follows = run.Arguments.GetValue(follow);
-            if (follows && (then is not null || !run.Arguments.GetValue(json)))
+            var isFollowing = run.Arguments.GetValue(follow);
+            if (isFollowing && (requestedTime is not null || !run.Arguments.GetValue(json)))
             {
                 throw new UsageError("--follow needs --json and no --at; people follow the fleet with Tui alone");
             }
 
             await using var link = SeedLink.Open(run);
-            if (follows)
+            if (isFollowing)
             {
                 return await FollowAsync(run, link).ConfigureAwait(false);
             }
 
             var clock = new Clock(run.Context.Time);
-            var fleet = then is { } moment
-                ? await PastAsync(link, moment, clock).ConfigureAwait(false)
-                : await NowAsync(link, clock).ConfigureAwait(false);
+            var fleet = requestedTime is { } timestamp
+                ? await GetFleetAtAsync(link, timestamp, clock).ConfigureAwait(false)
+                : await GetCurrentFleetAsync(link, clock).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
                 WriteJson(run, fleet);
@@ -43,15 +43,15 @@ internal static class StatusCommand
                 ReportTables.WriteStatus(run.Context, fleet, clock);
             }
 
-            return ExitCodes.Done;
+            return ExitCodes.Success;
         });
     }
 
-    private static async Task<FleetState> NowAsync(SeedLink link, Clock clock)
+    private static async Task<FleetState> GetCurrentFleetAsync(SeedLink link, Clock clock)
     {
         var fleet = new FleetState();
-        await link.ReadAsync(fleet, members: true).ConfigureAwait(false);
-        clock.SeedSaid(fleet.TimeMs);
+        await link.ReadAsync(fleet, includeMembers: true).ConfigureAwait(false);
+        clock.SyncWithSeed(fleet.TimeMs);
         return fleet;
     }
 
@@ -70,22 +70,22 @@ internal static class StatusCommand
         });
     }
 
-    private static void WriteJson(ProgramRun run, FleetState fleet) => run.Context.Out.WriteLine(Json.Text(new FleetDto(fleet)));
+    private static void WriteJson(ProgramRun run, FleetState fleet) => run.Context.Out.WriteLine(Json.Serialize(new FleetDto(fleet)));
 
-    private static async Task<FleetState> PastAsync(SeedLink link, DateTimeOffset moment, Clock clock)
+    private static async Task<FleetState> GetFleetAtAsync(SeedLink link, DateTimeOffset timestamp, Clock clock)
     {
-        var query = new FleetAtQuery { TimeMs = moment.ToUnixTimeMilliseconds(), Parts = true };
-        var answer = await link.AskAsync<FleetAt>(query, Patience).ConfigureAwait(false);
-        while (answer.More.Length > 0)
+        var query = new FleetAtQuery { TimeMs = timestamp.ToUnixTimeMilliseconds(), Parts = true };
+        var response = await link.AskAsync<FleetAt>(query, QueryTimeout).ConfigureAwait(false);
+        while (response.More.Length > 0)
         {
-            query.After = answer.More;
-            var part = await link.AskAsync<FleetAt>(query, Patience).ConfigureAwait(false);
-            answer.Nodes.Add(part.Nodes);
-            answer.More = part.More;
+            query.After = response.More;
+            var nextPage = await link.AskAsync<FleetAt>(query, QueryTimeout).ConfigureAwait(false);
+            response.Nodes.Add(nextPage.Nodes);
+            response.More = nextPage.More;
         }
 
-        clock.SeedSaid(answer.NowMs);
-        clock.LookedAtMs = answer.TimeMs;
-        return FleetState.Of(answer);
+        clock.SyncWithSeed(response.NowMs);
+        clock.SelectedTimeMs = response.TimeMs;
+        return FleetState.From(response);
     }
 }

@@ -17,36 +17,39 @@ internal readonly record struct ChartRange(string Name, TimeSpan Span, TimeSpan 
         new("30d", TimeSpan.FromDays(30), TimeSpan.FromHours(3)),
     ];
 
-    /// <summary>The step of an arrow key: a tenth of the chart, in milliseconds.</summary>
-    public long TenthMs => Math.Max(1000, (long)Span.TotalMilliseconds / 10);
+    /// <summary>Gets the distance in milliseconds that an arrow key pans the chart, which is one tenth of the range.</summary>
+    public long PanStepMs => Math.Max(1000, (long)Span.TotalMilliseconds / 10);
 
-    /// <summary>Asks for a chart that ends at this time, with the step before it, which may not be whole.</summary>
-    public HistoryQuery Query(string nodeId, MetricSelector selector, long endMs)
+    /// <summary>
+    /// Creates the query for a chart that ends at the specified time. One extra step is included at the start because the first step may be
+    /// partial.
+    /// </summary>
+    public HistoryQuery CreateQuery(string nodeId, MetricSelector selector, long endMs)
     {
         var step = (long)Step.TotalMilliseconds;
         var from = endMs - (long)Span.TotalMilliseconds - step;
         return new HistoryQuery { Node = nodeId, FromMs = from, ToMs = endMs + 1000, StepMs = step, Selectors = { selector } };
     }
 
-    /// <summary>Index into <see cref="All"/> at the start.</summary>
-    public const int Initial = 1;
+    /// <summary>The index in <see cref="All"/> of the initially selected range.</summary>
+    public const int DefaultIndex = 1;
 }
 
-/// <summary>One chart of the node view: a column of the summary over time.</summary>
+/// <summary>Defines a chart in the node view that plots a summary column over time.</summary>
 internal sealed record ChartDefinition(SummaryColumn Column, ChartStyle Style)
 {
-    public static IReadOnlyList<ChartDefinition> For(Theme theme) =>
+    public static IReadOnlyList<ChartDefinition> GetDefaults(Theme theme) =>
     [
-        Of("cpu", Rgb.Default), Of("memory", theme.Mauve), Of("net rx", theme.Cyan), Of("net tx", theme.Good),
-        Of("disk read", theme.Accent), Of("disk write", theme.Serious), Of("disk used", theme.Warn), Of("swap", theme.Bad),
+        Create("cpu", Rgb.Default), Create("memory", theme.Mauve), Create("net rx", theme.Cyan), Create("net tx", theme.Good),
+        Create("disk read", theme.Accent), Create("disk write", theme.Serious), Create("disk used", theme.Warn), Create("swap", theme.Bad),
     ];
 
-    /// <summary>The selector for the seed's history; null while the mount point is unknown.</summary>
-    public MetricSelector? Selector(string? diskMount) =>
+    /// <summary>Returns the history selector, or null for the disk chart while the mount point is unknown.</summary>
+    public MetricSelector? GetSelector(string? diskMount) =>
         Column != SummaryColumn.Disk ? Column.Selector() : diskMount is null ? null : Column.Selector(diskMount);
 
-    private static ChartDefinition Of(string title, uint colour) =>
+    private static ChartDefinition Create(string title, uint color) =>
         SummaryColumn.Find(title) is { } column
-            ? new ChartDefinition(column, new ChartStyle(column.Title, AreaChart.UnitOf(column.Unit), colour))
+            ? new ChartDefinition(column, new ChartStyle(column.Title, AreaChart.ParseUnit(column.Unit), color))
             : throw new ArgumentException($"the summary has no column \"{title}\"", nameof(title));
 }

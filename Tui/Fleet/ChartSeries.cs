@@ -1,41 +1,43 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>One metric over time, in steps: loaded from the seed's history, then continued from live values.</summary>
+/// <summary>A time series with a fixed step that is loaded from the seed's history and then extended with live values.</summary>
 internal sealed class ChartSeries
 {
     private readonly List<Point> _points = [];
     private long _stepMs = 1000;
 
-    /// <summary>Unix milliseconds of the newest step; 0 when there is none.</summary>
+    /// <summary>Gets the time of the latest point in Unix milliseconds, or 0 if the series is empty.</summary>
     public long NewestMs => _points.Count > 0 ? _points[^1].TimeMs : 0;
 
-    /// <summary>History has been loaded, if only that there is none.</summary>
-    public bool Loaded { get; private set; }
+    /// <summary>Gets a value indicating whether history has been loaded, even if it was empty.</summary>
+    public bool IsLoaded { get; private set; }
 
     public void Reset(TimeSpan step)
     {
         _points.Clear();
         _stepMs = Math.Max(1000, (long)step.TotalMilliseconds);
-        Loaded = false;
+        IsLoaded = false;
     }
 
-    /// <summary>Takes history, and keeps the live steps that came after it, unless it is of the past.</summary>
-    public void Load(HistorySeries series, bool thenLive = true)
+    /// <summary>Replaces the series with history. Newer live points are preserved if <paramref name="keepLivePoints"/> is true.</summary>
+    public void Load(HistorySeries series, bool keepLivePoints = true)
     {
-        var end = !thenLive ? long.MaxValue : series.TimeMs.Count > 0 ? series.TimeMs[^1] : 0;
-        var live = _points.Where(p => p.TimeMs > end).ToArray();
+        var end = !keepLivePoints ? long.MaxValue : series.TimeMs.Count > 0 ? series.TimeMs[^1] : 0;
+        var livePoints = _points.Where(p => p.TimeMs > end).ToArray();
         _points.Clear();
         for (var i = 0; i < series.TimeMs.Count && i < series.Avg.Count; i++)
         {
             _points.Add(new Point(series.TimeMs[i], series.Avg[i], 1));
         }
 
-        _points.AddRange(live);
-        Loaded = true;
+        _points.AddRange(livePoints);
+        IsLoaded = true;
     }
 
-    /// <summary>Adds a live value to its step. Values from before the newest step are in the history already.</summary>
-    public void Append(long timeMs, double value, TimeSpan keep)
+    /// <summary>
+    /// Adds a live value to its step. Values older than the latest step are ignored because the history already includes them.
+    /// </summary>
+    public void Append(long timeMs, double value, TimeSpan retention)
     {
         if (double.IsNaN(value) || timeMs <= 0)
         {
@@ -55,13 +57,13 @@ internal sealed class ChartSeries
         }
 
         _points.Add(new Point(step, value, 1));
-        Trim(step - (long)keep.TotalMilliseconds - (2 * _stepMs));
+        Trim(step - (long)retention.TotalMilliseconds - (2 * _stepMs));
     }
 
-    /// <summary>Fills columns of equal length that end with the newest; a column without a value is NaN.</summary>
-    /// <param name="columns">Oldest first.</param>
-    /// <param name="nowMs">Now, by the clock that the times are of.</param>
-    public void Sample(Span<double> columns, TimeSpan range, long nowMs)
+    /// <summary>Averages the series into equal-length columns that end at the current time. Columns without data are set to NaN.</summary>
+    /// <param name="columns">The destination, oldest column first.</param>
+    /// <param name="nowMs">The current time, from the same clock as the point timestamps.</param>
+    public void Resample(Span<double> columns, TimeSpan range, long nowMs)
     {
         columns.Fill(double.NaN);
         if (columns.Length == 0 || _points.Count == 0)
@@ -69,23 +71,23 @@ internal sealed class ChartSeries
             return;
         }
 
-        // Columns start at multiples of their length, so the picture moves by whole columns only.
-        var length = Math.Max(1, (long)range.TotalMilliseconds / columns.Length);
-        var right = NewestMs + _stepMs;
-        var end = Math.Abs(nowMs - right) < Math.Max(5000, 2 * _stepMs) ? right : nowMs;
-        var first = (end / length) - columns.Length + (end % length > 0 ? 1 : 0);
-        var at = 0;
+        // Align columns to multiples of their length so that the chart scrolls by whole columns.
+        var columnMs = Math.Max(1, (long)range.TotalMilliseconds / columns.Length);
+        var dataEndMs = NewestMs + _stepMs;
+        var end = Math.Abs(nowMs - dataEndMs) < Math.Max(5000, 2 * _stepMs) ? dataEndMs : nowMs;
+        var firstColumn = (end / columnMs) - columns.Length + (end % columnMs > 0 ? 1 : 0);
+        var pointIndex = 0;
         for (var i = 0; i < columns.Length; i++)
         {
-            long from = (first + i) * length, to = from + length;
-            while (at < _points.Count && _points[at].TimeMs + _stepMs <= from)
+            long from = (firstColumn + i) * columnMs, to = from + columnMs;
+            while (pointIndex < _points.Count && _points[pointIndex].TimeMs + _stepMs <= from)
             {
-                at++;
+                pointIndex++;
             }
 
             double sum = 0;
             var count = 0;
-            for (var k = at; k < _points.Count && _points[k].TimeMs < to; k++)
+            for (var k = pointIndex; k < _points.Count && _points[k].TimeMs < to; k++)
             {
                 sum += _points[k].Value;
                 count++;
@@ -95,15 +97,15 @@ internal sealed class ChartSeries
         }
     }
 
-    private void Trim(long before)
+    private void Trim(long cutoffMs)
     {
         var count = 0;
-        while (count < _points.Count && _points[count].TimeMs < before)
+        while (count < _points.Count && _points[count].TimeMs < cutoffMs)
         {
             count++;
         }
 
-        // In larger bites, as removing from the front moves everything.
+        // Remove points in batches because removing from the front of the list shifts all elements.
         if (count > 64)
         {
             _points.RemoveRange(0, count);

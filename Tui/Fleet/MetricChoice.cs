@@ -1,35 +1,35 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>A metric that a person has chosen: a column of the summary, or any other that agents report.</summary>
-/// <param name="Text">As it is typed: <c>cpu</c>, <c>system.disk.io{direction=read}</c>.</param>
+/// <summary>A user-selected metric, either a summary column or any other metric that agents report.</summary>
+/// <param name="Text">The text as entered, such as <c>cpu</c> or <c>system.disk.io{direction=read}</c>.</param>
 internal sealed record MetricChoice(string Text, string Title, SummaryColumn? Column)
 {
-    public static MetricChoice Of(SummaryColumn column) => new(column.FilterWord, column.HistoryTitle, column);
+    public static MetricChoice FromColumn(SummaryColumn column) => new(column.FilterWord, column.HistoryTitle, column);
 
-    /// <param name="text">The short name of a column, or a metric with the attributes that matter in braces.</param>
-    /// <param name="complaint">What is wrong with it; empty: nothing.</param>
-    public static MetricChoice? Parse(string text, out string complaint)
+    /// <param name="text">A short column name, or a metric name with optional attributes in braces.</param>
+    /// <param name="error">The error message, or an empty string on success.</param>
+    public static MetricChoice? Parse(string text, out string error)
     {
-        complaint = "";
+        error = "";
         if (SummaryColumn.Find(text) is { } column)
         {
-            return Of(column);
+            return FromColumn(column);
         }
 
         try
         {
             _ = MetricSelectors.Parse(text, []);
-            complaint = text.AsSpan().ContainsAny('.', '_') // names of the agent, and of people
+            error = text.AsSpan().ContainsAny('.', '_') // Built-in or custom metric name.
                 ? ""
                 : $"there is no column {text}; metrics are written as system.disk.io{{direction=read}}";
         }
         catch (UsageError e)
         {
-            complaint = e.Message;
+            error = e.Message;
         }
 
-        return complaint.Length > 0 ? null : new MetricChoice(text, text, null);
+        return error.Length > 0 ? null : new MetricChoice(text, text, null);
     }
 
-    public MetricSelector Selector() => Column?.Selector() ?? MetricSelectors.Parse(Text, []);
+    public MetricSelector GetSelector() => Column?.Selector() ?? MetricSelectors.Parse(Text, []);
 }

@@ -1,37 +1,37 @@
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// Any metric as a column of the list of nodes. The summary does not have it: the seed is asked for the newest values of all nodes, every
-/// few seconds.
+/// A node list column for a metric that is not part of the summary. The latest values of all nodes are polled from the seed every few
+/// seconds.
 /// </summary>
-internal sealed class MetricColumn(MetricChoice metric) : NodeColumn(metric.Text, Short(metric.Text))
+internal sealed class MetricColumn(MetricChoice metric) : NodeColumn(metric.Text, Abbreviate(metric.Text))
 {
-    private const int Widest = 16;
+    private const int MaxHeadingLength = 16;
 
-    /// <summary>Agents seal a block each ten seconds; what is newer is on its way.</summary>
+    /// <summary>Agents seal a block every 10 seconds, so the window must allow for samples that have not arrived yet.</summary>
     private const long WindowMs = 20_000;
-    private const int Most = 1000;
-    private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private const int MaxNodes = 1000;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(20);
 
     private readonly Dictionary<string, double> _values = new(StringComparer.Ordinal);
     private string _unit = "";
 
     public override string Unit => _unit;
 
-    public override bool IsNumber => true;
+    public override bool IsNumeric => true;
 
-    /// <summary>Why there are no numbers; empty: there are, or they are on their way.</summary>
-    public string Refusal { get; private set; } = "";
+    /// <summary>Gets the reason that values are unavailable, or an empty string if there is no error.</summary>
+    public string Error { get; private set; } = "";
 
-    public override double ValueOf(FleetRow row) => row.HasNumbers && _values.TryGetValue(row.Id, out var value) ? value : double.NaN;
+    public override double GetValue(FleetRow row) => row.HasNumbers && _values.TryGetValue(row.Id, out var value) ? value : double.NaN;
 
     public override Column Layout
     {
         get
         {
-            var least = Heading.Length + 1;
-            return new Column(Heading, Math.Max(8, least), Math.Max(9, least), Math.Max(10, least), 9, RightAligned: true);
+            var minWidth = Heading.Length + 1;
+            return new Column(Heading, Math.Max(8, minWidth), Math.Max(9, minWidth), Math.Max(10, minWidth), 9, RightAligned: true);
         }
     }
 
@@ -39,60 +39,63 @@ internal sealed class MetricColumn(MetricChoice metric) : NodeColumn(metric.Text
     {
         if (Unit == "1")
         {
-            DrawShare(cell, ValueOf(row), fleet);
+            DrawPercentage(cell, GetValue(row), fleet);
         }
         else
         {
-            DrawAmount(cell, Quantity.Measure(ValueOf(row), Unit, cell.Buffer), Unit, metric.Text, fleet);
+            DrawQuantity(cell, Quantity.Measure(GetValue(row), Unit, cell.Buffer), Unit, metric.Text, fleet);
         }
     }
 
     /// <summary>
-    /// Asks for the values of all nodes, as of now or of an instant. The seed answers such questions of one dashboard one after the other.
+    /// Creates a request for the current or historical values of all nodes. The seed processes such requests sequentially for each
+    /// dashboard.
     /// </summary>
-    public SeedRequest Question(long? atMs, long nowMs)
+    public SeedRequest CreateRequest(long? atMs, long nowMs)
     {
         var end = atMs ?? nowMs;
-        var query = new TopQuery { Selector = metric.Selector(), FromMs = end - WindowMs, ToMs = end + 1, Count = Most, By = TopBy.Last };
-        return new SeedRequest($"column {Word} {atMs}", query, Take)
+        var query = new TopQuery { Selector = metric.GetSelector(), FromMs = end - WindowMs, ToMs = end + 1, Count = MaxNodes, By = TopBy.Last };
+        return new SeedRequest($"column {Key} {atMs}", query, HandleResponse)
         {
-            Every = atMs is null ? Every : null,
-            Patience = Patience,
-            Lane = "top",
-            Gentle = true,
+            Interval = atMs is null ? PollInterval : null,
+            Timeout = QueryTimeout,
+            QueueName = "top",
+            IsThrottled = true,
         };
     }
 
-    private void Take(object answer)
+    private void HandleResponse(object response)
     {
-        if (answer is TopAnswer top)
+        if (response is TopAnswer top)
         {
             _unit = top.Unit;
-            Refusal = "";
+            Error = "";
             _values.Clear();
             foreach (var entry in top.Entries)
             {
                 _values[entry.NodeId] = entry.Last;
             }
         }
-        else if (answer is QueryRefused refused)
+        else if (response is QueryRefused refused)
         {
-            var choices = refused.Choices.Select(c => $"{c.Metric}{{{AttributesOf(c)}}}");
-            Refusal = refused.Choices.Count == 0 ? refused.Text : $"{Word} may be {string.Join(" or ", choices)}";
+            var choices = refused.Choices.Select(c => $"{c.Metric}{{{FormatAttributes(c)}}}");
+            Error = refused.Choices.Count == 0 ? refused.Text : $"{Key} may be {string.Join(" or ", choices)}";
         }
     }
 
-    private static string AttributesOf(MetricSelector metric) =>
+    private static string FormatAttributes(MetricSelector metric) =>
         string.Join(',', metric.Attributes.OrderBy(a => a.Key, StringComparer.Ordinal).Select(a => $"{a.Key}={a.Value}"));
 
-    /// <summary><c>DISK.IO read</c> for <c>system.disk.io{direction=read}</c>.</summary>
-    private static string Short(string text)
+    /// <summary>
+    /// Abbreviates a metric for the heading. For example, <c>system.disk.io{direction=read}</c> becomes <c>DISK.IO read</c>.
+    /// </summary>
+    private static string Abbreviate(string text)
     {
         var parts = text.TrimEnd('}').Split('{', 2);
         var name = parts[0].Replace("system.", "", StringComparison.Ordinal).ToUpperInvariant();
         var values = parts.Length > 1
             ? string.Concat(parts[1].Split(',').Select(a => " " + a[(a.IndexOf('=', StringComparison.Ordinal) + 1)..]))
             : "";
-        return name.Length + values.Length <= Widest ? name + values : name.Length <= Widest ? name : name[^Widest..];
+        return name.Length + values.Length <= MaxHeadingLength ? name + values : name.Length <= MaxHeadingLength ? name : name[^MaxHeadingLength..];
     }
 }

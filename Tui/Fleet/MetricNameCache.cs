@@ -1,11 +1,11 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>The metrics that nodes were seen to report, for whoever types one.</summary>
+/// <summary>Caches the metric names and attributes that nodes report, for use in autocompletion.</summary>
 internal sealed class MetricNameCache
 {
     private readonly SortedDictionary<string, SortedSet<string>> _attributes = new(StringComparer.Ordinal);
 
-    public void Learn(IEnumerable<MetricDescriptorProto> metrics)
+    public void AddRange(IEnumerable<MetricDescriptorProto> metrics)
     {
         foreach (var metric in metrics)
         {
@@ -14,19 +14,24 @@ internal sealed class MetricNameCache
                 _attributes[metric.Name] = attributes = new SortedSet<string>(StringComparer.Ordinal);
             }
 
-            // Values with blanks or commas can't be typed into a line; the metric can be had without them.
+            // Skip attributes that contain delimiters, because they cannot be entered in the input line. The metric remains usable without
+            // them.
             attributes.UnionWith(metric.Attributes.Select(a => $"{a.Key}={a.Value}").Where(a => !a.AsSpan().ContainsAny(' ', ',', '}')));
         }
     }
 
-    /// <summary>Suggestions: columns of the summary, all metrics, and after a brace the attributes of the metric before it.</summary>
-    public IEnumerable<string> Choices(string? begun = null) =>
-        begun?.Split('{') is [var name, _] && _attributes.TryGetValue(name, out var attributes)
+    /// <summary>
+    /// Returns the summary columns and metric names, or the attributes of a metric if the input contains an opening brace.
+    /// </summary>
+    public IEnumerable<string> GetCompletions(string? input = null) =>
+        input?.Split('{') is [var name, _] && _attributes.TryGetValue(name, out var attributes)
             ? attributes.Select(a => $"{name}{{{a}}}")
             : SummaryColumn.All.Select(c => c.FilterWord).Concat(_attributes.Keys);
 
-    /// <summary>Asks one node after the other for its metrics, until one answers.</summary>
-    public SeedRequest? Question(FleetState fleet) =>
+    /// <summary>
+    /// Creates a request for the metrics of the first reporting node, or returns null if the cache is populated or no node is reporting.
+    /// </summary>
+    public SeedRequest? CreateRequest(FleetState fleet) =>
         _attributes.Count > 0 || fleet.Rows.FirstOrDefault(r => r.HasNumbers) is not { } node ? null
-            : new SeedRequest("metrics", new NodeQuery { Node = node.Id }, answer => Learn((answer as NodeDetail)?.Metrics ?? []));
+            : new SeedRequest("metrics", new NodeQuery { Node = node.Id }, response => AddRange((response as NodeDetail)?.Metrics ?? []));
 }

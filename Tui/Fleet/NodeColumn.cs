@@ -1,79 +1,79 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>A column of the list of nodes: how wide it is, what it shows of a node, and by what it sorts.</summary>
-/// <param name="unit">Of its numbers, as metrics name it; empty: it has none, or they are not known yet.</param>
-internal abstract class NodeColumn(string word, string heading, string unit = "")
+/// <summary>Defines the layout, content and sort order of a column in the node list.</summary>
+/// <param name="unit">The metric unit of the values, or an empty string if there is none or it is not known yet.</param>
+internal abstract class NodeColumn(string key, string heading, string unit = "")
 {
     public static readonly NodeColumn State = new StateColumn();
     public static readonly NodeColumn Name = new NameColumn();
 
-    /// <summary>CPU over the last seconds.</summary>
-    public static readonly NodeColumn Trail = new TrailColumn();
+    /// <summary>The sparkline of recent CPU usage.</summary>
+    public static readonly NodeColumn CpuSparkline = new SparklineColumn();
 
-    public static readonly IReadOnlyList<NodeColumn> Numbers = [.. SummaryColumn.All.Select(c => new NumberColumn(c))];
+    public static readonly IReadOnlyList<NodeColumn> NumericColumns = [.. SummaryColumn.All.Select(c => new NumericColumn(c))];
 
-    /// <summary>The default columns of the list; the name always comes first.</summary>
-    public static readonly IReadOnlyList<NodeColumn> Usual =
-        [State, Of(SummaryColumn.Cpu), Trail, .. SummaryColumn.All.Where(c => c.ListRank is not null && c != SummaryColumn.Cpu).Select(Of)];
+    /// <summary>The default columns, excluding the name column, which is always shown first.</summary>
+    public static readonly IReadOnlyList<NodeColumn> DefaultColumns =
+        [State, FromSummary(SummaryColumn.Cpu), CpuSparkline, .. SummaryColumn.All.Where(c => c.ListRank is not null && c != SummaryColumn.Cpu).Select(FromSummary)];
 
-    public string Word { get; } = word;
+    public string Key { get; } = key;
     public string Heading { get; } = heading;
     public virtual string Unit => unit;
-    public virtual SummaryColumn? Number => null;
-    public virtual bool IsNumber => false;
+    public virtual SummaryColumn? Summary => null;
+    public virtual bool IsNumeric => false;
 
-    /// <summary>The order of the list after a click on its heading.</summary>
-    public virtual NodeColumn SortedBy => this;
+    /// <summary>Gets the column to sort by when this column's heading is clicked.</summary>
+    public virtual NodeColumn SortColumn => this;
 
     public abstract Column Layout { get; }
 
-    public virtual string HeadingOf(int width) => Heading;
+    public virtual string GetHeading(int width) => Heading;
 
-    public static NodeColumn Of(SummaryColumn column) => Numbers.First(c => c.Number == column);
+    public static NodeColumn FromSummary(SummaryColumn column) => NumericColumns.First(c => c.Summary == column);
 
-    /// <summary>The one that a word means: a short name, or any metric. Null: none.</summary>
-    public static NodeColumn? Parse(string word, out string complaint)
+    /// <summary>Parses a short column name or a metric. Returns null if the text is invalid.</summary>
+    public static NodeColumn? Parse(string key, out string error)
     {
-        complaint = "";
-        if (new[] { State, Trail }.FirstOrDefault(c => c.Word == word) is { } fixedOne)
+        error = "";
+        if (new[] { State, CpuSparkline }.FirstOrDefault(c => c.Key == key) is { } builtIn)
         {
-            return fixedOne;
+            return builtIn;
         }
 
-        return MetricChoice.Parse(word, out complaint) is not { } metric ? null
-            : metric.Column is { } column ? Of(column)
+        return MetricChoice.Parse(key, out error) is not { } metric ? null
+            : metric.Column is { } column ? FromSummary(column)
             : new MetricColumn(metric);
     }
 
-    /// <summary>A node's number; NaN when it has none.</summary>
-    public virtual double ValueOf(FleetRow row) => double.NaN;
+    /// <summary>Returns the value for a node, or NaN if the node has no value.</summary>
+    public virtual double GetValue(FleetRow row) => double.NaN;
 
-    /// <summary>Draws the cell of a node whose numbers are known.</summary>
-    public abstract void Draw(TableCell cell, FleetRow row, FleetFreshness fleet);
+    /// <summary>Draws the cell for a node that has metric values.</summary>
+    public abstract void Draw(TableCell cell, FleetRow row, FleetFreshness freshness);
 
-    /// <summary>A share in the colour of its height, with a bar before it where there is room.</summary>
-    protected static void DrawShare(TableCell cell, double share, FleetFreshness fleet)
+    /// <summary>Draws a percentage colored by its level, preceded by a bar if there is enough space.</summary>
+    protected static void DrawPercentage(TableCell cell, double ratio, FleetFreshness freshness)
     {
-        var colour = share >= 0.75 ? cell.Theme.Level(share) : cell.Theme.Accent;
-        DrawBar(cell, share, fleet.Colour(colour, cell.Theme));
-        cell.Number(Quantity.Percent(share, cell.Buffer), cell.In(fleet.Colour(cell.Theme.Level(share), cell.Theme)));
+        var color = ratio >= 0.75 ? cell.Theme.GetLevelColor(ratio) : cell.Theme.Accent;
+        DrawBar(cell, ratio, freshness.GetColor(color, cell.Theme));
+        cell.DrawNumber(Quantity.Percent(ratio, cell.Buffer), cell.GetStyle(freshness.GetColor(cell.Theme.GetLevelColor(ratio), cell.Theme)));
     }
 
-    /// <summary>Draws a number with its unit. Received and sent data have colours of their own.</summary>
-    protected static void DrawAmount(TableCell cell, ReadOnlySpan<char> text, string unit, string metric, FleetFreshness fleet)
+    /// <summary>Draws a value with its unit. Inbound and outbound rates use different colors.</summary>
+    protected static void DrawQuantity(TableCell cell, ReadOnlySpan<char> text, string unit, string metric, FleetFreshness freshness)
     {
-        var isOut = metric.Contains("transmit", StringComparison.Ordinal) || metric.Contains("write", StringComparison.Ordinal);
-        var colour = unit != "By/s" ? cell.Plain.Foreground : isOut ? cell.Theme.Mauve : cell.Theme.Cyan;
-        cell.Number(text, cell.In(fleet.Colour(colour, cell.Theme)));
+        var isOutbound = metric.Contains("transmit", StringComparison.Ordinal) || metric.Contains("write", StringComparison.Ordinal);
+        var color = unit != "By/s" ? cell.DefaultStyle.Foreground : isOutbound ? cell.Theme.Mauve : cell.Theme.Cyan;
+        cell.DrawNumber(text, cell.GetStyle(freshness.GetColor(color, cell.Theme)));
     }
 
-    private static void DrawBar(TableCell cell, double share, uint colour)
+    private static void DrawBar(TableCell cell, double ratio, uint color)
     {
         const int PercentWidth = 4;
-        var width = cell.Place.Width - PercentWidth - 1;
-        if (width >= 4 && !double.IsNaN(share))
+        var width = cell.Position.Width - PercentWidth - 1;
+        if (width >= 4 && !double.IsNaN(ratio))
         {
-            Bar.Draw(cell.Screen, cell.Place.X, cell.Y, width, share, cell.Theme, cell.Plain, colour);
+            Bar.Draw(cell.Screen, cell.Position.X, cell.Y, width, ratio, cell.Theme, cell.DefaultStyle, color);
         }
     }
 
@@ -81,43 +81,45 @@ internal abstract class NodeColumn(string word, string heading, string unit = ""
     {
         public override Column Layout => new(Heading, 12, 12, 12, 3);
 
-        public override void Draw(TableCell cell, FleetRow row, FleetFreshness fleet) =>
-            cell.Text(row.State.Word(), cell.In(fleet.Colour(cell.Theme.StateColour(row.State), cell.Theme)));
+        public override void Draw(TableCell cell, FleetRow row, FleetFreshness freshness) =>
+            cell.DrawText(row.State.Word(), cell.GetStyle(freshness.GetColor(cell.Theme.GetStateColor(row.State), cell.Theme)));
     }
 
     private sealed class NameColumn() : NodeColumn("name", "NAME")
     {
         public override Column Layout => new(Heading, 10, 16, 30, 0);
 
-        public override void Draw(TableCell cell, FleetRow row, FleetFreshness fleet) => cell.Text(row.Name, cell.Name);
+        public override void Draw(TableCell cell, FleetRow row, FleetFreshness freshness) => cell.DrawText(row.Name, cell.NameStyle);
     }
 
-    private sealed class TrailColumn() : NodeColumn("trail", "LAST 60 s")
+    private sealed class SparklineColumn() : NodeColumn("trail", "LAST 60 s")
     {
         private const int SecondsPerCell = 3;
 
-        public override NodeColumn SortedBy => Of(SummaryColumn.Cpu);
+        public override NodeColumn SortColumn => FromSummary(SummaryColumn.Cpu);
 
         public override Column Layout => new(Heading, 10, 14, 20, 6);
 
-        public override string HeadingOf(int width) => $"LAST {width * SecondsPerCell} s";
+        public override string GetHeading(int width) => $"LAST {width * SecondsPerCell} s";
 
-        public override void Draw(TableCell cell, FleetRow row, FleetFreshness fleet)
+        public override void Draw(TableCell cell, FleetRow row, FleetFreshness freshness)
         {
-            // A node whose clock is a little off still ends at the right edge.
+            // Tolerate small clock skew so that the sparkline still ends at the right edge.
             var newest = row.Trail.LastSecond;
-            var last = Math.Abs(newest - fleet.LastSecond) <= 3 ? newest : fleet.LastSecond;
-            Sparkline.Draw(cell, row.Trail, last, SecondsPerCell, fleet.IsStale);
+            var last = Math.Abs(newest - freshness.LastSecond) <= 3 ? newest : freshness.LastSecond;
+            Sparkline.Draw(cell, row.Trail, last, SecondsPerCell, freshness.IsStale);
         }
     }
 
-    private sealed class NumberColumn(SummaryColumn column) : NodeColumn(column.FilterWord, column.Heading, column.Unit)
+    private sealed class NumericColumn(SummaryColumn column) : NodeColumn(column.FilterWord, column.Heading, column.Unit)
     {
-        public override SummaryColumn Number => column;
+        public override SummaryColumn Summary => column;
 
-        public override bool IsNumber => true;
+        public override bool IsNumeric => true;
 
-        /// <summary>As wide as its numbers and its heading with the mark of the order. Memory has the longest bar but CPU.</summary>
+        /// <summary>
+        /// Gets a layout wide enough for the values and the heading with its sort indicator. CPU has the widest bar, followed by memory.
+        /// </summary>
         public override Column Layout
         {
             get
@@ -127,43 +129,43 @@ internal abstract class NodeColumn(string word, string heading, string unit = ""
                     return new Column(Heading, 4, 18, 30, 1);
                 }
 
-                var least = Heading.Length + 1;
-                var (comfortable, most) = Unit switch
+                var minWidth = Heading.Length + 1;
+                var (preferredWidth, maxWidth) = Unit switch
                 {
-                    "1" => (least, Word == "mem" ? 16 : 12),
-                    "By/s" => (Math.Max(least, 8), 9),
-                    _ => (least, least + 1),
+                    "1" => (minWidth, Key == "mem" ? 16 : 12),
+                    "By/s" => (Math.Max(minWidth, 8), 9),
+                    _ => (minWidth, minWidth + 1),
                 };
-                return new Column(Heading, comfortable, comfortable, Math.Max(least, most), column.ListRank ?? 6, RightAligned: true);
+                return new Column(Heading, preferredWidth, preferredWidth, Math.Max(minWidth, maxWidth), column.ListRank ?? 6, RightAligned: true);
             }
         }
 
-        public override double ValueOf(FleetRow row) => row.ValueOf(column);
+        public override double GetValue(FleetRow row) => row.GetValue(column);
 
-        public override void Draw(TableCell cell, FleetRow row, FleetFreshness fleet)
+        public override void Draw(TableCell cell, FleetRow row, FleetFreshness freshness)
         {
-            var value = ValueOf(row);
+            var value = GetValue(row);
             if (column == SummaryColumn.Cpu)
             {
-                DrawBar(cell, double.IsNaN(value) ? 0 : value, fleet.Colour(Rgb.Default, cell.Theme));
-                var isKnown = !fleet.IsStale && !double.IsNaN(value);
-                cell.Number(Quantity.Percent(value, cell.Buffer), isKnown ? cell.Plain : cell.Muted);
+                DrawBar(cell, double.IsNaN(value) ? 0 : value, freshness.GetColor(Rgb.Default, cell.Theme));
+                var isKnown = !freshness.IsStale && !double.IsNaN(value);
+                cell.DrawNumber(Quantity.Percent(value, cell.Buffer), isKnown ? cell.DefaultStyle : cell.MutedStyle);
             }
             else if (Unit == "1")
             {
-                DrawShare(cell, value, fleet);
+                DrawPercentage(cell, value, freshness);
             }
             else
             {
-                DrawAmount(cell, Quantity.Summary(value, Unit, cell.Buffer), Unit, column.Attribute?.Value ?? "", fleet);
+                DrawQuantity(cell, Quantity.Summary(value, Unit, cell.Buffer), Unit, column.Attribute?.Value ?? "", freshness);
             }
         }
     }
 }
 
-/// <param name="LastSecond">The newest whole second, since 1970.</param>
+/// <param name="LastSecond">The latest complete second, in Unix time.</param>
 internal readonly record struct FleetFreshness(long LastSecond, bool IsStale)
 {
-    /// <summary>This colour, or none for what is not of now.</summary>
-    public uint Colour(uint colour, Theme theme) => IsStale ? theme.Muted : colour;
+    /// <summary>Returns the specified color, or the muted color if the data is stale.</summary>
+    public uint GetColor(uint color, Theme theme) => IsStale ? theme.Muted : color;
 }

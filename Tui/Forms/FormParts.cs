@@ -5,39 +5,39 @@ using Terminal.Gui.Views;
 
 namespace ClusterMonitor.Tui;
 
-internal sealed class FormLine : TextField
+internal sealed class FormTextField : TextField
 {
     private readonly Theme _theme;
-    private readonly Action _changed;
+    private readonly Action _onChanged;
 
-    public FormLine(FormField field, Theme theme, Action changed)
+    public FormTextField(FormField field, Theme theme, Action onChanged)
     {
         _theme = theme;
-        _changed = changed;
+        _onChanged = onChanged;
         Autocomplete = null;
         Text = field.Text;
         InsertionPoint = int.MaxValue;
 
-        // These are the dashboard's everywhere.
+        // Ctrl+C and Ctrl+Z are reserved as global dashboard shortcuts.
         KeyBindings.Remove(Key.C.WithCtrl);
         KeyBindings.Remove(Key.Z.WithCtrl);
         TextChanged += (_, _) =>
         {
             field.Text = Text;
-            changed();
+            onChanged();
         };
     }
 
     protected override bool OnKeyDown(Key key)
     {
-        SetNeedsDraw(); // the cursor may move
+        SetNeedsDraw(); // The cursor may move.
         if (key != Key.Enter)
         {
             return base.OnKeyDown(key);
         }
 
         SuperView?.AdvanceFocus(NavigationDirection.Forward, TabBehavior.TabStop);
-        _changed();
+        _onChanged();
         return true;
     }
 
@@ -45,20 +45,20 @@ internal sealed class FormLine : TextField
 
     protected override bool OnDrawingContent(DrawContext? context)
     {
-        var place = FrameToScreen();
-        var clusters = StringInfo.ParseCombiningCharacters(Text);
-        var cursor = InsertionPoint < clusters.Length ? clusters[InsertionPoint] : Text.Length;
-        TypedLine.Draw(
-            new Screen(App!.Driver!.GetOutputBuffer()), new Rect(place.X, place.Y, place.Width, 1), Text, HasFocus ? cursor : -1, _theme);
+        var bounds = FrameToScreen();
+        var textElements = StringInfo.ParseCombiningCharacters(Text);
+        var cursor = InsertionPoint < textElements.Length ? textElements[InsertionPoint] : Text.Length;
+        InputLineRenderer.Draw(
+            new Screen(App!.Driver!.GetOutputBuffer()), new Rect(bounds.X, bounds.Y, bounds.Width, 1), Text, HasFocus ? cursor : -1, _theme);
         return true;
     }
 }
 
-internal sealed class FormOptions(FormField field, Theme theme, Action changed) : View
+internal sealed class FormOptionSelector(FormField field, Theme theme, Action onChanged) : View
 {
     protected override bool OnKeyDown(Key key)
     {
-        var by = key == Key.CursorRight || key == Key.Space ? 1
+        var delta = key == Key.CursorRight || key == Key.Space ? 1
             : key == Key.CursorLeft ? -1
             : 0;
         if (key == Key.Enter)
@@ -66,8 +66,8 @@ internal sealed class FormOptions(FormField field, Theme theme, Action changed) 
             SuperView?.AdvanceFocus(NavigationDirection.Forward, TabBehavior.TabStop);
         }
 
-        Step(by);
-        return by != 0 || key == Key.Enter;
+        MoveSelection(delta);
+        return delta != 0 || key == Key.Enter;
     }
 
     protected override bool OnMouseEvent(Mouse mouse)
@@ -78,36 +78,36 @@ internal sealed class FormOptions(FormField field, Theme theme, Action changed) 
         }
 
         SetFocus();
-        Step(1);
+        MoveSelection(1);
         return true;
     }
 
     protected override bool OnClearingViewport()
     {
-        var place = FrameToScreen();
+        var bounds = FrameToScreen();
         var screen = new Screen(App!.Driver!.GetOutputBuffer());
-        var x = place.X;
+        var x = bounds.X;
         foreach (var option in field.Options)
         {
-            var on = option == field.Text;
-            var style = on
+            var isSelected = option == field.Text;
+            var style = isSelected
                 ? new Style(theme.Text, theme.Selection, (HasFocus ? TextStyle.Bold : TextStyle.None) | theme.SelectionAttributes)
                 : new Style(theme.Muted);
-            x = screen.Text(x, place.Y, $" {option} ", style, place.Right - x) + 1;
+            x = screen.DrawText(x, bounds.Y, $" {option} ", style, bounds.Right - x) + 1;
         }
 
         return true;
     }
 
-    private void Step(int by)
+    private void MoveSelection(int delta)
     {
-        if (by != 0)
+        if (delta != 0)
         {
-            var at = field.Options.ToList().IndexOf(field.Text);
-            field.Text = field.Options[(at + by + field.Options.Count) % field.Options.Count];
+            var index = field.Options.ToList().IndexOf(field.Text);
+            field.Text = field.Options[(index + delta + field.Options.Count) % field.Options.Count];
         }
 
-        changed();
+        onChanged();
     }
 }
 
@@ -115,12 +115,12 @@ internal sealed class FormButton(Theme theme) : Button
 {
     protected override bool OnClearingViewport()
     {
-        var place = FrameToScreen();
+        var bounds = FrameToScreen();
         var style = HasFocus
             ? new Style(
-                theme.Mono ? Rgb.Default : theme.Panel, theme.Mono ? Rgb.Default : theme.Accent, TextStyle.Bold | theme.SelectionAttributes)
-            : new Style(theme.Accent, theme.Mono ? Rgb.Default : theme.Selection);
-        new Screen(App!.Driver!.GetOutputBuffer()).Text(place.X, place.Y, $" {Text} ", style);
+                theme.IsMonochrome ? Rgb.Default : theme.Panel, theme.IsMonochrome ? Rgb.Default : theme.Accent, TextStyle.Bold | theme.SelectionAttributes)
+            : new Style(theme.Accent, theme.IsMonochrome ? Rgb.Default : theme.Selection);
+        new Screen(App!.Driver!.GetOutputBuffer()).DrawText(bounds.X, bounds.Y, $" {Text} ", style);
         return true;
     }
 

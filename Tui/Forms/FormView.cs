@@ -5,45 +5,45 @@ using Terminal.Gui.Views;
 
 namespace ClusterMonitor.Tui;
 
-/// <summary>A form on the screen: fields, buttons, focus and mouse are the library's, painted as the pages are.</summary>
+/// <summary>Displays a form. Terminal.Gui handles fields, buttons, focus and mouse input, and drawing uses the dashboard theme.</summary>
 internal sealed class FormView : View
 {
-    private const int Widest = 92;
+    private const int DefaultWidth = 92;
     private const int LabelWidth = 14;
 
     private readonly AppState _state;
     private readonly Theme _theme;
-    private readonly Action _changed;
+    private readonly Action _onChanged;
     private readonly List<(FormField Field, View View)> _fields = [];
     private readonly List<Button> _buttons = [];
-    private Button? _pressed;
+    private Button? _pressedButton;
 
-    /// <param name="changed">Called when something was filled in or done.</param>
-    public FormView(Form form, AppState state, Theme theme, Action changed)
+    /// <param name="onChanged">Called after a field changes or an action runs.</param>
+    public FormView(Form form, AppState state, Theme theme, Action onChanged)
     {
         Form = form;
         _state = state;
         _theme = theme;
-        _changed = changed;
+        _onChanged = onChanged;
         CanFocus = true;
         foreach (var field in form.Fields)
         {
             View view = field.Options.Count > 0
-                ? new FormOptions(field, theme, changed) { CanFocus = true }
-                : new FormLine(field, theme, changed);
+                ? new FormOptionSelector(field, theme, onChanged) { CanFocus = true }
+                : new FormTextField(field, theme, onChanged);
             _fields.Add((field, view));
             Add(view);
         }
 
-        foreach (var act in form.Acts)
+        foreach (var action in form.Actions)
         {
-            var button = new FormButton(theme) { Text = act.Name, ShadowStyle = null };
+            var button = new FormButton(theme) { Text = action.Name, ShadowStyle = null };
             button.Accepting += (_, e) =>
             {
                 e.Handled = true;
-                _pressed = button;
-                act.Run(state);
-                changed();
+                _pressedButton = button;
+                action.Run(state);
+                onChanged();
             };
             _buttons.Add(button);
             Add(button);
@@ -52,49 +52,49 @@ internal sealed class FormView : View
 
     public Form Form { get; }
 
-    /// <summary>The button's action has succeeded: moves the focus to the next one.</summary>
-    private void GoOn()
+    private void FocusNextButtonOnSuccess()
     {
-        if (_pressed is not { } pressed || Form.Word.IsGood is not { } isGood)
+        if (_pressedButton is not { } pressed || Form.Message.IsSuccess is not { } succeeded)
         {
             return;
         }
 
-        _pressed = null;
-        if (isGood && pressed.HasFocus)
+        _pressedButton = null;
+        if (succeeded && pressed.HasFocus)
         {
             _buttons.ElementAtOrDefault(_buttons.IndexOf(pressed) + 1)?.SetFocus();
         }
     }
 
-    /// <summary>Gives everything its place on a screen of this size, and the first field that has none yet the focus.</summary>
+    /// <summary>Lays out the form for the specified screen size.</summary>
     public void Arrange(int width, int height)
     {
-        GoOn();
-        var shown = _fields.Where(f => f.Field.Matters()).ToList();
+        FocusNextButtonOnSuccess();
+        var visibleFields = _fields.Where(f => f.Field.IsApplicable()).ToList();
 
-        // Text to copy is better in one piece.
-        var longest = Form.Word.Text.Split('\n').Max(l => l.Contains("--token", StringComparison.Ordinal) ? l.Length + 4 : 0);
-        var wide = Math.Min(Math.Max(Widest, longest), width);
-        var words = WordLines(wide - 4);
+        // Widen the form so that a join command fits on one line and is easy to copy.
+        var joinCommandWidth = Form.Message.Text.Split('\n').Max(l => l.Contains("--token", StringComparison.Ordinal) ? l.Length + 4 : 0);
+        var formWidth = Math.Min(Math.Max(DefaultWidth, joinCommandWidth), width);
+        var messageLines = WrapMessage(formWidth - 4);
 
-        // Border, fields, hint, message, buttons; on a small screen the message shrinks first, then fields far from the focus.
-        var tall = Math.Min(height, shown.Count + Math.Max(1, words.Count) + 5);
-        var room = Math.Max(1, tall - 4);
-        var focused = Math.Max(0, shown.FindIndex(f => f.View.HasFocus));
-        var first = Math.Clamp(focused - room + 1, 0, Math.Max(0, shown.Count - room));
-        Frame = new System.Drawing.Rectangle((width - wide) / 2, (height - tall) / 2, wide, tall);
+        // The height includes the border, fields, hint, message and buttons. On a small screen, the message is clipped first, then the
+        // fields farthest from the focus.
+        var formHeight = Math.Min(height, visibleFields.Count + Math.Max(1, messageLines.Count) + 5);
+        var fieldRows = Math.Max(1, formHeight - 4);
+        var focused = Math.Max(0, visibleFields.FindIndex(f => f.View.HasFocus));
+        var firstVisible = Math.Clamp(focused - fieldRows + 1, 0, Math.Max(0, visibleFields.Count - fieldRows));
+        Frame = new System.Drawing.Rectangle((width - formWidth) / 2, (height - formHeight) / 2, formWidth, formHeight);
         foreach (var (field, view) in _fields)
         {
-            var at = shown.FindIndex(f => f.Field == field) - first;
-            view.Visible = at >= 0 && at < room;
-            view.Frame = new System.Drawing.Rectangle(LabelWidth + 2, 1 + Math.Max(0, at), Math.Max(1, wide - LabelWidth - 4), 1);
+            var row = visibleFields.FindIndex(f => f.Field == field) - firstVisible;
+            view.Visible = row >= 0 && row < fieldRows;
+            view.Frame = new System.Drawing.Rectangle(LabelWidth + 2, 1 + Math.Max(0, row), Math.Max(1, formWidth - LabelWidth - 4), 1);
         }
 
         var x = 2;
         foreach (var button in _buttons)
         {
-            button.Frame = new System.Drawing.Rectangle(x, tall - 2, button.Text.Length + 2, 1);
+            button.Frame = new System.Drawing.Rectangle(x, formHeight - 2, button.Text.Length + 2, 1);
             x += button.Text.Length + 4;
         }
     }
@@ -102,35 +102,35 @@ internal sealed class FormView : View
     protected override bool OnClearingViewport()
     {
         var screen = new Screen(App!.Driver!.GetOutputBuffer()) { Ellipsis = _theme.Ellipsis };
-        var place = FrameToScreen();
-        var area = new Rect(place.X, place.Y, place.Width, place.Height);
-        screen.Fill(area, _theme.Mono ? Rgb.Default : _theme.Panel);
+        var bounds = FrameToScreen();
+        var area = new Rect(bounds.X, bounds.Y, bounds.Width, bounds.Height);
+        screen.Fill(area, _theme.IsMonochrome ? Rgb.Default : _theme.Panel);
         var inner = Panel.Draw(
-            screen, area, _theme, Form.Title, _fields.Count > 0 ? "Tab goes on  Esc leaves" : "Esc leaves", strong: true);
-        var below = inner.Y;
+            screen, area, _theme, Form.Title, _fields.Count > 0 ? "Tab goes on  Esc leaves" : "Esc leaves", highlighted: true);
+        var nextRow = inner.Y;
         foreach (var (field, view) in _fields.Where(f => f.View.Visible))
         {
             var y = area.Y + view.Frame.Y;
-            screen.Field(
+            screen.DrawField(
                 inner.X + 1, y, field.Label, LabelWidth - 1, view.HasFocus ? new Style(_theme.Accent).Bold : new Style(_theme.Muted));
-            below = y + 1;
+            nextRow = y + 1;
         }
 
         var hint = _fields.FirstOrDefault(f => f.View.HasFocus).Field?.Hint ?? (Form.Fields.Count > 0 ? "Enter presses the button" : "");
-        if (below < inner.Bottom - 1)
+        if (nextRow < inner.Bottom - 1)
         {
-            screen.Field(inner.X + LabelWidth + 1, below++, hint, Math.Max(0, inner.Width - LabelWidth - 2), new Style(_theme.Muted));
+            screen.DrawField(inner.X + LabelWidth + 1, nextRow++, hint, Math.Max(0, inner.Width - LabelWidth - 2), new Style(_theme.Muted));
         }
 
-        var ink = new Style(Form.Word.IsGood switch { true => _theme.Good, false => _theme.Bad, _ => _theme.Text });
-        foreach (var line in WordLines(inner.Width - 2))
+        var messageStyle = new Style(Form.Message.IsSuccess switch { true => _theme.Good, false => _theme.Bad, _ => _theme.Text });
+        foreach (var line in WrapMessage(inner.Width - 2))
         {
-            if (below >= inner.Bottom - 1)
+            if (nextRow >= inner.Bottom - 1)
             {
                 break;
             }
 
-            screen.Text(inner.X + 1, below++, line, ink, inner.Width - 2);
+            screen.DrawText(inner.X + 1, nextRow++, line, messageStyle, inner.Width - 2);
         }
 
         return true;
@@ -141,48 +141,49 @@ internal sealed class FormView : View
         if (key == Key.Esc)
         {
             _state.Form = null;
-            _changed();
+            _onChanged();
             return true;
         }
 
-        if (key.Typed is { } typed && Form.Acts.FirstOrDefault(a => a.Letters.EnumerateRunes().Contains(typed)) is { } act)
+        if (key.TypedRune is { } typed && Form.Actions.FirstOrDefault(a => a.ShortcutKeys.EnumerateRunes().Contains(typed)) is { } action)
         {
-            act.Run(_state);
-            _changed();
+            action.Run(_state);
+            _onChanged();
             return true;
         }
 
-        var by = key == Key.Tab || key == Key.CursorDown || key == Key.CursorRight ? NavigationDirection.Forward
+        var navigation = key == Key.Tab || key == Key.CursorDown || key == Key.CursorRight ? NavigationDirection.Forward
             : key == Key.Tab.WithShift || key == Key.CursorUp || key == Key.CursorLeft ? NavigationDirection.Backward
             : (NavigationDirection?)null;
-        if (by is not { } direction)
+        if (navigation is not { } direction)
         {
             return false;
         }
 
         AdvanceFocus(direction, TabBehavior.TabStop);
-        _changed();
+        _onChanged();
         return true;
     }
 
     /// <summary>
-    /// The message, broken into lines of this width; a word that is longer than a line is cut, so that it can be copied whole.
+    /// Wraps the message to the specified width. Words longer than a line are split instead of truncated so that they can be copied in
+    /// full.
     /// </summary>
-    private List<string> WordLines(int width)
+    private List<string> WrapMessage(int width)
     {
         var lines = new List<string>();
-        foreach (var paragraph in Form.Word.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var paragraph in Form.Message.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
-            var rest = paragraph;
-            while (rest.Length > width && width > 0)
+            var remaining = paragraph;
+            while (remaining.Length > width && width > 0)
             {
-                var space = rest.LastIndexOf(' ', width);
-                var cut = space > 0 ? space : width;
-                lines.Add(rest[..cut]);
-                rest = rest[cut..].TrimStart(' ');
+                var space = remaining.LastIndexOf(' ', width);
+                var breakIndex = space > 0 ? space : width;
+                lines.Add(remaining[..breakIndex]);
+                remaining = remaining[breakIndex..].TrimStart(' ');
             }
 
-            lines.Add(rest);
+            lines.Add(remaining);
         }
 
         return lines;

@@ -1,18 +1,18 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>Asked before what others need is ended.</summary>
+/// <summary>Asks for confirmation before quitting when that would also stop a process that other users depend on.</summary>
 internal sealed class QuitForm : Form
 {
-    public QuitForm(string question) => Word = new FormMessage(question);
+    public QuitForm(string prompt) => Message = new FormMessage(prompt);
 
     public override string Title => "quit";
 
     public override IReadOnlyList<FormField> Fields => [];
 
-    /// <summary>Enter alone ends nothing.</summary>
-    public override IReadOnlyList<FormAction> Acts { get; } =
+    /// <summary>Gets the actions. "No" comes first so that pressing Enter does not quit by accident.</summary>
+    public override IReadOnlyList<FormAction> Actions { get; } =
         [
-            new FormAction("no", state => state.Form = null) { Letters = "nNq" },
-            new FormAction("yes", state => state.Quit = true) { Letters = "yY" },
+            new FormAction("no", state => state.Form = null) { ShortcutKeys = "nNq" },
+            new FormAction("yes", state => state.QuitRequested = true) { ShortcutKeys = "yY" },
         ];
 }

@@ -18,29 +18,29 @@ internal sealed class ReceiverForm : Form
     {
         _to = new FormField("to", "", "you@example.org; for ntfy a topic; for a webhook https://chat.example.org/hook");
         _from = new FormField(
-            "from", $"monitor@{(state.Live.Seed.Name.Length > 0 ? state.Live.Seed.Name : "localhost")}", "the mail's sender")
+            "from", $"monitor@{(state.LiveFleet.Seed.Name.Length > 0 ? state.LiveFleet.Seed.Name : "localhost")}", "the mail's sender")
         {
-            Matters = () => _type.Text == "email",
+            IsApplicable = () => _type.Text == "email",
         };
         _server = new FormField(
             "server", "localhost:25", "the mail server that takes it: localhost:25, mx.example.org:587; for ntfy empty, or your own")
         {
-            Matters = () => _type.Text != "webhook",
+            IsApplicable = () => _type.Text != "webhook",
         };
         Fields = [_type, _to, _server, _from, _name];
-        Acts = [new FormAction("send a test", Test), new FormAction("keep it", Keep)];
-        Word = new FormMessage("Without a receiver nobody is notified of alerts. Send a test first: it shows what is wrong.");
+        Actions = [new FormAction("send a test", SendTest), new FormAction("keep it", Save)];
+        Message = new FormMessage("Without a receiver nobody is notified of alerts. Send a test first: it shows what is wrong.");
     }
 
     public override string Title => "who is told";
 
     public override IReadOnlyList<FormField> Fields { get; }
 
-    public override IReadOnlyList<FormAction> Acts { get; }
+    public override IReadOnlyList<FormAction> Actions { get; }
 
     public string ToHocon()
     {
-        var here = new HoconOrigin("receiver", 1, 1);
+        var origin = new HoconOrigin("receiver", 1, 1);
         var to = _to.Text.Trim();
         var server = _server.Text.Trim();
         var isLocal = server.Split(':')[0] is "localhost" or "127.0.0.1" or "[";
@@ -54,30 +54,30 @@ internal sealed class ReceiverForm : Form
             [.. fields
                 .Prepend(("type", _type.Text))
                 .Where(f => f.Item2.Length > 0)
-                .Select(f => new KeyValuePair<string, HoconValue>(f.Item1, new HoconScalar(f.Item2, quoted: true, here)))],
-            here).ToHocon();
+                .Select(f => new KeyValuePair<string, HoconValue>(f.Item1, new HoconScalar(f.Item2, quoted: true, origin)))],
+            origin).ToHocon();
     }
 
-    private void Test(AppState state)
+    private void SendTest(AppState state)
     {
-        if (IsFilled())
+        if (Validate())
         {
-            Order(state, new TestReceiver { Name = _name.Text.Trim(), Receiver = ToHocon() });
+            SendCommand(state, new TestReceiver { Name = _name.Text.Trim(), Receiver = ToHocon() });
         }
     }
 
-    private void Keep(AppState state)
+    private void Save(AppState state)
     {
-        if (IsFilled())
+        if (Validate())
         {
-            Order(state, new KeepReceiver { Name = _name.Text.Trim(), Receiver = ToHocon() });
+            SendCommand(state, new KeepReceiver { Name = _name.Text.Trim(), Receiver = ToHocon() });
         }
     }
 
-    private bool IsFilled()
+    private bool Validate()
     {
-        var isFilled = _to.Text.Trim().Length > 0;
-        Word = isFilled ? Word : new FormMessage("say to whom", false);
-        return isFilled;
+        var hasRecipient = _to.Text.Trim().Length > 0;
+        Message = hasRecipient ? Message : new FormMessage("say to whom", false);
+        return hasRecipient;
     }
 }

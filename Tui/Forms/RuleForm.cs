@@ -1,88 +1,88 @@
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// "Notify me when this is above …": a rule for the selected metric. While it is filled in, it shows how often it would have fired during
-/// the last day.
+/// Creates a threshold alert rule for the selected metric. During editing, the form shows how often the rule would have fired in the last
+/// 24 hours.
 /// </summary>
 internal sealed class RuleForm : Form
 {
     private const long DayMs = 86_400_000;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ReplayTimeout = TimeSpan.FromSeconds(60);
 
     private readonly FormField _metric;
-    private readonly FormField _way = new("is", "above", "Space chooses") { Options = ["above", "below"] };
-    private readonly FormField _limit;
-    private readonly FormField _for = new("for", "1m", "how long the condition must hold before anybody is notified: 30s, 5m, 1h");
+    private readonly FormField _comparison = new("is", "above", "Space chooses") { Options = ["above", "below"] };
+    private readonly FormField _threshold;
+    private readonly FormField _duration = new("for", "1m", "how long the condition must hold before anybody is notified: 30s, 5m, 1h");
     private readonly FormField _nodes = new("on nodes", "*", "* is all of them; or names, such as web-* db-1");
     private readonly FormField _severity = new("severity", "warning", "Space chooses") { Options = ["info", "warning", "critical"] };
     private readonly FormField _name = new("called", "", "empty: a name is made of the above");
-    private string _replayed = "";
-    private bool _kept;
+    private string _replayedRule = "";
+    private bool _isSaved;
 
-    /// <param name="value">What it is now; NaN: not known.</param>
+    /// <param name="value">The current value of the metric, or NaN if it is unknown.</param>
     public RuleForm(MetricChoice metric, double value, string unit)
     {
         _metric = new FormField("tell me when", metric.Text, "cpu mem disk rx tx load, or a metric such as system.disk.io{direction=read}");
-        _limit = new FormField("limit", RuleDraft.Suggest(value, unit), "90%, 50MB, 16");
-        Fields = [_metric, _way, _limit, _for, _nodes, _severity, _name];
-        Acts = [new FormAction("keep this rule", Keep), new FormAction("add who is told", state => state.Form = new ReceiverForm(state))];
+        _threshold = new FormField("limit", RuleDraft.SuggestThreshold(value, unit), "90%, 50MB, 16");
+        Fields = [_metric, _comparison, _threshold, _duration, _nodes, _severity, _name];
+        Actions = [new FormAction("keep this rule", Save), new FormAction("add who is told", state => state.Form = new ReceiverForm(state))];
     }
 
     public override string Title => "a rule";
 
     public override IReadOnlyList<FormField> Fields { get; }
 
-    public override IReadOnlyList<FormAction> Acts { get; }
-    private string Name => _name.Text.Trim() is { Length: > 0 } name ? name : Draft(out _)?.Name ?? "";
+    public override IReadOnlyList<FormAction> Actions { get; }
+    private string Name => _name.Text.Trim() is { Length: > 0 } name ? name : CreateDraft(out _)?.Name ?? "";
 
-    public override IEnumerable<SeedRequest> Questions(AppState state)
+    public override IEnumerable<SeedRequest> GetRequests(AppState state)
     {
-        if (_kept || Draft(out var complaint) is not { } draft)
+        if (_isSaved || CreateDraft(out var error) is not { } draft)
         {
             yield break;
         }
 
         var rule = draft.ToHocon();
-        var now = state.Clock.SeedNowMs;
+        var nowMs = state.Clock.SeedNowMs;
         yield return new SeedRequest(
             $"replay {rule}",
-            new ReplayQuery { Name = draft.Name, Rule = rule, FromMs = now - DayMs, ToMs = now },
-            answer => Take(rule, answer))
-        { Patience = Patience, Lane = "replay" };
+            new ReplayQuery { Name = draft.Name, Rule = rule, FromMs = nowMs - DayMs, ToMs = nowMs },
+            response => HandleReplayResponse(rule, response))
+        { Timeout = ReplayTimeout, QueueName = "replay" };
     }
 
-    private RuleDraft? Draft(out string complaint)
+    private RuleDraft? CreateDraft(out string error)
     {
-        var metric = MetricChoice.Parse(_metric.Text.Trim(), out complaint);
-        complaint = complaint.Length == 0 && _limit.Text.Trim().Length == 0 ? "say a limit" : complaint;
-        return complaint.Length > 0 ? null : new RuleDraft
+        var metric = MetricChoice.Parse(_metric.Text.Trim(), out error);
+        error = error.Length == 0 && _threshold.Text.Trim().Length == 0 ? "say a limit" : error;
+        return error.Length > 0 ? null : new RuleDraft
         {
             Metric = metric!,
-            Above = _way.Text == "above",
-            Limit = _limit.Text.Trim(),
-            For = _for.Text.Trim(),
+            IsAbove = _comparison.Text == "above",
+            Threshold = _threshold.Text.Trim(),
+            Duration = _duration.Text.Trim(),
             Nodes = _nodes.Text,
             Severity = _severity.Text,
         };
     }
 
-    private void Take(string rule, object answer)
+    private void HandleReplayResponse(string rule, object response)
     {
-        if (_kept || Draft(out _)?.ToHocon() != rule)
+        if (_isSaved || CreateDraft(out _)?.ToHocon() != rule)
         {
-            return; // the draft has changed meanwhile, and another question is on its way
+            return; // Stale response.
         }
 
-        Word = answer switch
+        Message = response switch
         {
-            ReplayAnswer replay => new FormMessage(Say(replay)),
+            ReplayAnswer replay => new FormMessage(FormatReplaySummary(replay)),
             QueryRefused refused => new FormMessage(refused.Text, false),
             _ => new FormMessage("the last day could not be tested in time", false),
         };
-        _replayed = answer is QueryRefused ? "" : rule;
+        _replayedRule = response is QueryRefused ? "" : rule;
     }
 
-    private static string Say(ReplayAnswer replay)
+    private static string FormatReplaySummary(ReplayAnswer replay)
     {
         if (replay.Total == 0)
         {
@@ -90,26 +90,26 @@ internal sealed class RuleForm : Form
                 + $"{(replay.Nodes == 1 ? "1 node" : $"{replay.Nodes} nodes")}.";
         }
 
-        var nodes = replay.Firings.GroupBy(f => f.Node).OrderByDescending(g => g.Count()).ToList();
-        var names = string.Join(", ", nodes.Take(3).Select(g => $"{g.Key} {g.Count()}x")) + (nodes.Count > 3 ? " and others" : "");
-        return $"In the last 24 hours it would have called {(replay.Total == 1 ? "once" : $"{replay.Total} times")}, about {nodes.Count} "
-            + $"of {replay.Nodes} nodes: {names}."
+        var firingsByNode = replay.Firings.GroupBy(f => f.Node).OrderByDescending(g => g.Count()).ToList();
+        var topNodes = string.Join(", ", firingsByNode.Take(3).Select(g => $"{g.Key} {g.Count()}x")) + (firingsByNode.Count > 3 ? " and others" : "");
+        return $"In the last 24 hours it would have called {(replay.Total == 1 ? "once" : $"{replay.Total} times")}, about {firingsByNode.Count} "
+            + $"of {replay.Nodes} nodes: {topNodes}."
             + (replay.Total > 20 ? " That is a lot: nobody reads so many." : "");
     }
 
-    private void Keep(AppState state)
+    private void Save(AppState state)
     {
-        if (Draft(out var complaint) is not { } draft)
+        if (CreateDraft(out var error) is not { } draft)
         {
-            Word = new FormMessage(complaint, false);
+            Message = new FormMessage(error, false);
         }
-        else if (_replayed != draft.ToHocon())
+        else if (_replayedRule != draft.ToHocon())
         {
-            Word = new FormMessage(Word.IsGood == false ? Word.Text : "one moment: testing the rule on the last day", Word.IsGood);
+            Message = new FormMessage(Message.IsSuccess == false ? Message.Text : "one moment: testing the rule on the last day", Message.IsSuccess);
         }
         else
         {
-            Order(state, new KeepRule { Name = Name, Rule = draft.ToHocon(), Remark = Word.Text }, () => _kept = true);
+            SendCommand(state, new KeepRule { Name = Name, Rule = draft.ToHocon(), Remark = Message.Text }, () => _isSaved = true);
         }
     }
 }

@@ -6,44 +6,44 @@ internal sealed class TokenForm : Form
     {
         Options = ["agent", "dashboard"],
     };
-    private readonly FormField _time = new("good for", "1h", "how long the line may be used, once: 10m, 1h, 7d");
-    private readonly FormField _names = new("named", "*", "which name it may take: *, or such as web-*");
+    private readonly FormField _lifetime = new("good for", "1h", "how long the line may be used, once: 10m, 1h, 7d");
+    private readonly FormField _namePattern = new("named", "*", "which name it may take: *, or such as web-*");
 
-    private string? _line;
+    private string? _joinCommand;
 
     public TokenForm()
     {
-        Fields = [_role, _time, _names];
-        Acts = [new FormAction("make the line to paste", Make), new FormAction("copy it", Copy)];
-        Word = new FormMessage("The line holds a secret that lets one machine in, once.");
+        Fields = [_role, _lifetime, _namePattern];
+        Actions = [new FormAction("make the line to paste", CreateToken), new FormAction("copy it", CopyJoinCommand)];
+        Message = new FormMessage("The line holds a secret that lets one machine in, once.");
     }
 
     public override string Title => "add a machine";
 
     public override IReadOnlyList<FormField> Fields { get; }
 
-    public override IReadOnlyList<FormAction> Acts { get; }
+    public override IReadOnlyList<FormAction> Actions { get; }
 
-    private void Copy(AppState state)
+    private void CopyJoinCommand(AppState state)
     {
-        state.ToCopy = _line;
-        Word = _line is null
+        state.PendingClipboardText = _joinCommand;
+        Message = _joinCommand is null
             ? new FormMessage("there is no line yet", false)
             : new FormMessage(
-                $"{Word.Text}\nIt was given to your terminal's clipboard; where nothing can be pasted, that does not take it.", true);
+                $"{Message.Text}\nIt was given to your terminal's clipboard; where nothing can be pasted, that does not take it.", true);
     }
 
-    private void Make(AppState state)
+    private void CreateToken(AppState state)
     {
-        if (!Hocon.HoconUnits.TryDuration(_time.Text.Trim(), out var time) || time <= TimeSpan.Zero)
+        if (!Hocon.HoconUnits.TryDuration(_lifetime.Text.Trim(), out var lifetime) || lifetime <= TimeSpan.Zero)
         {
-            Word = new FormMessage($"\"{_time.Text}\" is no time: 10m, 1h, 7d", false);
+            Message = new FormMessage($"\"{_lifetime.Text}\" is no time: 10m, 1h, 7d", false);
             return;
         }
 
-        Order(
+        SendCommand(
             state,
-            new MakeToken { Role = _role.Text, ForMs = (long)time.TotalMilliseconds, Names = _names.Text.Trim() },
-            () => _line = Word.Text.Split('\n')[0]);
+            new MakeToken { Role = _role.Text, ForMs = (long)lifetime.TotalMilliseconds, Names = _namePattern.Text.Trim() },
+            () => _joinCommand = Message.Text.Split('\n')[0]);
     }
 }

@@ -1,217 +1,225 @@
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// Asks the seed the questions on the list, again and again while they are on it. When a seed does not answer, it is greeted
-/// again for ever, or another one is.
+/// Polls the seed with the active requests. If the seed stops responding, the poller retries the handshake indefinitely, failing over to
+/// other seeds if there are any.
 /// </summary>
 internal sealed class SeedPoller : ReceiveActor, IWithTimers
 {
-    /// <summary>Number of answers that may wait to be handled: a terminal can be blocked for days.</summary>
-    public const int MostAhead = 100;
+    /// <summary>The maximum number of unhandled responses. The limit is needed because a terminal can block for days.</summary>
+    public const int MaxPendingResponses = 100;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan GreetAgain = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan AfterFailure = TimeSpan.FromSeconds(2);
-    private const int GentleShare = 10;
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+    private const int ThrottleFactor = 10;
 
-    /// <summary>The fleet's next frame comes within this time. A question that pauses as long is asked with it, without a timer.</summary>
-    private static readonly TimeSpan FrameEvery = TimeSpan.FromSeconds(1);
+    /// <summary>
+    /// The interval between fleet frames. Requests with at least this interval are sent when a frame arrives and need no timer.
+    /// </summary>
+    private static readonly TimeSpan FrameInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Frames are not exactly a second apart: a question is asked a little early rather than a second late.</summary>
-    private static readonly TimeSpan Early = TimeSpan.FromMilliseconds(200);
+    /// <summary>
+    /// Frames do not arrive exactly one second apart, so a request becomes due this much early to avoid being sent a second late.
+    /// </summary>
+    private static readonly TimeSpan JitterAllowance = TimeSpan.FromMilliseconds(200);
 
-    private readonly ICanTell _door;
-    private readonly SeedPollerOptions _settings;
+    private readonly ICanTell _endpoint;
+    private readonly SeedPollerOptions _options;
     private readonly Action<Action<AppState>> _post;
     private readonly HashSet<string> _busyLanes = new(StringComparer.Ordinal);
     private Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private ulong _incarnation;
-    private bool _greeted;
-    private bool _live;
-    private long _posted;
-    private long _handled;
-    private string _linkProblem = "";
+    private bool _isHandshakeComplete;
+    private bool _isLive;
+    private long _postedCount;
+    private long _handledCount;
+    private string _linkError = "";
 
-    /// <param name="door">The seed's door for dashboards: a local reference or a remote selection.</param>
-    /// <param name="post">Has what came done to the state, by the thread that draws; must not block.</param>
-    public SeedPoller(ICanTell door, SeedPollerOptions settings, Action<Action<AppState>> post)
+    /// <param name="endpoint">The seed's dashboard endpoint, as a local reference or a remote selection.</param>
+    /// <param name="post">Queues a state update on the UI thread. Must not block.</param>
+    public SeedPoller(ICanTell endpoint, SeedPollerOptions options, Action<Action<AppState>> post)
     {
-        _door = door;
-        _settings = settings;
+        _endpoint = endpoint;
+        _options = options;
         _post = post;
-        Receive<ActiveRequests>(OnWanted);
-        Receive<SeedRequest>(once => Ask(once, null));
-        Receive<Came>(OnCame);
-        Receive<Action>(due => due()); // from a timer
-        Receive<Greeted>(OnGreeted);
-        Receive<LinkProblem>(problem => _linkProblem = problem.Text);
+        Receive<ActiveRequests>(OnActiveRequests);
+        Receive<SeedRequest>(oneOffRequest => Send(oneOffRequest, null));
+        Receive<ResponseReceived>(OnResponseReceived);
+        Receive<Action>(callback => callback()); // Timer callback.
+        Receive<HandshakeCompleted>(OnHandshakeCompleted);
+        Receive<ConnectionError>(problem => _linkError = problem.Text);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => Greet();
+    protected override void PreStart() => SendHello();
 
-    private TimeSpan Now => _settings.Time.GetElapsedTime(0);
+    private TimeSpan Now => _options.Time.GetElapsedTime(0);
 
-    private void Greet() =>
-        Ask(new DashboardHello { Who = _settings.Who, Version = _settings.Version }, Patience, static answer => new Greeted(answer));
+    private void SendHello() =>
+        Send(new DashboardHello { Who = _options.User, Version = _options.Version }, HandshakeTimeout, static response => new HandshakeCompleted(response));
 
-    private void OnGreeted(Greeted greeted)
+    private void OnHandshakeCompleted(HandshakeCompleted handshake)
     {
-        if (greeted.Answer is not DashboardWelcome welcome)
+        if (handshake.Response is not DashboardWelcome welcome)
         {
-            Lost(greeted.Answer);
+            OnConnectionLost(handshake.Response);
             return;
         }
 
-        _greeted = true;
-        _linkProblem = "";
-        _settings.Doors?.Met(welcome);
-        MakeDue(vital: true);
-        AskDue();
+        _isHandshakeComplete = true;
+        _linkError = "";
+        _options.Failover?.HandleWelcome(welcome);
+        MarkDue(isVital: true);
+        SendDueRequests();
     }
 
-    private void OnWanted(ActiveRequests wanted)
+    private void OnActiveRequests(ActiveRequests active)
     {
-        _handled = wanted.Handled;
-        var before = _entries;
-        _entries = new Dictionary<string, Entry>(wanted.Questions.Count, StringComparer.Ordinal);
-        foreach (var question in wanted.Questions)
+        _handledCount = active.HandledCount;
+        var previousEntries = _entries;
+        _entries = new Dictionary<string, Entry>(active.Requests.Count, StringComparer.Ordinal);
+        foreach (var seedRequest in active.Requests)
         {
-            var entry = before.Remove(question.Key, out var known) ? known : new Entry();
-            entry.Question = question;
-            _entries.Add(question.Key, entry);
+            var entry = previousEntries.Remove(seedRequest.Key, out var existing) ? existing : new Entry();
+            entry.Request = seedRequest;
+            _entries.Add(seedRequest.Key, entry);
         }
 
-        AskDue();
+        SendDueRequests();
     }
 
-    private void AskDue()
+    private void SendDueRequests()
     {
         foreach (var entry in _entries.Values)
         {
-            var question = entry.Question;
-            var reached = question.Vital ? _greeted : _live;
-            if (reached && entry.DueAt <= Now && !question.Held && entry.FreshFrom <= _handled && _posted - _handled <= MostAhead
-                && (question.Lane.Length == 0 || _busyLanes.Add(question.Lane)))
+            var seedRequest = entry.Request;
+            var isReachable = seedRequest.IsRequired ? _isHandshakeComplete : _isLive;
+            if (isReachable && entry.DueAt <= Now && !seedRequest.IsHeld && entry.RequiredHandledCount <= _handledCount && _postedCount - _handledCount <= MaxPendingResponses
+                && (seedRequest.QueueName.Length == 0 || _busyLanes.Add(seedRequest.QueueName)))
             {
                 entry.DueAt = null;
-                Ask(question, entry);
+                Send(seedRequest, entry);
             }
         }
     }
 
-    private void Ask(SeedRequest question, Entry? entry)
+    private void Send(SeedRequest seedRequest, Entry? entry)
     {
-        var sent = Now;
-        Ask(question.Request, question.Patience, answer => new Came(question, entry, sent, answer));
+        var sentAt = Now;
+        Send(seedRequest.Request, seedRequest.Timeout, response => new ResponseReceived(seedRequest, entry, sentAt, response));
     }
 
-    private void Ask(object request, TimeSpan patience, Func<object, object> came) =>
-        _door.Tell(request, Context.ActorOf(Props.Create(typeof(Listener), patience, came)));
+    private void Send(object request, TimeSpan timeout, Func<object, object> createMessage) =>
+        _endpoint.Tell(request, Context.ActorOf(Props.Create(typeof(ResponseListener), timeout, createMessage)));
 
-    private void OnCame(Came came)
+    private void OnResponseReceived(ResponseReceived received)
     {
-        var (question, entry, sent, answer) = came;
-        _busyLanes.Remove(question.Lane);
-        _posted++;
-        _post(state => state.Take(question, answer));
-        if (entry is not null && _entries.GetValueOrDefault(question.Key) == entry)
+        var (seedRequest, entry, sentAt, response) = received;
+        _busyLanes.Remove(seedRequest.QueueName);
+        _postedCount++;
+        _post(state => state.Apply(seedRequest, response));
+        if (entry is not null && _entries.GetValueOrDefault(seedRequest.Key) == entry)
         {
-            // The next answer has to include changes up to that time.
-            entry.FreshFrom = _posted;
-            if (question.Every is { } pause)
+            // The next request is built from the state, so it must wait until this response has been applied.
+            entry.RequiredHandledCount = _postedCount;
+            if (seedRequest.Interval is { } interval)
             {
-                pause = answer is RequestFailed or QueryRefused && pause < AfterFailure ? AfterFailure : pause;
-                var took = (Now - sent) * GentleShare;
-                pause = question.Gentle && took > pause ? took : pause;
-                entry.DueAt = Now + pause - (pause < FrameEvery ? TimeSpan.Zero : Early);
-                if (pause < FrameEvery)
+                interval = response is RequestFailed or QueryRefused && interval < RetryDelay ? RetryDelay : interval;
+                var throttledInterval = (Now - sentAt) * ThrottleFactor;
+                interval = seedRequest.IsThrottled && throttledInterval > interval ? throttledInterval : interval;
+                entry.DueAt = Now + interval - (interval < FrameInterval ? TimeSpan.Zero : JitterAllowance);
+                if (interval < FrameInterval)
                 {
-                    Timers.StartSingleTimer(question.Key, (Action)AskDue, pause);
+                    Timers.StartSingleTimer(seedRequest.Key, (Action)SendDueRequests, interval);
                 }
             }
         }
 
-        if (question.Vital)
+        if (seedRequest.IsRequired)
         {
-            OnVital(answer);
+            OnFleetResponse(response);
         }
 
-        AskDue();
+        SendDueRequests();
     }
 
-    private void OnVital(object answer)
+    private void OnFleetResponse(object response)
     {
-        if (answer is not FleetFrame frame)
+        if (response is not FleetFrame frame)
         {
-            Lost(answer);
+            OnConnectionLost(response);
         }
-        else if (!_live || frame.SeedIncarnation != _incarnation)
+        else if (!_isLive || frame.SeedIncarnation != _incarnation)
         {
-            // Questions that the seed left unanswered are asked again.
-            _live = true;
+            // Resend all requests after a reconnect or a seed restart, because some may have been lost.
+            _isLive = true;
             _incarnation = frame.SeedIncarnation;
-            MakeDue(vital: false);
+            MarkDue(isVital: false);
         }
     }
 
-    private void MakeDue(bool vital)
+    private void MarkDue(bool isVital)
     {
-        foreach (var entry in _entries.Values.Where(e => e.Question.Vital == vital))
+        foreach (var entry in _entries.Values.Where(e => e.Request.IsRequired == isVital))
         {
             entry.DueAt = TimeSpan.Zero;
         }
     }
 
-    private void Lost(object answer)
+    private void OnConnectionLost(object response)
     {
-        _greeted = false;
-        _live = false;
-        var why = answer is QueryRefused refused ? refused.Text : ((RequestFailed)answer).Why;
-        why = answer is RequestFailed && _linkProblem.Length > 0 ? _linkProblem : why;
-        _post(state => state.Disconnected(why));
-        _settings.Doors?.Next();
-        Timers.StartSingleTimer(nameof(Greet), (Action)Greet, GreetAgain);
+        _isHandshakeComplete = false;
+        _isLive = false;
+        var reason = response is QueryRefused refused ? refused.Text : ((RequestFailed)response).Reason;
+        reason = response is RequestFailed && _linkError.Length > 0 ? _linkError : reason;
+        _post(state => state.OnDisconnected(reason));
+        _options.Failover?.MoveNext();
+        Timers.StartSingleTimer(nameof(SendHello), (Action)SendHello, ReconnectDelay);
     }
 
     private sealed class Entry
     {
-        public SeedRequest Question { get; set; } = null!;
+        public SeedRequest Request { get; set; } = null!;
 
-        /// <summary>Null: it has been asked, and is not asked again before its answer.</summary>
+        /// <summary>
+        /// The time at which the request is next due, or null if the request has been sent and is not scheduled again yet.
+        /// </summary>
         public TimeSpan? DueAt { get; set; } = TimeSpan.Zero;
 
-        /// <summary>How many answers must have been handled before it is asked again.</summary>
-        public long FreshFrom { get; set; }
+        /// <summary>The number of responses that must have been handled before the request is sent again.</summary>
+        public long RequiredHandledCount { get; set; }
     }
 
-    /// <summary>Waits for the answer to one request. Akka's own <c>Ask</c> wakes three other threads for each.</summary>
-    private sealed class Listener : ReceiveActor
+    /// <summary>
+    /// Waits for the response to a single request. Used instead of Akka's <c>Ask</c>, which wakes three additional threads per request.
+    /// </summary>
+    private sealed class ResponseListener : ReceiveActor
     {
-        public Listener(TimeSpan patience, Func<object, object> came)
+        public ResponseListener(TimeSpan timeout, Func<object, object> createMessage)
         {
-            SetReceiveTimeout(patience);
-            Receive<ReceiveTimeout>(_ => End(new RequestFailed($"no answer in {patience.TotalSeconds:0} s")));
-            Receive<Status.Failure>(failure => End(new RequestFailed(failure.Cause.Message)));
-            ReceiveAny(End);
+            SetReceiveTimeout(timeout);
+            Receive<ReceiveTimeout>(_ => Complete(new RequestFailed($"no answer in {timeout.TotalSeconds:0} s")));
+            Receive<Status.Failure>(failure => Complete(new RequestFailed(failure.Cause.Message)));
+            ReceiveAny(Complete);
 
-            void End(object answer)
+            void Complete(object response)
             {
-                Context.Parent.Tell(came(answer));
+                Context.Parent.Tell(createMessage(response));
                 Context.Stop(Self);
             }
         }
     }
 
-    private sealed record Came(SeedRequest Question, Entry? Entry, TimeSpan Sent, object Answer);
+    private sealed record ResponseReceived(SeedRequest Request, Entry? Entry, TimeSpan SentAt, object Response);
 
-    private sealed record Greeted(object Answer);
+    private sealed record HandshakeCompleted(object Response);
 }
 
-/// <param name="Who">user@host, so that the seed can name its viewers.</param>
-internal sealed record SeedPollerOptions(string Who, string Version, TimeProvider Time)
+/// <param name="User">The viewer's identity as user@host, which the seed uses to list its viewers.</param>
+internal sealed record SeedPollerOptions(string User, string Version, TimeProvider Time)
 {
-    /// <summary>Other seeds to go on to when one does not answer; null: the door is the only one.</summary>
-    public SeedFailover? Doors { get; init; }
+    /// <summary>The seeds to fail over to when the current seed does not respond, or null if there is only one seed.</summary>
+    public SeedFailover? Failover { get; init; }
 }

@@ -1,34 +1,36 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>Passes messages from any thread to the actor that asks the seed. Earlier messages wait until it exists.</summary>
+/// <summary>
+/// Forwards messages from any thread to the <see cref="SeedPoller"/>. Messages are buffered until the poller is attached.
+/// </summary>
 internal sealed class SeedPollerChannel
 {
     private readonly Lock _lock = new();
-    private readonly List<object> _waiting = [];
-    private IActorRef? _asker;
+    private readonly List<object> _pendingMessages = [];
+    private IActorRef? _poller;
 
     public void Tell(object message)
     {
         lock (_lock)
         {
-            if (_asker is null)
+            if (_poller is null)
             {
-                _waiting.Add(message);
+                _pendingMessages.Add(message);
             }
             else
             {
-                _asker.Tell(message, ActorRefs.NoSender);
+                _poller.Tell(message, ActorRefs.NoSender);
             }
         }
     }
 
-    public void Meet(IActorRef asker)
+    public void Attach(IActorRef poller)
     {
         lock (_lock)
         {
-            _asker = asker;
-            _waiting.ForEach(Tell);
-            _waiting.Clear();
+            _poller = poller;
+            _pendingMessages.ForEach(Tell);
+            _pendingMessages.Clear();
         }
     }
 }

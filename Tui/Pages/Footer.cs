@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>The last line: keys and what they do, the line that is being typed, or what the seed answered.</summary>
+/// <summary>Draws the bottom line of the screen, which shows the key hints, the active prompt or the result of the last command.</summary>
 internal static class Footer
 {
     public static void Draw(Screen screen, AppState state, Theme theme)
@@ -12,70 +12,70 @@ internal static class Footer
             return;
         }
 
-        var at = 1;
-        if (Notice(state) is { Text.Length: > 0 } notice)
+        var x = 1;
+        if (GetNotice(state) is { Text.Length: > 0 } notice)
         {
-            screen.Field(at, y, notice.Text, WidthOf(notice.Text, screen.Width), new Style(notice.Done ? theme.Good : theme.Warn));
-            at = KeysStart(state, screen.Width);
+            screen.DrawField(x, y, notice.Text, MeasureWidth(notice.Text, screen.Width), new Style(notice.Done ? theme.Good : theme.Warn));
+            x = GetKeyHintsStart(state, screen.Width);
         }
 
-        foreach (var key in OperatorKeys.Usable(state))
+        foreach (var key in OperatorKeys.GetAvailableKeys(state))
         {
-            if (at + WidthOf(key, theme) > screen.Width - 1)
+            if (x + MeasureWidth(key, theme) > screen.Width - 1)
             {
                 break;
             }
 
-            at = screen.Text(at, y, theme.KeyName(key.Name), new Style(theme.Accent).Bold);
-            at = screen.Text(at + 1, y, key.Word, new Style(theme.Muted)) + 2;
+            x = screen.DrawText(x, y, theme.FormatKeyName(key.Name), new Style(theme.Accent).Bold);
+            x = screen.DrawText(x + 1, y, key.Label, new Style(theme.Muted)) + 2;
         }
     }
 
-    /// <summary>The key that is named at this column; null: none, or one of several.</summary>
-    public static Key? KeyAt(int x, int width, AppState state, Theme theme)
+    /// <summary>Returns the key whose hint is at the given column, or null if there is no hint or the hint covers several keys.</summary>
+    public static Key? GetKeyAt(int x, int width, AppState state, Theme theme)
     {
-        var at = state.Prompt is null ? KeysStart(state, width) : width;
-        foreach (var key in OperatorKeys.Usable(state))
+        var start = state.Prompt is null ? GetKeyHintsStart(state, width) : width;
+        foreach (var key in OperatorKeys.GetAvailableKeys(state))
         {
-            var end = at + WidthOf(key, theme);
-            if (end > width - 1 || x < at)
+            var end = start + MeasureWidth(key, theme);
+            if (end > width - 1 || x < start)
             {
                 return null;
             }
 
             if (x < end)
             {
-                return key.Clicked;
+                return key.ClickKey;
             }
 
-            at = end + 2;
+            start = end + 2;
         }
 
         return null;
     }
 
-    /// <summary>The seed's answer; the page of alerts shows it in its own place.</summary>
-    private static (string Text, bool Done) Notice(AppState state) => state.View is AlertsView ? ("", true) : state.Notice;
+    /// <summary>Returns the result of the last command. The result is empty in the alerts view, which displays notices itself.</summary>
+    private static (string Text, bool Done) GetNotice(AppState state) => state.View is AlertsView ? ("", true) : state.Notice;
 
-    private static int KeysStart(AppState state, int width) =>
-        Notice(state).Text is { Length: > 0 } notice ? WidthOf(notice, width) + 4 : 1;
+    private static int GetKeyHintsStart(AppState state, int width) =>
+        GetNotice(state).Text is { Length: > 0 } notice ? MeasureWidth(notice, width) + 4 : 1;
 
-    private static int WidthOf(string notice, int width) => Math.Min(Width.OfText(notice), width - 2);
+    private static int MeasureWidth(string notice, int width) => Math.Min(DisplayWidth.GetTextWidth(notice), width - 2);
 
-    private static int WidthOf(PageKey key, Theme theme) => Width.OfText(theme.KeyName(key.Name)) + 1 + key.Word.Length;
+    private static int MeasureWidth(PageKey key, Theme theme) => DisplayWidth.GetTextWidth(theme.FormatKeyName(key.Name)) + 1 + key.Label.Length;
 
     private static void DrawPrompt(Screen screen, int y, Prompt prompt, Theme theme)
     {
-        var x = screen.Text(1, y, prompt.Label, new Style(theme.Accent).Bold) + 1;
+        var x = screen.DrawText(1, y, prompt.Label, new Style(theme.Accent).Bold) + 1;
 
-        x = TypedLine.Draw(screen, new Rect(x, y, screen.Width - x - 1, 1), prompt.Text, prompt.Cursor, theme);
-        if (prompt.Complaint.Length > 0)
+        x = InputLineRenderer.Draw(screen, new Rect(x, y, screen.Width - x - 1, 1), prompt.Text, prompt.Cursor, theme);
+        if (prompt.Error.Length > 0)
         {
-            screen.Field(x + 1, y, prompt.Complaint, Math.Min(prompt.Complaint.Length, screen.Width - x - 2), new Style(theme.Bad));
+            screen.DrawField(x + 1, y, prompt.Error, Math.Min(prompt.Error.Length, screen.Width - x - 2), new Style(theme.Bad));
         }
         else if (prompt.Text.Length == 0)
         {
-            screen.Field(x + 1, y, prompt.Hint, Math.Min(prompt.Hint.Length, screen.Width - x - 2), new Style(theme.Muted));
+            screen.DrawField(x + 1, y, prompt.Hint, Math.Min(prompt.Hint.Length, screen.Width - x - 2), new Style(theme.Muted));
         }
     }
 }

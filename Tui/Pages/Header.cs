@@ -3,25 +3,26 @@ using Terminal.Gui.Drawing;
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// The first line: name, tabs, number of nodes in each state, the time. A second line names a fault, if there is one.
+/// Draws the top line of the screen with the product name, tabs, node counts by state and the clock. A banner below it shows connection
+/// errors and seed warnings.
 /// </summary>
 internal static class Header
 {
-    private const string Product = "ClusterMonitor";
-    private const string ShortProduct = "CM";
+    private const string ProductName = "ClusterMonitor";
+    private const string ShortProductName = "CM";
 
-    // The most important first.
-    private static readonly AvailabilityState[] Order =
+    // States are listed in descending order of importance.
+    private static readonly AvailabilityState[] StatePriority =
     [
         AvailabilityUp, AvailabilityDown, AvailabilityUnreachable, AvailabilitySuspect, AvailabilityJoining, AvailabilityUnknown,
         AvailabilityExpectedOff, AvailabilityLeft,
     ];
 
-    /// <summary>Draws it and returns the number of lines it took.</summary>
+    /// <summary>Draws the header and returns its height in lines.</summary>
     public static int Draw(Screen screen, AppState state, Theme theme)
     {
         var x = DrawTabs(screen, state, theme);
-        DrawRight(screen, x + 1, state, theme);
+        DrawStatus(screen, x + 1, state, theme);
         var lines = 1;
         if (screen.Height >= 8)
         {
@@ -32,169 +33,169 @@ internal static class Header
         return lines;
     }
 
-    public static IView? TabAt(int x, int width, AppState state)
+    public static IView? GetTabAt(int x, int width, AppState state)
     {
-        var at = TabsStart(width);
-        foreach (var view in AllTabs(width) ? state.Views : [state.View])
+        var start = GetTabsStart(width);
+        foreach (var view in ShouldShowAllTabs(width) ? state.Views : [state.View])
         {
             if (!view.IsTab && view != state.View)
             {
                 continue;
             }
 
-            var end = at + view.Name.Length + 2;
-            if (x >= at && x < end)
+            var end = start + view.Name.Length + 2;
+            if (x >= start && x < end)
             {
                 return view;
             }
 
-            at = end;
+            start = end;
         }
 
         return null;
     }
 
-    /// <summary>All views; on a narrow screen only the one that is shown, as the states matter more.</summary>
-    private static bool AllTabs(int width) => width >= 60;
+    /// <summary>Narrow screens show only the active tab, to leave room for the node counts.</summary>
+    private static bool ShouldShowAllTabs(int width) => width >= 60;
 
-    private static string NameFor(int width) => width >= 84 ? Product : width >= 50 ? ShortProduct : "";
+    private static string GetProductName(int width) => width >= 84 ? ProductName : width >= 50 ? ShortProductName : "";
 
-    private static int TabsStart(int width) => NameFor(width) is { Length: > 0 } name ? name.Length + 3 : 1;
+    private static int GetTabsStart(int width) => GetProductName(width) is { Length: > 0 } name ? name.Length + 3 : 1;
 
     private static int DrawTabs(Screen screen, AppState state, Theme theme)
     {
-        screen.Text(1, 0, NameFor(screen.Width), new Style(theme.Accent).Bold);
-        var x = TabsStart(screen.Width);
+        screen.DrawText(1, 0, GetProductName(screen.Width), new Style(theme.Accent).Bold);
+        var x = GetTabsStart(screen.Width);
         for (var i = 0; i < state.Views.Count; i++)
         {
             var view = state.Views[i];
-            var on = view == state.View;
-            if (!on && (!view.IsTab || !AllTabs(screen.Width)))
+            var isActive = view == state.View;
+            if (!isActive && (!view.IsTab || !ShouldShowAllTabs(screen.Width)))
             {
                 continue;
             }
 
-            var style = on
+            var style = isActive
                 ? new Style(theme.Text, theme.Selection, TextStyle.Bold | theme.SelectionAttributes)
                 : new Style(theme.Muted);
-            x = screen.Text(x, 0, " ", style);
-            x = screen.Text(x, 0, view.Name, style);
-            x = screen.Text(x, 0, " ", style);
+            x = screen.DrawText(x, 0, " ", style);
+            x = screen.DrawText(x, 0, view.Name, style);
+            x = screen.DrawText(x, 0, " ", style);
         }
 
         return x;
     }
 
-    private static void DrawRight(Screen screen, int left, AppState state, Theme theme)
+    private static void DrawStatus(Screen screen, int left, AppState state, Theme theme)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var right = screen.Width - 1;
-        var clock = state.Clock.Zoned(state.Clock.SeedNowMs, buffer);
+        var clock = state.Clock.FormatTimeWithZone(state.Clock.SeedNowMs, buffer);
         if (right - clock.Length >= left)
         {
             right -= clock.Length;
-            screen.Text(right, 0, clock, new Style(theme.Muted));
-            right -= DrawTense(screen, right - 1, left, state, theme) + 3;
+            screen.DrawText(right, 0, clock, new Style(theme.Muted));
+            right -= DrawLiveIndicator(screen, right - 1, left, state, theme) + 3;
         }
 
-        right -= DrawAlerts(screen, right, left, state, theme);
+        right -= DrawAlertCounts(screen, right, left, state, theme);
 
-        // With words if all of them fit, else numbers; and if not even those do, what matters least goes first.
-        var words = CountsWidth(state, words: true, Order.Length) <= right - left;
-        var shown = Order.Length;
-        while (!words && shown > 0 && CountsWidth(state, words: false, shown) > right - left)
+        // If the counts do not fit, drop the labels first and then the least important states.
+        var showLabels = MeasureCounts(state, showLabels: true, StatePriority.Length) <= right - left;
+        var stateCount = StatePriority.Length;
+        while (!showLabels && stateCount > 0 && MeasureCounts(state, showLabels: false, stateCount) > right - left)
         {
-            shown--;
+            stateCount--;
         }
 
-        for (var i = shown - 1; i >= 0; i--)
+        for (var i = stateCount - 1; i >= 0; i--)
         {
-            var count = state.Fleet.CountOf(Order[i]);
+            var count = state.Fleet.GetCount(StatePriority[i]);
             if (count > 0)
             {
-                right -= CountWidth(Order[i], count, words);
-                DrawCount(screen, right, Order[i], count, words, state.Stale, theme);
+                right -= MeasureCount(StatePriority[i], count, showLabels);
+                DrawCount(screen, right, StatePriority[i], count, showLabels, state.IsStale, theme);
                 right -= 2;
             }
         }
     }
 
-    /// <summary>How many alerts fire that nobody has acknowledged, by severity. Returns the width that they took.</summary>
-    private static int DrawAlerts(Screen screen, int right, int left, AppState state, Theme theme)
+    /// <summary>Draws the number of unacknowledged firing alerts by severity and returns the width used.</summary>
+    private static int DrawAlertCounts(Screen screen, int right, int left, AppState state, Theme theme)
     {
         var x = right;
-        Add(Severity.Warning, state.Alerts.Counts.Warning);
-        Add(Severity.Critical, state.Alerts.Counts.Critical);
+        DrawSeverityCount(Severity.Warning, state.Alerts.Counts.Warning);
+        DrawSeverityCount(Severity.Critical, state.Alerts.Counts.Critical);
         return right - x;
 
-        void Add(Severity severity, int count)
+        void DrawSeverityCount(Severity severity, int count)
         {
             Span<char> buffer = stackalloc char[Quantity.BufferSize];
-            buffer.TryWrite($"{AlertColours.Glyph(severity)}{count}", out var length);
+            buffer.TryWrite($"{AlertColors.GetGlyph(severity)}{count}", out var length);
             if (count > 0 && x - length >= left)
             {
                 x -= length;
-                screen.Text(x, 0, buffer[..length], new Style(state.Stale ? theme.Muted : AlertColours.Of(severity, theme)).Bold);
+                screen.DrawText(x, 0, buffer[..length], new Style(state.IsStale ? theme.Muted : AlertColors.GetColor(severity, theme)).Bold);
                 x -= 2;
             }
         }
     }
 
-    /// <summary>Shows whether the clock's time is that of the numbers below, where there is room. Returns its width.</summary>
-    private static int DrawTense(Screen screen, int right, int left, AppState state, Theme theme)
+    /// <summary>Draws a label that indicates whether the displayed data is live, if there is room, and returns the width used.</summary>
+    private static int DrawLiveIndicator(Screen screen, int right, int left, AppState state, Theme theme)
     {
-        var (word, colour) = state.Past.Active ? ("now", theme.Muted)
+        var (label, color) = state.History.IsActive ? ("now", theme.Muted)
             : state.Connection == ConnectionStatus.Live ? ("live", theme.Good)
             : ("", 0u);
-        if (word.Length == 0 || right - word.Length - 3 - CountsWidth(state, words: false, Order.Length) < left)
+        if (label.Length == 0 || right - label.Length - 3 - MeasureCounts(state, showLabels: false, StatePriority.Length) < left)
         {
             return 0;
         }
 
-        screen.TextRight(right, 0, word, new Style(colour));
-        return word.Length + 1;
+        screen.DrawTextRight(right, 0, label, new Style(color));
+        return label.Length + 1;
     }
 
-    private static void DrawCount(Screen screen, int x, AvailabilityState of, int count, bool words, bool stale, Theme theme)
+    private static void DrawCount(Screen screen, int x, AvailabilityState availability, int count, bool showLabels, bool isStale, Theme theme)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        var style = new Style(stale ? theme.Muted : theme.StateColour(of));
-        screen.Put(x, 0, theme.StateGlyph(of), style);
+        var style = new Style(isStale ? theme.Muted : theme.GetStateColor(availability));
+        screen.Put(x, 0, theme.GetStateGlyph(availability), style);
         buffer.TryWrite($"{count}", out var length);
-        x = screen.Text(x + 2, 0, buffer[..length], style);
-        if (words)
+        x = screen.DrawText(x + 2, 0, buffer[..length], style);
+        if (showLabels)
         {
-            screen.Text(x + 1, 0, of.Word(), style);
+            screen.DrawText(x + 1, 0, availability.Word(), style);
         }
     }
 
-    private static int CountsWidth(AppState state, bool words, int shown)
+    private static int MeasureCounts(AppState state, bool showLabels, int stateCount)
     {
         var sum = 0;
-        foreach (var of in Order.AsSpan(0, shown))
+        foreach (var availability in StatePriority.AsSpan(0, stateCount))
         {
-            var count = state.Fleet.CountOf(of);
-            sum += count > 0 ? CountWidth(of, count, words) + 2 : 0;
+            var count = state.Fleet.GetCount(availability);
+            sum += count > 0 ? MeasureCount(availability, count, showLabels) + 2 : 0;
         }
 
         return sum;
     }
 
-    private static int CountWidth(AvailabilityState of, int count, bool words)
+    private static int MeasureCount(AvailabilityState availability, int count, bool showLabels)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         count.TryFormat(buffer, out var digits);
-        return 2 + digits + (words ? 1 + of.Word().Length : 0);
+        return 2 + digits + (showLabels ? 1 + availability.Word().Length : 0);
     }
 
     private static bool DrawBanner(Screen screen, int y, AppState state, Theme theme)
     {
-        var (text, colour) = state switch
+        var (text, color) = state switch
         {
-            { Lost: true } => (StaleText(state), theme.Bad),
-            { Live.Seed.Warning.Length: > 0 } => ($"seed {state.Live.Seed.Name}: {state.Live.Seed.Warning}", theme.Warn),
-            { Live.Seed.FramesShed: > 0 } =>
-                ($"{state.Live.Seed.FramesShed} messages of the last minute were dropped: an agent sends more than its share", theme.Warn),
+            { IsConnectionLost: true } => (FormatStaleMessage(state), theme.Bad),
+            { LiveFleet.Seed.Warning.Length: > 0 } => ($"seed {state.LiveFleet.Seed.Name}: {state.LiveFleet.Seed.Warning}", theme.Warn),
+            { LiveFleet.Seed.FramesShed: > 0 } =>
+                ($"{state.LiveFleet.Seed.FramesShed} messages of the last minute were dropped: an agent sends more than its share", theme.Warn),
             _ => ("", 0u),
         };
         if (text.Length == 0)
@@ -202,19 +203,19 @@ internal static class Header
             return false;
         }
 
-        screen.Put(1, y, '!', new Style(colour).Bold);
-        screen.Field(3, y, text, screen.Width - 4, new Style(colour));
+        screen.Put(1, y, '!', new Style(color).Bold);
+        screen.DrawField(3, y, text, screen.Width - 4, new Style(color));
         return true;
     }
 
-    private static string StaleText(AppState state)
+    private static string FormatStaleMessage(AppState state)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var age = Durations.Write(state.Clock.Now - state.LastFrameAt, buffer).ToString();
-        var why = state.ConnectionProblem.Length > 0 ? ": " + state.ConnectionProblem : "";
-        return state.Past.Fleet is not null
-            ? $"no word from seed {state.SeedAddress} for {age}{why}"
+        var reasonSuffix = state.ConnectionError.Length > 0 ? ": " + state.ConnectionError : "";
+        return state.History.Fleet is not null
+            ? $"no word from seed {state.SeedAddress} for {age}{reasonSuffix}"
             : $"no word from seed {state.SeedAddress} for {age}, what you see is of "
-                + $"{state.Clock.TimeOfDay(state.Live.TimeMs, buffer)}{why}";
+                + $"{state.Clock.FormatTimeOfDay(state.LiveFleet.TimeMs, buffer)}{reasonSuffix}";
     }
 }

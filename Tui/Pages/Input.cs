@@ -2,19 +2,21 @@ using Terminal.Gui.Input;
 
 namespace ClusterMonitor.Tui;
 
-/// <summary>Applies keys, mouse and pastes to the state. No clock, no terminal, no actor in here.</summary>
+/// <summary>
+/// Applies keyboard, mouse and paste events to the application state. Has no dependency on the clock, the terminal or actors.
+/// </summary>
 internal static class Input
 {
-    /// <summary>The keys of every page. Those with Control hold even while a line is being typed.</summary>
-    public static readonly KeyMap Everywhere = WithTabs(new KeyMap
+    /// <summary>The key bindings available in every view. Ctrl bindings also apply while a prompt is active.</summary>
+    public static readonly KeyMap GlobalKeys = AddTabKeys(new KeyMap
     {
         {
             "from view to view",
             new PageKey(
-                "1 2 3 …  Tab", "", 0, (Key.Tab, static state => Step(state, 1)), (Key.Tab.WithShift, static state => Step(state, -1)))
+                "1 2 3 …  Tab", "", 0, (Key.Tab, static state => CycleTab(state, 1)), (Key.Tab.WithShift, static state => CycleTab(state, -1)))
         },
         { "this help, and back", new PageKey("?", "", 0, ('?', ToggleHelp), (Key.F1, ToggleHelp)) },
-        { "a command: all that has a key or a verb; Tab completes", new PageKey(':', "", 0, static state => state.Line.Begin(state)) },
+        { "a command: all that has a key or a verb; Tab completes", new PageKey(':', "", 0, static state => state.CommandInput.Begin(state)) },
         { "redraw the screen", new PageKey("Ctrl-L", "", 0, (Key.L.WithCtrl, static state => state.RedrawRequested = true)) },
         { "to the shell; fg comes back", new PageKey("Ctrl-Z", "", 0, (Key.Z.WithCtrl, static state => state.SuspendRequested = true)) },
         { "quit", new PageKey("q  Ctrl-C", "", 0, ('q', Quit), (Key.C.WithCtrl, Quit)) },
@@ -22,8 +24,8 @@ internal static class Input
 
     public static void OnKey(AppState state, Key key)
     {
-        state.Used();
-        Press(state, key);
+        state.RecordUserInput();
+        DispatchKey(state, key);
         state.OpenSelected();
     }
 
@@ -31,54 +33,54 @@ internal static class Input
     {
         if (state.Prompt is not null)
         {
-            // Lines become one: words on two lines stay two words.
+            // Replace line breaks with spaces so that words on adjacent lines stay separate.
             var line = text.Trim().Replace('\n', ' ');
             foreach (var rune in line.EnumerateRunes().Where(r => !Rune.IsControl(r)).Take(Prompt.MaxLength))
             {
-                Press(state, Key.Typing(rune));
+                DispatchKey(state, Key.FromRune(rune));
             }
         }
 
         state.OpenSelected();
     }
 
-    private static void Press(AppState state, Key key)
+    private static void DispatchKey(AppState state, Key key)
     {
-        ForgetNotice(state);
-        if ((key.IsCtrl && key.Bare.Typed is not null && Everywhere.Run(state, key)) || state.Form is not null)
+        ClearNotice(state);
+        if ((key.IsCtrl && key.WithoutModifiers.TypedRune is not null && GlobalKeys.TryHandle(state, key)) || state.Form is not null)
         {
-            return; // the fields of a form take the rest
+            return; // Forms handle their own keys.
         }
 
-        if (state.Line.Prompt is not null)
+        if (state.CommandInput.Prompt is not null)
         {
-            state.Line.OnKey(state, key);
+            state.CommandInput.OnKey(state, key);
         }
-        else if (state.Prompt is { } line)
+        else if (state.Prompt is { } prompt)
         {
-            line.OnKey(key);
+            prompt.OnKey(key);
         }
-        else if (!state.View.TakesAllKeys && OperatorKeys.Refuses(state, key))
+        else if (!state.View.CapturesAllKeys && OperatorKeys.IsDenied(state, key))
         {
-            state.Notice = (OperatorKeys.Refusal, false);
+            state.Notice = (OperatorKeys.AccessDeniedMessage, false);
         }
-        else if (state.View.TakesAllKeys || !(Everywhere.Run(state, key) || TimeKeys.Run(state, key)))
+        else if (state.View.CapturesAllKeys || !(GlobalKeys.TryHandle(state, key) || TimeKeys.TryHandle(state, key)))
         {
             state.View.OnKey(state, key);
         }
     }
 
-    /// <param name="width">Of the screen, columns.</param>
+    /// <param name="width">The screen width in columns.</param>
     public static void OnMouse(AppState state, Mouse mouse, int width)
     {
-        if (!mouse.IsPress && mouse.Wheel == 0)
+        if (!mouse.IsLeftPress && mouse.WheelDelta == 0)
         {
-            return; // nobody listens to motion and other buttons
+            return; // Ignore motion and other buttons.
         }
 
-        state.Used();
-        ForgetNotice(state);
-        if (state.Form is not null || state.Prompt is not null || state.View.TakesAllKeys)
+        state.RecordUserInput();
+        ClearNotice(state);
+        if (state.Form is not null || state.Prompt is not null || state.View.CapturesAllKeys)
         {
             return;
         }
@@ -87,7 +89,7 @@ internal static class Input
         {
             state.View.OnMouse(state, mouse);
         }
-        else if (mouse.IsPress && Header.TabAt(mouse.ScreenPosition.X, width, state) is { } tab)
+        else if (mouse.IsLeftPress && Header.GetTabAt(mouse.ScreenPosition.X, width, state) is { } tab)
         {
             state.Show(tab);
         }
@@ -95,7 +97,7 @@ internal static class Input
         state.OpenSelected();
     }
 
-    private static void ForgetNotice(AppState state)
+    private static void ClearNotice(AppState state)
     {
         if (state.View is not AlertsView)
         {
@@ -103,7 +105,7 @@ internal static class Input
         }
     }
 
-    private static KeyMap WithTabs(KeyMap keys)
+    private static KeyMap AddTabKeys(KeyMap keys)
     {
         for (var i = 0; i < 9; i++)
         {
@@ -114,35 +116,35 @@ internal static class Input
         return keys;
     }
 
-    private static void Step(AppState state, int by)
+    private static void CycleTab(AppState state, int offset)
     {
         var tabs = state.Views.Where(v => v.IsTab || v == state.View).ToList();
-        state.Show(tabs[(tabs.IndexOf(state.View) + by + tabs.Count) % tabs.Count]);
+        state.Show(tabs[(tabs.IndexOf(state.View) + offset + tabs.Count) % tabs.Count]);
     }
 
     private static void ToggleHelp(AppState state)
     {
         if (state.View is HelpView)
         {
-            state.Show(state.Before ?? state.Views[0]);
+            state.Show(state.PreviousView ?? state.Views[0]);
         }
         else
         {
-            var before = state.View;
+            var previousView = state.View;
             state.ShowView<HelpView>();
-            state.Before = before;
+            state.PreviousView = previousView;
         }
     }
 
     public static void Quit(AppState state)
     {
-        if (state.Form is not QuitForm && state.AskBeforeQuit?.Invoke().Question is { } question)
+        if (state.Form is not QuitForm && state.AskBeforeQuit?.Invoke().ConfirmationPrompt is { } question)
         {
             state.Form = new QuitForm(question);
         }
         else
         {
-            state.Quit = true;
+            state.QuitRequested = true;
         }
     }
 }

@@ -1,12 +1,12 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>Keys that ask for what the seed refuses to everybody but operators. Viewers neither see them nor get that far.</summary>
+/// <summary>Hides and blocks the keys that require the operator role, because the seed rejects those commands from viewers.</summary>
 internal static class OperatorKeys
 {
-    public const string Refusal = "only operators may do that: join again with a token of Seed token create --role operator";
+    public const string AccessDeniedMessage = "only operators may do that: join again with a token of Seed token create --role operator";
 
-    public static IReadOnlyList<PageKey> Usable(AppState state) =>
-        state.MayOperate ? state.View.Keys.Hints : [.. state.View.Keys.Hints.Where(k => !k.NeedsOperator)];
+    public static IReadOnlyList<PageKey> GetAvailableKeys(AppState state) =>
+        state.IsOperator ? state.View.Keys.Hints : [.. state.View.Keys.Hints.Where(k => !k.RequiresOperator)];
 
-    public static bool Refuses(AppState state, Key key) => !state.MayOperate && state.View.Keys.NeedsOperator(key);
+    public static bool IsDenied(AppState state, Key key) => !state.IsOperator && state.View.Keys.RequiresOperator(key);
 }

@@ -6,16 +6,16 @@ internal static class PageKeys
     public static readonly PageKey Quit = new('q', "quit", 0);
     public static readonly PageKey NextView = new(Key.Tab, "view", 0);
     public static readonly PageKey Command = new(':', "command", 0);
-    public static readonly PageKey Filter = new('/', "filter", 0, static state => state.Type(
-        new Prompt("filter", "web  rack=a7  state:down  cpu>80  !db") { Typed = state.FilterNodes }, state.Nodes.FilterText));
+    public static readonly PageKey Filter = new('/', "filter", 0, static state => state.ShowPrompt(
+        new Prompt("filter", "web  rack=a7  state:down  cpu>80  !db") { OnTextChanged = state.FilterNodes }, state.Nodes.FilterText));
 
     public static readonly PageKey Time = new("←→", "time", 0);
     public static readonly PageKey Compare = new('v', "compare", 0, static state => state.ShowView<CompareView>());
 
-    public static readonly PageKey Warn = new('w', "warn me", 0, static state => state.Form = RuleOf(state)) { NeedsOperator = true };
+    public static readonly PageKey NewAlert = new('w', "warn me", 0, static state => state.Form = CreateRuleForm(state)) { RequiresOperator = true };
 
-    public static readonly PageKey AddMachine =
-        new('a', "add a machine", 0, static state => state.Form = new TokenForm()) { NeedsOperator = true };
+    public static readonly PageKey AddNode =
+        new('a', "add a machine", 0, static state => state.Form = new TokenForm()) { RequiresOperator = true };
 
     public static readonly PageKey Processes = new('p', "processes", 0, static state =>
     {
@@ -26,15 +26,15 @@ internal static class PageKeys
         }
     });
 
-    /// <summary>D as in Docker: those of the open node, else of all.</summary>
+    /// <summary>Shows the containers of the open node, or of all nodes outside the node view. The key is D for Docker.</summary>
     public static readonly PageKey Containers = new('d', "containers", 0, static state =>
     {
         var view = state.Views.OfType<ContainersView>().First();
-        view.Ask(state, state.View is NodeView ? state.Fleet.Find(state.Node.Id)?.Name ?? "" : "");
+        view.ApplyArgument(state, state.View is NodeView ? state.Fleet.Find(state.Node.Id)?.Name ?? "" : "");
         state.Show(view);
     });
 
-    public static void ToNodes(AppState state) => state.ShowView<NodesView>();
+    public static void ShowNodesView(AppState state) => state.ShowView<NodesView>();
 
     public static void OpenSelected(AppState state)
     {
@@ -44,8 +44,8 @@ internal static class PageKeys
         }
     }
 
-    /// <summary>Esc where nodes are listed: shows all of them again, and then the present.</summary>
-    public static void ShowAll(AppState state)
+    /// <summary>Handles Esc in node lists. Clears the filter if one is set; otherwise returns to live data.</summary>
+    public static void ClearFilterOrReturnToLive(AppState state)
     {
         if (state.Nodes.FilterText.Length > 0)
         {
@@ -53,37 +53,39 @@ internal static class PageKeys
         }
         else
         {
-            BackToNow(state);
+            ReturnToLive(state);
         }
     }
 
-    public static void BackToNow(AppState state)
+    public static void ReturnToLive(AppState state)
     {
-        if (state.Past.Active)
+        if (state.History.IsActive)
         {
-            state.TravelBack();
+            state.ReturnToLive();
         }
     }
 
-    /// <summary>A rule of what the page shows: the metric that it is about, and its highest value now.</summary>
-    public static RuleForm RuleOf(AppState state)
+    /// <summary>
+    /// Creates a rule form for the metric in the current view, with a threshold suggested from the highest current value.
+    /// </summary>
+    public static RuleForm CreateRuleForm(AppState state)
     {
         var metric = state.View switch
         {
             TopView => state.Top.Metric,
-            IMetricPage page => page.Metric,
-            _ when state.View is NodesView && state.Nodes.SortColumn.IsNumber => MetricChoice.Parse(state.Nodes.SortColumn.Word, out _),
+            IMetricView metricView => metricView.Metric,
+            _ when state.View is NodesView && state.Nodes.SortColumn.IsNumeric => MetricChoice.Parse(state.Nodes.SortColumn.Key, out _),
             _ => null,
-        } ?? MetricChoice.Of(SummaryColumn.Cpu);
-        var rows = state.View is NodeView && state.Fleet.Find(state.Node.Id) is { } open
-            ? [open]
+        } ?? MetricChoice.FromColumn(SummaryColumn.Cpu);
+        var rows = state.View is NodeView && state.Fleet.Find(state.Node.Id) is { } openNode
+            ? [openNode]
             : state.Fleet.Rows.Where(r => r.HasNumbers);
-        var values = metric.Column is { } column ? rows.Select(r => r.ValueOf(column)).Where(v => !double.IsNaN(v)) : [];
+        var values = metric.Column is { } column ? rows.Select(r => r.GetValue(column)).Where(v => !double.IsNaN(v)) : [];
         return new RuleForm(metric, values.DefaultIfEmpty(double.NaN).Max(), metric.Column?.Unit ?? "");
     }
 }
 
-internal interface IMetricPage
+internal interface IMetricView
 {
     MetricChoice? Metric { get; }
 }

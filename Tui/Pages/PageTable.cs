@@ -2,7 +2,7 @@ using System.Collections;
 
 namespace ClusterMonitor.Tui;
 
-/// <summary>A table of a page: each column has its place, and draws its cell of a row.</summary>
+/// <summary>A table in which each column has a layout and a callback that draws its cell.</summary>
 internal sealed class PageTable<T> : IEnumerable
     where T : class
 {
@@ -15,24 +15,24 @@ internal sealed class PageTable<T> : IEnumerable
 
     public void Add(Column layout, Action<TableCell, T, AppState> draw) => _columns.Add((layout, draw));
 
-    public int? HeadingAt(Mouse mouse) => mouse.IsPress ? Table.HeadingAt(mouse.ScreenPosition.X, mouse.ScreenPosition.Y) : null;
+    public int? GetHeadingAt(Mouse mouse) => mouse.IsLeftPress ? Table.GetHeadingAt(mouse.ScreenPosition.X, mouse.ScreenPosition.Y) : null;
 
-    public void Draw(Screen screen, Rect area, RowList<T> list, AppState state, Theme theme, int? sorted = null)
+    public void Draw(Screen screen, Rect area, RowList<T> list, AppState state, Theme theme, int? sortColumn = null)
     {
-        var rows = Table.Draw(screen, area, theme, sorted);
-        foreach (var (row, item) in Table.Rows(screen, rows, list, theme))
+        var rows = Table.Draw(screen, area, theme, sortColumn);
+        foreach (var (row, item) in Table.GetVisibleRows(screen, rows, list, theme))
         {
             DrawRow(row, item, state);
         }
     }
 
-    /// <summary>As many rows as there is room for; none of them can be selected.</summary>
+    /// <summary>Draws as many rows as fit in the area, without a selection.</summary>
     public void Draw(Screen screen, Rect area, IEnumerable<T> items, AppState state, Theme theme)
     {
         var rows = Table.Draw(screen, area, theme);
         foreach (var (i, item) in items.Take(rows.Height).Index())
         {
-            DrawRow(Table.Row(screen, rows, rows.Y + i, isSelected: false, theme), item, state);
+            DrawRow(Table.BeginRow(screen, rows, rows.Y + i, isSelected: false, theme), item, state);
         }
     }
 
@@ -42,9 +42,9 @@ internal sealed class PageTable<T> : IEnumerable
     {
         for (var i = 0; i < _columns.Count; i++)
         {
-            if (Table[i] is { Shown: true } place)
+            if (Table[i] is { IsVisible: true } position)
             {
-                _columns[i].Draw(row with { Place = place }, item, state);
+                _columns[i].Draw(row with { Position = position }, item, state);
             }
         }
     }

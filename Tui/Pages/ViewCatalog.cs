@@ -2,7 +2,8 @@ namespace ClusterMonitor.Tui;
 
 internal static class ViewCatalog
 {
-    // By name, as most commands only name them: to make one starts the library, which takes as long as all the rest of a command.
+    // Views are created lazily because most commands need only their names. Creating a view initializes the UI library, which doubles the
+    // run time of a command.
     private static readonly (string Name, Func<IView> Make)[] All =
     [
         ("nodes", static () => new NodesView()),
@@ -25,7 +26,7 @@ internal static class ViewCatalog
 
     public static IEnumerable<string> Names => All.Select(v => v.Name);
 
-    public static PageSet Pages => new(Create(), PaletteCommands.All);
+    public static ViewSet Pages => new(Create(), PaletteCommands.GetAll);
 
     public static IReadOnlyList<IView> Create() => [.. All.Select(v => v.Make())];
 }

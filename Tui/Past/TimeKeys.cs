@@ -1,47 +1,49 @@
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// The keys that move through time, the same wherever time matters: each pair of brackets is a longer step than the one before, and so are
-/// Shift, Ctrl and Alt with the arrows for those whose terminal sends them.
+/// Handles the history navigation keys shared by all time-based views. Each bracket pair moves by a larger step, as do the arrow keys with
+/// Shift, Ctrl and Alt on terminals that report modifiers.
 /// </summary>
 internal static class TimeKeys
 {
-    private const long Second = 1000;
-    private const long Minute = 60 * Second;
-    private const long Hour = 60 * Minute;
+    private const long SecondMs = 1000;
+    private const long MinuteMs = 60 * SecondMs;
+    private const long HourMs = 60 * MinuteMs;
 
-    /// <summary>For the status line, the most useful first: what it does, without the step of the arrows.</summary>
+    /// <summary>
+    /// The key hints for the history bar, most useful first. The arrow keys are omitted because their step depends on the view.
+    /// </summary>
     public static readonly (string Key, string Meaning)[] Hints =
         [("n", "now"), ("[ ]", "10 s"), ("{ }", "1 min"), ("( )", "10 min"), ("< >", "1 h"), ("t", "a time")];
 
-    private static readonly (char Back, char Forward, long Step)[] Brackets =
-        [('[', ']', 10 * Second), ('{', '}', Minute), ('(', ')', 10 * Minute), ('<', '>', Hour)];
+    private static readonly (char Back, char Forward, long Step)[] BracketSteps =
+        [('[', ']', 10 * SecondMs), ('{', '}', MinuteMs), ('(', ')', 10 * MinuteMs), ('<', '>', HourMs)];
 
-    /// <summary>True if the key moved through time.</summary>
-    public static bool Run(AppState state, Key key)
+    /// <summary>Returns true if the key was handled as a history navigation key.</summary>
+    public static bool TryHandle(AppState state, Key key)
     {
-        if (state.View.ArrowMs(state) is not { } arrowMs)
+        if (state.View.GetArrowStepMs(state) is not { } arrowMs)
         {
             return false;
         }
 
-        if (key.Bare == Key.CursorLeft || key.Bare == Key.CursorRight)
+        if (key.WithoutModifiers == Key.CursorLeft || key.WithoutModifiers == Key.CursorRight)
         {
-            var step = ArrowStep(key, arrowMs);
-            if (step > 0)
+            var stepMs = GetArrowStepMs(key, arrowMs);
+            if (stepMs > 0)
             {
-                state.Travel(key.Bare == Key.CursorLeft ? -step : step);
+                state.SeekBy(key.WithoutModifiers == Key.CursorLeft ? -stepMs : stepMs);
             }
 
-            return step > 0;
+            return stepMs > 0;
         }
 
-        var typed = key.Typed?.Value;
-        foreach (var (back, forward, step) in Brackets)
+        var typed = key.TypedRune?.Value;
+        foreach (var (back, forward, stepMs) in BracketSteps)
         {
             if (typed == back || typed == forward)
             {
-                state.Travel(typed == back ? -step : step);
+                state.SeekBy(typed == back ? -stepMs : stepMs);
                 return true;
             }
         }
@@ -49,36 +51,36 @@ internal static class TimeKeys
         if (typed == 't')
         {
             const string hint = "20:15  20:15:30  2026-11-20 08:00  90s  10m  2h (ago)  now";
-            state.Type(new Prompt("time", hint) { Entered = text => Go(state, text) });
+            state.ShowPrompt(new Prompt("time", hint) { OnSubmit = text => GoToTime(state, text) });
             return true;
         }
 
-        if (typed == 'n' && state.Past.Active)
+        if (typed == 'n' && state.History.IsActive)
         {
-            state.TravelBack();
+            state.ReturnToLive();
             return true;
         }
 
         return false;
     }
 
-    private static long ArrowStep(Key key, long plain) => (key.IsShift, key.IsCtrl, key.IsAlt) switch
+    private static long GetArrowStepMs(Key key, long baseStepMs) => (key.IsShift, key.IsCtrl, key.IsAlt) switch
     {
-        (false, false, false) => plain,
-        (true, false, false) => Math.Max(plain, 10 * Second),
-        (false, true, false) => Math.Max(plain, Minute),
-        (false, false, true) => Math.Max(plain, 10 * Minute),
-        _ => Math.Max(plain, Hour),
+        (false, false, false) => baseStepMs,
+        (true, false, false) => Math.Max(baseStepMs, 10 * SecondMs),
+        (false, true, false) => Math.Max(baseStepMs, MinuteMs),
+        (false, false, true) => Math.Max(baseStepMs, 10 * MinuteMs),
+        _ => Math.Max(baseStepMs, HourMs),
     };
 
-    private static string? Go(AppState state, string text)
+    private static string? GoToTime(AppState state, string text)
     {
-        if (!state.Clock.TryParse(text, out var ms))
+        if (!state.Clock.TryParse(text, out var timeMs))
         {
             return "that is no time";
         }
 
-        state.TravelTo(ms);
+        state.SeekTo(timeMs);
         return null;
     }
 }

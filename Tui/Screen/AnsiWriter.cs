@@ -3,117 +3,117 @@ using Terminal.Gui.Drawing;
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// Turns the difference between the frame that the terminal shows and the next one into few bytes.
-/// Pure: it fills <see cref="Bytes"/>, and whoever owns the terminal writes them with one call.
+/// Encodes the difference between the displayed frame and the next frame as a compact ANSI byte sequence. The writer performs no I/O; the
+/// caller sends <see cref="Bytes"/> to the terminal in a single write.
 /// </summary>
 /// <remarks>
-/// The library would send every cell that was drawn, changed or not. Here a short gap in the current style is rewritten because a jump
-/// costs more, and colours are compared as the terminal will see them, after being brought to its depth.
-/// Every frame is wrapped in synchronized output (private mode 2026), which terminals without it ignore.
+/// Terminal.Gui would send every drawn cell, whether or not it changed. This writer rewrites short gaps in the current style, which costs
+/// less than a cursor move, and compares colors after reducing them to the terminal's color depth. Each frame is wrapped in synchronized
+/// output (private mode 2026), which terminals without support ignore.
 /// </remarks>
-internal sealed class AnsiWriter(ColourDepth depth, bool utf8)
+internal sealed class AnsiWriter(ColorDepth depth, bool utf8)
 {
     private const int UnknownColumn = -1;
-    private const int CheapGap = 3;
+    private const int MaxRewriteGap = 3;
 
     private readonly Palette _palette = new(depth);
     private byte[] _buffer = new byte[16 * 1024];
     private int _length;
 
-    private Cell[] _shown = [];
-    private int _shownWidth = -1;
-    private int _shownHeight = -1;
+    private Cell[] _previousCells = [];
+    private int _previousWidth = -1;
+    private int _previousHeight = -1;
 
-    // The terminal's current cursor and rendition.
-    private int _x = UnknownColumn;
-    private int _y;
+    // These fields mirror the terminal's cursor position and graphic rendition.
+    private int _cursorX = UnknownColumn;
+    private int _cursorY;
     private uint _foreground;
     private uint _background;
     private TextStyle _attributes;
 
-    /// <summary>The bytes to send; empty when nothing has changed.</summary>
+    /// <summary>The bytes to send to the terminal. Empty if nothing changed.</summary>
     public ReadOnlySpan<byte> Bytes => _buffer.AsSpan(0, _length);
 
-    /// <summary>Forgets what the terminal shows: the next frame redraws everything.</summary>
-    public void Invalidate() => _shownWidth = -1;
+    /// <summary>Discards the cached terminal contents so that the next frame is redrawn in full.</summary>
+    public void Invalidate() => _previousWidth = -1;
 
     public void Reset() => _length = 0;
 
-    public void Raw(ReadOnlySpan<byte> bytes)
+    public void WriteRaw(ReadOnlySpan<byte> bytes)
     {
-        Reserve(bytes.Length);
+        EnsureCapacity(bytes.Length);
         bytes.CopyTo(_buffer.AsSpan(_length));
         _length += bytes.Length;
     }
 
-    /// <summary>Adds the bytes that turn the last frame into this one. True if there are any.</summary>
-    public bool Frame(Screen screen)
+    /// <summary>Appends the bytes that transform the previous frame into this one. Returns true if any bytes were appended.</summary>
+    public bool WriteFrame(Screen screen)
     {
         var start = _length;
-        Raw("\e[?2026h"u8);
-        var body = _length;
-        if (_shownWidth != screen.Width || _shownHeight != screen.Height)
+        WriteRaw("\e[?2026h"u8);
+        var bodyStart = _length;
+        if (_previousWidth != screen.Width || _previousHeight != screen.Height)
         {
-            StartOver(screen);
+            ClearScreen(screen);
         }
 
         for (var y = 0; y < screen.Height; y++)
         {
-            WriteRow(screen, y, _shown.AsSpan(y * screen.Width, screen.Width));
+            WriteRow(screen, y, _previousCells.AsSpan(y * screen.Width, screen.Width));
         }
 
-        if (_length == body)
+        if (_length == bodyStart)
         {
             _length = start;
             return false;
         }
 
-        Raw("\e[?2026l"u8);
+        WriteRaw("\e[?2026l"u8);
         return true;
     }
 
-    private void StartOver(Screen screen)
+    private void ClearScreen(Screen screen)
     {
-        _shown = new Cell[screen.Width * screen.Height];
-        _shown.AsSpan().Fill(new Cell(new Terminal.Gui.Drawing.Attribute(Color.None, Color.None), Grapheme: " "));
-        _shownWidth = screen.Width;
-        _shownHeight = screen.Height;
-        Raw("\e[0m\e[H\e[2J"u8);
-        _x = 0;
-        _y = 0;
+        _previousCells = new Cell[screen.Width * screen.Height];
+        _previousCells.AsSpan().Fill(new Cell(new Terminal.Gui.Drawing.Attribute(Color.None, Color.None), Grapheme: " "));
+        _previousWidth = screen.Width;
+        _previousHeight = screen.Height;
+        WriteRaw("\e[0m\e[H\e[2J"u8);
+        _cursorX = 0;
+        _cursorY = 0;
         _foreground = Rgb.Default;
         _background = Rgb.Default;
         _attributes = TextStyle.None;
     }
 
-    private void WriteRow(Screen screen, int y, Span<Cell> shown)
+    private void WriteRow(Screen screen, int y, Span<Cell> previous)
     {
-        var next = screen.Row(y);
-        var x = Rows.EqualRun(shown, next, 0);
+        var next = screen.GetRow(y);
+        var x = CellSpans.CountEqual(previous, next, 0);
         if (x >= next.Length)
         {
             return;
         }
 
-        var blankFrom = Rows.BlankTail(next);
+        var blankTailStart = CellSpans.FindBlankTailStart(next);
         while (x < next.Length)
         {
-            if (x >= blankFrom && Rows.InkIn(shown[x..]) > CheapGap)
+            if (x >= blankTailStart && CellSpans.CountNonBlank(previous[x..]) > MaxRewriteGap)
             {
                 EraseToEnd(x, y);
                 break;
             }
 
-            var equal = Rows.EqualRun(shown, next, x);
-            if (equal > 0)
+            var unchangedCount = CellSpans.CountEqual(previous, next, x);
+            if (unchangedCount > 0)
             {
-                x += equal;
-                if (x < next.Length && equal <= CheapGap && _x == x - equal && _y == y && InCurrentStyle(next.Slice(x - equal, equal)))
+                x += unchangedCount;
+                if (x < next.Length && unchangedCount <= MaxRewriteGap && _cursorX == x - unchangedCount && _cursorY == y && IsInCurrentStyle(next.Slice(x - unchangedCount, unchangedCount)))
                 {
-                    for (var i = x - equal; i < x; i++)
+                    for (var i = x - unchangedCount; i < x; i++)
                     {
-                        Glyph(next[i].Grapheme);
-                        _x++;
+                        WriteGlyph(next[i].Grapheme);
+                        _cursorX++;
                     }
                 }
 
@@ -123,15 +123,17 @@ internal sealed class AnsiWriter(ColourDepth depth, bool utf8)
             x += WriteCell(x, y, next);
         }
 
-        next.CopyTo(shown);
+        next.CopyTo(previous);
     }
 
-    /// <summary>Writes the glyph at x (from its left half if that is before) and returns by how much to go on.</summary>
+    /// <summary>
+    /// Writes the glyph at the given column, starting from the left half of a wide glyph, and returns the number of columns to advance.
+    /// </summary>
     private int WriteCell(int x, int y, ReadOnlySpan<Cell> next)
     {
         if (next[x].Grapheme.Length == 0)
         {
-            // The left half was the same but the right half was something else: write the whole glyph again.
+            // Only the right half of a wide glyph changed, so rewrite the whole glyph.
             if (x == 0)
             {
                 return 1;
@@ -142,35 +144,35 @@ internal sealed class AnsiWriter(ColourDepth depth, bool utf8)
             return 1;
         }
 
-        var wide = x + 1 < next.Length && next[x + 1].Grapheme.Length == 0;
-        Move(x, y);
-        Rendition(next[x]);
-        Glyph(next[x].Grapheme);
-        _x += wide ? 2 : 1;
+        var isWide = x + 1 < next.Length && next[x + 1].Grapheme.Length == 0;
+        MoveCursor(x, y);
+        SetRendition(next[x]);
+        WriteGlyph(next[x].Grapheme);
+        _cursorX += isWide ? 2 : 1;
 
-        // Terminals disagree about these widths, and at the right edge about the cursor's position: set it again next time.
-        if (wide || Width.IsDoubtful(next[x].Grapheme) || _x >= next.Length)
+        // Terminals differ on the width of these glyphs and on the cursor position at the right edge, so force an absolute move next time.
+        if (isWide || DisplayWidth.HasAmbiguousWidth(next[x].Grapheme) || _cursorX >= next.Length)
         {
-            _x = UnknownColumn;
+            _cursorX = UnknownColumn;
         }
 
-        return wide ? 2 : 1;
+        return isWide ? 2 : 1;
     }
 
     private void EraseToEnd(int x, int y)
     {
-        Move(x, y);
-        Rendition(Rgb.Default, Rgb.Default, TextStyle.None, blank: true);
-        Raw("\e[K"u8);
+        MoveCursor(x, y);
+        SetRendition(Rgb.Default, Rgb.Default, TextStyle.None, isBlank: true);
+        WriteRaw("\e[K"u8);
     }
 
-    private bool InCurrentStyle(ReadOnlySpan<Cell> cells)
+    private bool IsInCurrentStyle(ReadOnlySpan<Cell> cells)
     {
         foreach (ref readonly var cell in cells)
         {
-            var ink = cell.Attribute ?? default;
-            if (cell.Grapheme is not [< '\u0080'] || Rgb.Of(ink.Background) != _background || ink.Style != _attributes
-                || (cell.Grapheme != " " && Rgb.Of(ink.Foreground) != _foreground))
+            var cellAttribute = cell.Attribute ?? default;
+            if (cell.Grapheme is not [< '\u0080'] || Rgb.From(cellAttribute.Background) != _background || cellAttribute.Style != _attributes
+                || (cell.Grapheme != " " && Rgb.From(cellAttribute.Foreground) != _foreground))
             {
                 return false;
             }
@@ -179,58 +181,58 @@ internal sealed class AnsiWriter(ColourDepth depth, bool utf8)
         return true;
     }
 
-    private void Move(int x, int y)
+    private void MoveCursor(int x, int y)
     {
-        if (_x == x && _y == y)
+        if (_cursorX == x && _cursorY == y)
         {
             return;
         }
 
-        if (_x >= 0 && _y == y && x > _x)
+        if (_cursorX >= 0 && _cursorY == y && x > _cursorX)
         {
-            Raw("\e["u8);
-            if (x - _x > 1)
+            WriteRaw("\e["u8);
+            if (x - _cursorX > 1)
             {
-                Number(x - _x);
+                WriteNumber(x - _cursorX);
             }
 
-            Byte((byte)'C');
+            WriteByte((byte)'C');
         }
-        else if (_x >= 0 && x == 0 && y == _y + 1)
+        else if (_cursorX >= 0 && x == 0 && y == _cursorY + 1)
         {
-            Raw("\r\n"u8);
+            WriteRaw("\r\n"u8);
         }
         else
         {
-            Raw("\e["u8);
-            Number(y + 1);
+            WriteRaw("\e["u8);
+            WriteNumber(y + 1);
             if (x > 0)
             {
-                Byte((byte)';');
-                Number(x + 1);
+                WriteByte((byte)';');
+                WriteNumber(x + 1);
             }
 
-            Byte((byte)'H');
+            WriteByte((byte)'H');
         }
 
-        _x = x;
-        _y = y;
+        _cursorX = x;
+        _cursorY = y;
     }
 
-    private void Rendition(in Cell cell)
+    private void SetRendition(in Cell cell)
     {
-        var ink = cell.Attribute ?? default;
-        Rendition(Rgb.Of(ink.Foreground), Rgb.Of(ink.Background), ink.Style, cell.Grapheme == " ");
+        var cellAttribute = cell.Attribute ?? default;
+        SetRendition(Rgb.From(cellAttribute.Foreground), Rgb.From(cellAttribute.Background), cellAttribute.Style, cell.Grapheme == " ");
     }
 
-    private void Rendition(uint foreground, uint background, TextStyle attributes, bool blank)
+    private void SetRendition(uint foreground, uint background, TextStyle attributes, bool isBlank)
     {
-        var sameForeground = depth == ColourDepth.None || SameColour(foreground, _foreground);
-        var sameBackground = depth == ColourDepth.None || SameColour(background, _background);
+        var sameForeground = depth == ColorDepth.None || IsSameColor(foreground, _foreground);
+        var sameBackground = depth == ColorDepth.None || IsSameColor(background, _background);
         const TextStyle visibleOnBlanks = TextStyle.Reverse | TextStyle.Underline;
-        if (blank && (attributes & visibleOnBlanks) == 0 && (_attributes & visibleOnBlanks) == 0)
+        if (isBlank && (attributes & visibleOnBlanks) == 0 && (_attributes & visibleOnBlanks) == 0)
         {
-            // Nobody sees the foreground or the weight of a blank.
+            // Foreground color and weight have no visible effect on a blank cell.
             sameForeground = true;
             attributes = _attributes;
         }
@@ -240,69 +242,69 @@ internal sealed class AnsiWriter(ColourDepth depth, bool utf8)
             return;
         }
 
-        Raw("\e["u8);
-        var first = true;
+        WriteRaw("\e["u8);
+        var isFirstParameter = true;
         if ((_attributes & ~attributes) != 0)
         {
-            Next(0);
+            WriteParameter(0);
             _foreground = Rgb.Default;
             _background = Rgb.Default;
             _attributes = TextStyle.None;
-            sameForeground = depth == ColourDepth.None || foreground == Rgb.Default;
-            sameBackground = depth == ColourDepth.None || background == Rgb.Default;
+            sameForeground = depth == ColorDepth.None || foreground == Rgb.Default;
+            sameBackground = depth == ColorDepth.None || background == Rgb.Default;
         }
 
         var added = attributes & ~_attributes;
-        Attribute(TextStyle.Bold, 1);
-        Attribute(TextStyle.Faint, 2);
-        Attribute(TextStyle.Italic, 3);
-        Attribute(TextStyle.Underline, 4);
-        Attribute(TextStyle.Reverse, 7);
+        WriteAttribute(TextStyle.Bold, 1);
+        WriteAttribute(TextStyle.Faint, 2);
+        WriteAttribute(TextStyle.Italic, 3);
+        WriteAttribute(TextStyle.Underline, 4);
+        WriteAttribute(TextStyle.Reverse, 7);
         _attributes = attributes;
         if (!sameForeground)
         {
-            Separate();
-            Colour(foreground, 0);
+            WriteSeparator();
+            WriteColor(foreground, 0);
             _foreground = foreground;
         }
 
         if (!sameBackground)
         {
-            Separate();
-            Colour(background, 10);
+            WriteSeparator();
+            WriteColor(background, 10);
             _background = background;
         }
 
-        Byte((byte)'m');
+        WriteByte((byte)'m');
 
-        void Attribute(TextStyle attribute, int code)
+        void WriteAttribute(TextStyle attribute, int code)
         {
             if ((added & attribute) != 0)
             {
-                Next(code);
+                WriteParameter(code);
             }
         }
 
-        void Next(int code)
+        void WriteParameter(int code)
         {
-            Separate();
-            Number(code);
+            WriteSeparator();
+            WriteNumber(code);
         }
 
-        void Separate()
+        void WriteSeparator()
         {
-            if (!first)
+            if (!isFirstParameter)
             {
-                Byte((byte)';');
+                WriteByte((byte)';');
             }
 
-            first = false;
+            isFirstParameter = false;
         }
     }
 
-    private bool SameColour(uint a, uint b)
+    private bool IsSameColor(uint a, uint b)
     {
-        if (a == b || depth == ColourDepth.TrueColour || a == Rgb.Default || b == Rgb.Default)
+        if (a == b || depth == ColorDepth.TrueColor || a == Rgb.Default || b == Rgb.Default)
         {
             return a == b;
         }
@@ -310,70 +312,72 @@ internal sealed class AnsiWriter(ColourDepth depth, bool utf8)
         return _palette.IndexOf(a) == _palette.IndexOf(b);
     }
 
-    /// <summary>SGR parameters of a colour; <paramref name="offset"/> is 10 for backgrounds.</summary>
-    private void Colour(uint colour, int offset)
+    /// <summary>
+    /// Writes the SGR parameters for a color. <paramref name="offset"/> is 0 for the foreground and 10 for the background.
+    /// </summary>
+    private void WriteColor(uint color, int offset)
     {
-        if (colour == Rgb.Default)
+        if (color == Rgb.Default)
         {
-            Number(39 + offset);
+            WriteNumber(39 + offset);
             return;
         }
 
-        if (depth == ColourDepth.TrueColour)
+        if (depth == ColorDepth.TrueColor)
         {
-            Number(38 + offset);
-            Raw(";2;"u8);
-            Number(Rgb.Red(colour));
-            Byte((byte)';');
-            Number(Rgb.Green(colour));
-            Byte((byte)';');
-            Number(Rgb.Blue(colour));
+            WriteNumber(38 + offset);
+            WriteRaw(";2;"u8);
+            WriteNumber(Rgb.Red(color));
+            WriteByte((byte)';');
+            WriteNumber(Rgb.Green(color));
+            WriteByte((byte)';');
+            WriteNumber(Rgb.Blue(color));
             return;
         }
 
-        var index = _palette.IndexOf(colour);
+        var index = _palette.IndexOf(color);
         if (index < 16)
         {
-            Number((index < 8 ? 30 : 82) + index + offset);
+            WriteNumber((index < 8 ? 30 : 82) + index + offset);
             return;
         }
 
-        Number(38 + offset);
-        Raw(";5;"u8);
-        Number(index);
+        WriteNumber(38 + offset);
+        WriteRaw(";5;"u8);
+        WriteNumber(index);
     }
 
-    private void Glyph(string grapheme)
+    private void WriteGlyph(string grapheme)
     {
-        if (grapheme is [< '\u0080' and var plain])
+        if (grapheme is [< '\u0080' and var ascii])
         {
-            Byte((byte)plain);
+            WriteByte((byte)ascii);
         }
         else if (!utf8)
         {
-            Byte((byte)'?');
+            WriteByte((byte)'?');
         }
         else
         {
-            Reserve(grapheme.Length * 3);
+            EnsureCapacity(grapheme.Length * 3);
             _length += Encoding.UTF8.GetBytes(grapheme, _buffer.AsSpan(_length));
         }
     }
 
-    private void Number(int value)
+    private void WriteNumber(int value)
     {
-        Reserve(11);
+        EnsureCapacity(11);
         value.TryFormat(_buffer.AsSpan(_length), out var written, provider: System.Globalization.CultureInfo.InvariantCulture);
         _length += written;
     }
 
-    private void Byte(byte value)
+    private void WriteByte(byte value)
     {
-        Reserve(1);
+        EnsureCapacity(1);
         _buffer[_length++] = value;
     }
 
-    private void Reserve(int count)
+    private void EnsureCapacity(int count)
     {
         if (_length + count > _buffer.Length)
         {

@@ -1,58 +1,55 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>
-/// Strings for the cells of the library's screen: the same string object each time, so that frames make no
-/// garbage.
-/// </summary>
-/// <remarks>Text comes from strangers: a cluster that is too long, or one too many, is drawn as U+FFFD.</remarks>
+/// <summary>Interns the strings stored in screen cells, so that drawing a frame does not allocate.</summary>
+/// <remarks>The text is untrusted, so a cluster that is too long or exceeds the cache limit is drawn as U+FFFD.</remarks>
 internal static class Graphemes
 {
-    /// <summary>For a character that must not be sent to a terminal.</summary>
+    /// <summary>Replaces characters that are unsafe to send to a terminal.</summary>
     public const string Replacement = "\uFFFD";
 
-    /// <summary>The right half of the wide glyph to its left.</summary>
+    /// <summary>Marks a cell as the right half of the wide glyph in the previous cell.</summary>
     public const string RightHalf = "";
 
     private const int MaxLength = 24;
     private const int MaxCount = 8192;
 
-    // Latin, box drawing, blocks and braille: nearly everything that is drawn.
-    private static readonly string?[] Common = new string?[0x2900];
-    private static readonly HashSet<string> Rare = new(StringComparer.Ordinal);
-    private static readonly HashSet<string>.AlternateLookup<ReadOnlySpan<char>> RareBySpan = Rare.GetAlternateLookup<ReadOnlySpan<char>>();
+    // This range covers Latin, box drawing, block and braille characters, which account for almost all output.
+    private static readonly string?[] CommonCache = new string?[0x2900];
+    private static readonly HashSet<string> RareCache = new(StringComparer.Ordinal);
+    private static readonly HashSet<string>.AlternateLookup<ReadOnlySpan<char>> RareCacheLookup = RareCache.GetAlternateLookup<ReadOnlySpan<char>>();
 
-    public static string Of(uint codePoint)
+    public static string Intern(uint codePoint)
     {
-        if (codePoint < Common.Length)
+        if (codePoint < CommonCache.Length)
         {
-            return Common[codePoint] ??= ((char)codePoint).ToString();
+            return CommonCache[codePoint] ??= ((char)codePoint).ToString();
         }
 
         Span<char> text = stackalloc char[2];
-        return Of(text[..new Rune(codePoint).EncodeToUtf16(text)]);
+        return Intern(text[..new Rune(codePoint).EncodeToUtf16(text)]);
     }
 
-    public static string Of(ReadOnlySpan<char> cluster)
+    public static string Intern(ReadOnlySpan<char> cluster)
     {
-        if (cluster.Length == 1 && cluster[0] < Common.Length)
+        if (cluster.Length == 1 && cluster[0] < CommonCache.Length)
         {
-            return Of(cluster[0]);
+            return Intern(cluster[0]);
         }
 
-        lock (Rare)
+        lock (RareCache)
         {
-            if (RareBySpan.TryGetValue(cluster, out var known))
+            if (RareCacheLookup.TryGetValue(cluster, out var cached))
             {
-                return known;
+                return cached;
             }
 
-            if (cluster.Length > MaxLength || Rare.Count >= MaxCount)
+            if (cluster.Length > MaxLength || RareCache.Count >= MaxCount)
             {
                 return Replacement;
             }
 
             var text = cluster.ToString();
-            Rare.Add(text);
+            RareCache.Add(text);
             return text;
         }
     }

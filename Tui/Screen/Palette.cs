@@ -1,54 +1,54 @@
 namespace ClusterMonitor.Tui;
 
-internal enum ColourDepth
+internal enum ColorDepth
 {
     None,
     Ansi16,
     Xterm256,
-    TrueColour,
+    TrueColor,
 }
 
-/// <summary>RGB to the nearest colour of xterm's palettes. Answers are remembered: a screen uses few colours.</summary>
-internal sealed class Palette(ColourDepth depth)
+/// <summary>Maps RGB colors to the nearest xterm palette entry. Results are cached because a screen uses few distinct colors.</summary>
+internal sealed class Palette(ColorDepth depth)
 {
     private readonly Dictionary<uint, int> _cache = [];
 
     private static ReadOnlySpan<int> CubeLevels => [0, 95, 135, 175, 215, 255];
 
-    /// <summary>xterm's defaults for colours 0 to 15, as 0xRRGGBB.</summary>
-    private static ReadOnlySpan<int> Basic =>
+    /// <summary>The default xterm values for colors 0 to 15, as 0xRRGGBB.</summary>
+    private static ReadOnlySpan<int> BasicColors =>
     [
         0x000000, 0xCD0000, 0x00CD00, 0xCDCD00, 0x3C3CEE, 0xCD00CD, 0x00CDCD, 0xE5E5E5,
         0x7F7F7F, 0xFF5050, 0x50FF50, 0xFFFF50, 0x7878FF, 0xFF50FF, 0x50FFFF, 0xFFFFFF,
     ];
 
-    public int IndexOf(uint colour)
+    public int IndexOf(uint color)
     {
-        if (!_cache.TryGetValue(colour, out var index))
+        if (!_cache.TryGetValue(color, out var index))
         {
-            index = depth == ColourDepth.Ansi16 ? To16(colour) : To256(colour);
-            _cache[colour] = index;
+            index = depth == ColorDepth.Ansi16 ? ToAnsi16(color) : ToXterm256(color);
+            _cache[color] = index;
         }
 
         return index;
     }
 
-    /// <summary>The nearest of the 6x6x6 cube and the 24 greys.</summary>
-    public static int To256(uint colour)
+    /// <summary>Returns the index of the nearest color in the 6x6x6 cube or the 24-step gray ramp.</summary>
+    public static int ToXterm256(uint color)
     {
-        int red = Rgb.Red(colour), green = Rgb.Green(colour), blue = Rgb.Blue(colour);
-        int cubeRed = NearestLevel(red), cubeGreen = NearestLevel(green), cubeBlue = NearestLevel(blue);
-        var cube = Distance(red - CubeLevels[cubeRed], green - CubeLevels[cubeGreen], blue - CubeLevels[cubeBlue]);
-        var step = Math.Clamp((((red + green + blue) / 3) - 3) / 10, 0, 23);
-        var level = 8 + (10 * step);
-        var grey = Distance(red - level, green - level, blue - level);
-        return grey < cube ? 232 + step : 16 + (36 * cubeRed) + (6 * cubeGreen) + cubeBlue;
+        int red = Rgb.Red(color), green = Rgb.Green(color), blue = Rgb.Blue(color);
+        int cubeRed = FindNearestLevel(red), cubeGreen = FindNearestLevel(green), cubeBlue = FindNearestLevel(blue);
+        var cubeDistance = SquaredDistance(red - CubeLevels[cubeRed], green - CubeLevels[cubeGreen], blue - CubeLevels[cubeBlue]);
+        var grayIndex = Math.Clamp((((red + green + blue) / 3) - 3) / 10, 0, 23);
+        var grayLevel = 8 + (10 * grayIndex);
+        var grayDistance = SquaredDistance(red - grayLevel, green - grayLevel, blue - grayLevel);
+        return grayDistance < cubeDistance ? 232 + grayIndex : 16 + (36 * cubeRed) + (6 * cubeGreen) + cubeBlue;
     }
 
-    /// <summary>Greys by brightness, other colours by distance; 7 and 8 are left to the greys.</summary>
-    public static int To16(uint colour)
+    /// <summary>Maps grays by brightness and other colors by distance. Indexes 7 and 8 are reserved for grays.</summary>
+    public static int ToAnsi16(uint color)
     {
-        int red = Rgb.Red(colour), green = Rgb.Green(colour), blue = Rgb.Blue(colour);
+        int red = Rgb.Red(color), green = Rgb.Green(color), blue = Rgb.Blue(color);
         var brightest = Math.Max(red, Math.Max(green, blue));
         if (brightest - Math.Min(red, Math.Min(green, blue)) < 40)
         {
@@ -58,7 +58,7 @@ internal sealed class Palette(ColourDepth depth)
         int best = 1, bestDistance = int.MaxValue;
         for (var i = 1; i < 15; i++)
         {
-            var distance = Distance(red - (Basic[i] >> 16), green - ((Basic[i] >> 8) & 255), blue - (Basic[i] & 255));
+            var distance = SquaredDistance(red - (BasicColors[i] >> 16), green - ((BasicColors[i] >> 8) & 255), blue - (BasicColors[i] & 255));
             if (i is not (7 or 8) && distance < bestDistance)
             {
                 best = i;
@@ -69,7 +69,7 @@ internal sealed class Palette(ColourDepth depth)
         return best;
     }
 
-    private static int NearestLevel(int value)
+    private static int FindNearestLevel(int value)
     {
         var best = 0;
         for (var i = 1; i < CubeLevels.Length; i++)
@@ -83,5 +83,5 @@ internal sealed class Palette(ColourDepth depth)
         return best;
     }
 
-    private static int Distance(int red, int green, int blue) => (red * red) + (green * green) + (blue * blue);
+    private static int SquaredDistance(int red, int green, int blue) => (red * red) + (green * green) + (blue * blue);
 }

@@ -6,11 +6,12 @@ using Attribute = Terminal.Gui.Drawing.Attribute;
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// Draws into the library's buffer of cells. Everything is clipped, and nothing that is not printable gets in: control characters
-/// become U+FFFD, because the names of nodes, processes and mounts are written by strangers.
+/// Draws into the Terminal.Gui cell buffer with clipping. Control characters are replaced with U+FFFD, because node, process and mount
+/// names are untrusted.
 /// </summary>
-/// <remarks>The library's own way of writing text takes a microsecond and a kilobyte of garbage for each cell; a frame has
-/// thousands.</remarks>
+/// <remarks>
+/// The Terminal.Gui text API takes about one microsecond and allocates about 1 KB per cell, and a frame has thousands of cells.
+/// </remarks>
 internal sealed class Screen
 {
     private readonly IOutputBuffer _buffer;
@@ -29,14 +30,14 @@ internal sealed class Screen
     public int Height => _cells.GetLength(0);
     public IOutputBuffer Buffer => _buffer;
 
-    /// <summary>Ends a text that was cut.</summary>
+    /// <summary>The character appended to truncated text.</summary>
     public char Ellipsis { get; set; } = '…';
 
     public Cell this[int x, int y] => _cells[y, x];
 
-    public Span<Cell> Row(int y) => Width == 0 ? [] : MemoryMarshal.CreateSpan(ref _cells[y, 0], Width);
+    public Span<Cell> GetRow(int y) => Width == 0 ? [] : MemoryMarshal.CreateSpan(ref _cells[y, 0], Width);
 
-    /// <summary>The buffer may have another size, and then has other cells.</summary>
+    /// <summary>Reloads the cell array, which the buffer replaces when it is resized.</summary>
     public void Refresh() => _cells = _buffer.Contents ?? new Cell[0, 0];
 
     public void Resize(int width, int height)
@@ -50,7 +51,7 @@ internal sealed class Screen
     {
         for (var y = 0; y < Height; y++)
         {
-            Row(y).Fill(Blank(Rgb.Default, TextStyle.None));
+            GetRow(y).Fill(CreateBlankCell(Rgb.Default, TextStyle.None));
         }
     }
 
@@ -60,28 +61,28 @@ internal sealed class Screen
         var right = Math.Clamp(area.Right, left, Width);
         for (var y = Math.Max(0, area.Y); y < Math.Min(area.Bottom, Height) && left < right; y++)
         {
-            SplitWide(left, y);
-            SplitWide(right, y);
-            Row(y)[left..right].Fill(Blank(background, attributes));
+            ClearSplitWideGlyph(left, y);
+            ClearSplitWideGlyph(right, y);
+            GetRow(y)[left..right].Fill(CreateBlankCell(background, attributes));
         }
     }
 
-    public void Put(int x, int y, uint glyph, Style style) => Put(x, y, Graphemes.Of(glyph), style);
+    public void Put(int x, int y, uint glyph, Style style) => Put(x, y, Graphemes.Intern(glyph), style);
 
-    /// <summary>Writes a text in at most <paramref name="maxColumns"/> columns and returns the column after it.</summary>
-    public int Text(int x, int y, ReadOnlySpan<char> text, Style style, int maxColumns = int.MaxValue)
+    /// <summary>Draws text in at most <paramref name="maxColumns"/> columns and returns the next column.</summary>
+    public int DrawText(int x, int y, ReadOnlySpan<char> text, Style style, int maxColumns = int.MaxValue)
     {
         var end = (int)Math.Min(Width, (long)x + Math.Max(0, maxColumns));
         for (var i = 0; i < text.Length;)
         {
-            if (Client.Width.IsPlain(text, i))
+            if (Client.DisplayWidth.IsSimpleAscii(text, i))
             {
                 if (x >= end)
                 {
                     return x;
                 }
 
-                Put(x++, y, text[i] < 0x20 ? Graphemes.Replacement : Graphemes.Of(text[i]), style);
+                Put(x++, y, text[i] < 0x20 ? Graphemes.Replacement : Graphemes.Intern(text[i]), style);
                 i++;
                 continue;
             }
@@ -89,7 +90,7 @@ internal sealed class Screen
             var length = StringInfo.GetNextTextElementLength(text[i..]);
             var cluster = text.Slice(i, length);
             i += length;
-            var columns = Client.Width.OfCluster(cluster);
+            var columns = Client.DisplayWidth.GetGraphemeWidth(cluster);
             if (columns == 0)
             {
                 continue;
@@ -107,49 +108,49 @@ internal sealed class Screen
         return x;
     }
 
-    /// <summary>A text in exactly <paramref name="columns"/> columns: cut with an ellipsis, or padded on the right.</summary>
-    public int Field(int x, int y, ReadOnlySpan<char> text, int columns, Style style)
+    /// <summary>Draws text in a field of exactly <paramref name="columns"/> columns, truncating it with an ellipsis if necessary.</summary>
+    public int DrawField(int x, int y, ReadOnlySpan<char> text, int columns, Style style)
     {
         if (columns <= 0)
         {
             return x;
         }
 
-        if (Client.Width.OfText(text) <= columns)
+        if (Client.DisplayWidth.GetTextWidth(text) <= columns)
         {
-            Text(x, y, text, style, columns);
+            DrawText(x, y, text, style, columns);
             return x + columns;
         }
 
-        var end = Text(x, y, text, style, columns - 1);
+        var end = DrawText(x, y, text, style, columns - 1);
         Put(end, y, Ellipsis, style);
         return x + columns;
     }
 
-    /// <summary>A text that ends before column <paramref name="right"/>.</summary>
-    public void TextRight(int right, int y, ReadOnlySpan<char> text, Style style) =>
-        Text(right - Client.Width.OfText(text), y, text, style);
+    /// <summary>Draws right-aligned text that ends just before column <paramref name="right"/>.</summary>
+    public void DrawTextRight(int right, int y, ReadOnlySpan<char> text, Style style) =>
+        DrawText(right - Client.DisplayWidth.GetTextWidth(text), y, text, style);
 
     public string Dump(bool trimRight = false)
     {
-        var all = new StringBuilder();
+        var result = new StringBuilder();
         var line = new StringBuilder();
         for (var y = 0; y < Height; y++)
         {
             line.Clear();
-            foreach (var cell in Row(y))
+            foreach (var cell in GetRow(y))
             {
                 line.Append(cell.Grapheme);
             }
 
-            all.Append(trimRight ? line.ToString().TrimEnd(' ') : line).Append('\n');
+            result.Append(trimRight ? line.ToString().TrimEnd(' ') : line).Append('\n');
         }
 
-        return all.ToString();
+        return result.ToString();
     }
 
-    private static Cell Blank(uint background, TextStyle attributes) =>
-        new(new Attribute(Rgb.Library(Rgb.Default), Rgb.Library(background), attributes), IsDirty: true, " ");
+    private static Cell CreateBlankCell(uint background, TextStyle attributes) =>
+        new(new Attribute(Rgb.ToGuiColor(Rgb.Default), Rgb.ToGuiColor(background), attributes), IsDirty: true, " ");
 
     private void Put(int x, int y, string grapheme, Style style)
     {
@@ -158,19 +159,19 @@ internal sealed class Screen
             return;
         }
 
-        SplitWide(x, y);
-        SplitWide(x + 1, y);
+        ClearSplitWideGlyph(x, y);
+        ClearSplitWideGlyph(x + 1, y);
         ref var cell = ref _cells[y, x];
-        var background = style.Background == Rgb.Default ? (cell.Attribute ?? default).Background : Rgb.Library(style.Background);
-        cell = new Cell(new Attribute(Rgb.Library(style.Foreground), background, style.Attributes), IsDirty: true, grapheme);
+        var background = style.Background == Rgb.Default ? (cell.Attribute ?? default).Background : Rgb.ToGuiColor(style.Background);
+        cell = new Cell(new Attribute(Rgb.ToGuiColor(style.Foreground), background, style.Attributes), IsDirty: true, grapheme);
     }
 
     private void PutCluster(int x, int y, ReadOnlySpan<char> cluster, int columns, Style style)
     {
-        Rune.DecodeFromUtf16(cluster, out _, out var used);
-        var grapheme = columns < 0 || !Printable(cluster[used..]) ? Graphemes.Replacement : Graphemes.Of(cluster);
+        Rune.DecodeFromUtf16(cluster, out _, out var charsConsumed);
+        var grapheme = columns < 0 || !IsPrintable(cluster[charsConsumed..]) ? Graphemes.Replacement : Graphemes.Intern(cluster);
 
-        // Clipped on the left, or a wide cluster replaced by one column.
+        // Skip clusters that start to the left of the screen.
         if (x < 0)
         {
             return;
@@ -183,12 +184,12 @@ internal sealed class Screen
         }
     }
 
-    private static bool Printable(ReadOnlySpan<char> rest)
+    private static bool IsPrintable(ReadOnlySpan<char> rest)
     {
         foreach (var rune in rest.EnumerateRunes())
         {
-            // Tags (flags of regions) are format characters, and harmless inside a cluster.
-            if (Client.Width.Of(rune) < 0 && rune.Value is not (>= 0xE0020 and <= 0xE007F))
+            // Tag characters, used in regional flags, are format characters but are safe inside a cluster.
+            if (Client.DisplayWidth.GetRuneWidth(rune) < 0 && rune.Value is not (>= 0xE0020 and <= 0xE007F))
             {
                 return false;
             }
@@ -197,8 +198,8 @@ internal sealed class Screen
         return true;
     }
 
-    /// <summary>If a wide glyph straddles the edge before this column, both halves become blanks.</summary>
-    private void SplitWide(int x, int y)
+    /// <summary>Blanks both halves of a wide glyph that spans the left edge of the given column.</summary>
+    private void ClearSplitWideGlyph(int x, int y)
     {
         if (x > 0 && x < Width && _cells[y, x].Grapheme.Length == 0)
         {

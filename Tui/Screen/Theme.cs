@@ -4,95 +4,95 @@ namespace ClusterMonitor.Tui;
 
 internal enum GlyphTier
 {
-    /// <summary>Braille, eighth blocks, rounded corners.</summary>
+    /// <summary>Uses braille, eighth blocks and rounded corners.</summary>
     Full,
 
-    /// <summary>Shapes of a Linux console: line drawing, half blocks, shades.</summary>
+    /// <summary>Uses only the glyphs available on the Linux console: line drawing, half blocks and shades.</summary>
     Basic,
 
-    /// <summary>Nothing beyond ASCII.</summary>
+    /// <summary>Uses only ASCII characters.</summary>
     Ascii,
 }
 
-/// <summary>Colours and shapes by their role. Every state has its own glyph: colour is never the only sign.</summary>
-internal sealed record Theme : Colours
+/// <summary>Provides colors and glyphs by role. Each state has a distinct glyph, so that color is never the only indicator.</summary>
+internal sealed record Theme : ThemeColors
 {
-    // Few shades on purpose: each change of shade is some bytes on the wire.
-    private readonly uint[] _heat = new uint[9];
-    private readonly char[] _states;
+    // The number of shades is kept small because each color change adds bytes to the terminal output.
+    private readonly uint[] _heatColors = new uint[9];
+    private readonly char[] _stateGlyphs;
 
-    public Theme(ColourDepth depth, GlyphTier tier, Colours? colours = null)
-        : base(colours ?? Dark)
+    public Theme(ColorDepth depth, GlyphTier tier, ThemeColors? colors = null)
+        : base(colors ?? Dark)
     {
         Depth = depth;
         Tier = tier;
-        for (var i = 0; i < _heat.Length; i++)
+        for (var i = 0; i < _heatColors.Length; i++)
         {
-            _heat[i] = Gradient(i / (double)(_heat.Length - 1));
+            _heatColors[i] = GetGradientColor(i / (double)(_heatColors.Length - 1));
         }
 
-        // unspecified joining up suspect unreachable down left expected-off unknown
-        (var states, Spark, Box) = tier switch
+        // The state glyphs are ordered as unspecified, joining, up, suspect, unreachable, down, left, expected-off, unknown.
+        (var stateGlyphs, SparklineGlyphs, BoxGlyphs) = tier switch
         {
             GlyphTier.Full => ("?◌●◐▲▼○◇?", "▁▂▃▄▅▆▇█", "╭╮╰╯─│"),
             GlyphTier.Basic => ("?+•~▲▼○-?", "·░▒▓█", "┌┐└┘─│"),
             _ => ("?+*~!x-=?", "_.-=+*#", "++++-|"),
         };
-        _states = states.ToCharArray();
+        _stateGlyphs = stateGlyphs.ToCharArray();
     }
 
-    public ColourDepth Depth { get; }
+    public ColorDepth Depth { get; }
     public GlyphTier Tier { get; }
-    public bool Mono => Depth == ColourDepth.None;
-    public bool Ascii => Tier == GlyphTier.Ascii;
+    public bool IsMonochrome => Depth == ColorDepth.None;
+    public bool IsAscii => Tier == GlyphTier.Ascii;
 
-    /// <summary>From lowest to highest.</summary>
-    public string Spark { get; }
+    /// <summary>The sparkline glyphs, ordered from lowest to highest.</summary>
+    public string SparklineGlyphs { get; }
 
-    /// <summary>Top left, top right, bottom left, bottom right, horizontal, vertical.</summary>
-    public string Box { get; }
+    /// <summary>The border glyphs in this order: top left, top right, bottom left, bottom right, horizontal, vertical.</summary>
+    public string BoxGlyphs { get; }
 
     public char BarFull => Tier switch { GlyphTier.Full => '━', GlyphTier.Basic => '█', _ => '#' };
 
-    /// <summary>Half a cell of bar, or the same as <see cref="BarTrack"/>.</summary>
+    /// <summary>The glyph for a half-filled bar cell. Equal to <see cref="BarTrack"/> in ASCII mode.</summary>
     public char BarHalf => Tier switch { GlyphTier.Full => '╸', GlyphTier.Basic => '▌', _ => '-' };
 
     public char BarTrack => Tier switch { GlyphTier.Full => '─', GlyphTier.Basic => '·', _ => '-' };
 
-    /// <summary>A box of history in the strip of states.</summary>
-    public char Strip => Tier == GlyphTier.Ascii ? '=' : '■';
+    /// <summary>The glyph for one interval in the state history strip.</summary>
+    public char StripGlyph => Tier == GlyphTier.Ascii ? '=' : '■';
 
-    public char Ellipsis => Ascii ? '~' : '…';
-    public char Mark => Tier == GlyphTier.Full ? '▌' : '>';
-    public char Ascending => Ascii ? '^' : '▲';
-    public char Descending => Ascii ? 'v' : '▼';
-    public string Enter => Ascii ? "Enter" : Tier == GlyphTier.Basic ? "Enter" : "↵";
-    public string UpDown => Ascii ? "Up/Dn" : "↑↓";
-    public string LeftRight => Ascii ? "Lt/Rt" : "←→";
+    public char Ellipsis => IsAscii ? '~' : '…';
+    public char MarkGlyph => Tier == GlyphTier.Full ? '▌' : '>';
+    public char Ascending => IsAscii ? '^' : '▲';
+    public char Descending => IsAscii ? 'v' : '▼';
+    public string Enter => IsAscii ? "Enter" : Tier == GlyphTier.Basic ? "Enter" : "↵";
+    public string UpDown => IsAscii ? "Up/Dn" : "↑↓";
+    public string LeftRight => IsAscii ? "Lt/Rt" : "←→";
 
-    public string KeyName(string name) => name switch
+    public string FormatKeyName(string name) => name switch
     {
         "Enter" => Enter,
         "↑↓" => UpDown,
         "←→" => LeftRight,
-        _ => Ascii ? name.Replace("…", "..", StringComparison.Ordinal) : name,
+        _ => IsAscii ? name.Replace("…", "..", StringComparison.Ordinal) : name,
     };
 
-    public char Dot => Ascii ? '.' : '·';
-    public char Degree => Ascii ? ' ' : '°';
-    public TextStyle SelectionAttributes => Mono ? TextStyle.Reverse : TextStyle.None;
+    public char Dot => IsAscii ? '.' : '·';
+    public char Degree => IsAscii ? ' ' : '°';
+    public TextStyle SelectionAttributes => IsMonochrome ? TextStyle.Reverse : TextStyle.None;
     public Style Heading => new(Muted, 0, TextStyle.Bold);
 
-    /// <summary>The colour of a fraction, 0 to 1: cool to hot.</summary>
-    public uint Heat(double fraction) =>
-        double.IsNaN(fraction) ? Muted : _heat[Math.Clamp((int)(fraction * _heat.Length), 0, _heat.Length - 1)];
+    /// <summary>Returns the heat color for a fraction between 0 and 1.</summary>
+    public uint GetHeatColor(double fraction) =>
+        double.IsNaN(fraction) ? Muted : _heatColors[Math.Clamp((int)(fraction * _heatColors.Length), 0, _heatColors.Length - 1)];
 
-    /// <summary>The same as a background that light text stands out from.</summary>
-    public uint Tile(double fraction) =>
-        double.IsNaN(fraction) ? Panel : Tiles[Math.Clamp((int)(fraction * Tiles.Count), 0, Tiles.Count - 1)];
+    /// <summary>Returns the tile background color for a fraction between 0 and 1.</summary>
+    public uint GetTileColor(double fraction) =>
+        double.IsNaN(fraction) ? Panel : TileColors[Math.Clamp((int)(fraction * TileColors.Count), 0, TileColors.Count - 1)];
 
-    /// <summary>Plain text until it is worth a look: warn from 75 %, bad from 90 %.</summary>
-    public uint Level(double fraction) => fraction switch
+    /// <summary>Returns the warning color at 75% or above, the error color at 90% or above, and the normal text color otherwise.</summary>
+    public uint GetLevelColor(double fraction) => fraction switch
     {
         double.NaN => Muted,
         >= 0.9 => Bad,
@@ -100,9 +100,9 @@ internal sealed record Theme : Colours
         _ => Text,
     };
 
-    public char StateGlyph(AvailabilityState state) => _states[(int)state < _states.Length ? (int)state : 0];
+    public char GetStateGlyph(AvailabilityState state) => _stateGlyphs[(int)state < _stateGlyphs.Length ? (int)state : 0];
 
-    public uint StateColour(AvailabilityState state) => state switch
+    public uint GetStateColor(AvailabilityState state) => state switch
     {
         AvailabilityUp => Good,
         AvailabilityJoining => Accent,
@@ -113,50 +113,50 @@ internal sealed record Theme : Colours
         _ => Muted,
     };
 
-    /// <param name="depth">The user's choice, or null.</param>
-    /// <param name="tier">The user's choice, or null.</param>
-    public static Theme Detect(Func<string, string?> environment, ColourDepth? depth = null, GlyphTier? tier = null)
+    /// <param name="depth">The color depth, or null to detect it.</param>
+    /// <param name="tier">The glyph tier, or null to detect it.</param>
+    public static Theme Detect(Func<string, string?> getEnvironmentVariable, ColorDepth? depth = null, GlyphTier? tier = null)
     {
-        var term = environment("TERM") ?? "";
-        return new Theme(depth ?? DetectDepth(environment, term), tier ?? DetectTier(term, IsUtf8(environment)));
+        var term = getEnvironmentVariable("TERM") ?? "";
+        return new Theme(depth ?? DetectDepth(getEnvironmentVariable, term), tier ?? DetectTier(term, IsUtf8(getEnvironmentVariable)));
     }
 
-    public static bool IsUtf8(Func<string, string?> environment)
+    public static bool IsUtf8(Func<string, string?> getEnvironmentVariable)
     {
-        var locale = NotEmpty("LC_ALL") ?? NotEmpty("LC_CTYPE") ?? NotEmpty("LANG") ?? "";
+        var locale = GetNonEmpty("LC_ALL") ?? GetNonEmpty("LC_CTYPE") ?? GetNonEmpty("LANG") ?? "";
         return locale.Contains("UTF-8", StringComparison.OrdinalIgnoreCase) || locale.Contains("UTF8", StringComparison.OrdinalIgnoreCase);
 
-        string? NotEmpty(string name) => environment(name) is { Length: > 0 } value ? value : null;
+        string? GetNonEmpty(string name) => getEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
     }
 
-    private static ColourDepth DetectDepth(Func<string, string?> environment, string term)
+    private static ColorDepth DetectDepth(Func<string, string?> getEnvironmentVariable, string term)
     {
-        if (!string.IsNullOrEmpty(environment("NO_COLOR")) || term is "" or "dumb" or "vt100" or "vt220")
+        if (!string.IsNullOrEmpty(getEnvironmentVariable("NO_COLOR")) || term is "" or "dumb" or "vt100" or "vt220")
         {
-            return ColourDepth.None;
+            return ColorDepth.None;
         }
 
-        if (environment("COLORTERM") is "truecolor" or "24bit" || term.EndsWith("-direct", StringComparison.Ordinal))
+        if (getEnvironmentVariable("COLORTERM") is "truecolor" or "24bit" || term.EndsWith("-direct", StringComparison.Ordinal))
         {
-            return ColourDepth.TrueColour;
+            return ColorDepth.TrueColor;
         }
 
-        // sshd does not forward COLORTERM; every terminal of this century but a console has 256 colours.
-        return term is "linux" or "xterm-color" or "ansi" or "screen" or "cygwin" ? ColourDepth.Ansi16 : ColourDepth.Xterm256;
+        // sshd does not forward COLORTERM, so assume 256 colors, which all modern terminals except consoles support.
+        return term is "linux" or "xterm-color" or "ansi" or "screen" or "cygwin" ? ColorDepth.Ansi16 : ColorDepth.Xterm256;
     }
 
     private static GlyphTier DetectTier(string term, bool utf8) =>
         !utf8 || term is "" or "dumb" or "vt100" or "vt220" ? GlyphTier.Ascii : term == "linux" ? GlyphTier.Basic : GlyphTier.Full;
 
-    /// <summary>Cool (0) to hot (1), without steps.</summary>
-    public uint Gradient(double t)
+    /// <summary>Returns the interpolated heat color for a value between 0 and 1.</summary>
+    public uint GetGradientColor(double t)
     {
         var stops = HeatSteps;
-        var at = Math.Clamp(t, 0, 1) * (stops.Count - 1);
-        var stop = Math.Min((int)at, stops.Count - 2);
-        return Rgb.Mix(stops[stop], stops[stop + 1], at - stop);
+        var position = Math.Clamp(t, 0, 1) * (stops.Count - 1);
+        var stop = Math.Min((int)position, stops.Count - 2);
+        return Rgb.Mix(stops[stop], stops[stop + 1], position - stop);
     }
 
-    /// <summary>A colour of a chart, from its foot (0) to its top (1).</summary>
-    public uint Shade(uint colour, double height) => Rgb.Mix(Base, colour, 0.55 + (0.45 * height));
+    /// <summary>Returns the shade of a chart color at a relative height, from 0 (bottom) to 1 (top).</summary>
+    public uint GetShade(uint color, double height) => Rgb.Mix(Base, color, 0.55 + (0.45 * height));
 }

@@ -5,18 +5,18 @@ namespace ClusterMonitor.Tui;
 
 internal sealed class ThemeCatalog
 {
-    /// <summary>The terminal decides.</summary>
+    /// <summary>The theme name that selects light or dark based on the terminal background.</summary>
     public const string Auto = "auto";
 
-    private const string Key = "monitor.dashboard.themes";
+    private const string ConfigKey = "monitor.dashboard.themes";
 
-    private static readonly ImmutableSortedDictionary<string, Colours> Shipped = ImmutableSortedDictionary<string, Colours>.Empty
-        .Add("dark", Colours.Dark)
-        .Add("light", Colours.Light)
-        .Add("contrast", Colours.Contrast)
-        .Add("colour-blind", Colours.ColourBlind);
+    private static readonly ImmutableSortedDictionary<string, ThemeColors> BuiltInThemes = ImmutableSortedDictionary<string, ThemeColors>.Empty
+        .Add("dark", ThemeColors.Dark)
+        .Add("light", ThemeColors.Light)
+        .Add("contrast", ThemeColors.HighContrast)
+        .Add("colour-blind", ThemeColors.ColorBlind);
 
-    private static readonly (string Name, Func<Colours, uint, Colours> Set)[] Roles =
+    private static readonly (string Name, Func<ThemeColors, uint, ThemeColors> Set)[] Roles =
     [
         ("text", (c, v) => c with { Text = v }), ("muted", (c, v) => c with { Muted = v }), ("faint", (c, v) => c with { Faint = v }),
         ("accent", (c, v) => c with { Accent = v }), ("selection", (c, v) => c with { Selection = v }),
@@ -26,79 +26,81 @@ internal sealed class ThemeCatalog
         ("base", (c, v) => c with { Base = v }),
     ];
 
-    private readonly ImmutableSortedDictionary<string, Colours> _all;
-    private readonly bool _lightTerminal;
+    private readonly ImmutableSortedDictionary<string, ThemeColors> _themes;
+    private readonly bool _isLightTerminal;
 
-    private ThemeCatalog(ImmutableSortedDictionary<string, Colours> all, bool lightTerminal)
+    private ThemeCatalog(ImmutableSortedDictionary<string, ThemeColors> themes, bool isLightTerminal)
     {
-        _all = all;
-        _lightTerminal = lightTerminal;
+        _themes = themes;
+        _isLightTerminal = isLightTerminal;
     }
 
-    public static ThemeCatalog Default { get; } = new(Shipped, lightTerminal: false);
+    public static ThemeCatalog Default { get; } = new(BuiltInThemes, isLightTerminal: false);
 
-    public IEnumerable<string> Names => _all.Keys.Prepend(Auto);
+    public IEnumerable<string> Names => _themes.Keys.Prepend(Auto);
 
-    /// <exception cref="UserError">One of them is wrong: place, key and what is allowed.</exception>
-    public static ThemeCatalog Read(MonitorSettings settings, Func<string, string?> environment)
+    /// <exception cref="UserError">A theme definition is invalid.</exception>
+    public static ThemeCatalog Read(MonitorSettings settings, Func<string, string?> getEnvironmentVariable)
     {
-        var all = Shipped;
-        foreach (var (name, value) in settings.Group(Key).Fields)
+        var themes = BuiltInThemes;
+        foreach (var (name, value) in settings.GetObject(ConfigKey).Fields)
         {
-            all = value is HoconObject own
-                ? all.SetItem(name, Own(name, own, all))
-                : throw Wrong(value, name, "a group { good = \"#73daca\" }");
+            themes = value is HoconObject config
+                ? themes.SetItem(name, ParseTheme(name, config, themes))
+                : throw CreateInvalidValueError(value, name, "a group { good = \"#73daca\" }");
         }
 
-        return new ThemeCatalog(all, IsLight(environment("COLORFGBG")));
+        return new ThemeCatalog(themes, IsLightBackground(getEnvironmentVariable("COLORFGBG")));
     }
 
-    public Colours? Find(string name) => name == Auto ? _lightTerminal ? Colours.Light : Colours.Dark : _all.GetValueOrDefault(name);
+    public ThemeColors? Find(string name) => name == Auto ? _isLightTerminal ? ThemeColors.Light : ThemeColors.Dark : _themes.GetValueOrDefault(name);
 
-    /// <summary>Some terminals report their colours as <c>15;0</c>, with the background last: 7 and 15 are white.</summary>
-    private static bool IsLight(string? colours) => colours?.Split(';')[^1] is "7" or "15";
+    /// <summary>
+    /// Parses COLORFGBG, which some terminals set to a value such as <c>15;0</c> with the background last. Colors 7 and 15 are white.
+    /// </summary>
+    private static bool IsLightBackground(string? colors) => colors?.Split(';')[^1] is "7" or "15";
 
-    private static Colours Own(string name, HoconObject own, ImmutableSortedDictionary<string, Colours> known)
+    private static ThemeColors ParseTheme(string name, HoconObject config, ImmutableSortedDictionary<string, ThemeColors> themes)
     {
-        var colours = Colours.Dark;
-        if (own.TryGet("like", out var like))
+        var colors = ThemeColors.Dark;
+        if (config.TryGet("like", out var baseTheme))
         {
-            colours = like is HoconScalar { Text: var other } && known.TryGetValue(other, out var found)
+            colors = baseTheme is HoconScalar { Text: var baseName } && themes.TryGetValue(baseName, out var found)
                 ? found
-                : throw Wrong(like, $"{name}.like", $"one of {string.Join(", ", known.Keys)}");
+                : throw CreateInvalidValueError(baseTheme, $"{name}.like", $"one of {string.Join(", ", themes.Keys)}");
         }
 
-        foreach (var (role, value) in own.Fields.Where(f => f.Key != "like"))
+        foreach (var (role, value) in config.Fields.Where(f => f.Key != "like"))
         {
-            colours = role switch
+            colors = role switch
             {
-                "heat" => colours with { HeatSteps = List(value, $"{name}.heat") },
-                "tiles" => colours with { Tiles = List(value, $"{name}.tiles") },
-                _ when Roles.FirstOrDefault(r => r.Name == role) is { Set: { } set } => set(colours, Colour(value, $"{name}.{role}")),
+                "heat" => colors with { HeatSteps = ParseColorList(value, $"{name}.heat") },
+                "tiles" => colors with { TileColors = ParseColorList(value, $"{name}.tiles") },
+                _ when Roles.FirstOrDefault(r => r.Name == role) is { Set: { } set } => set(colors, ParseColor(value, $"{name}.{role}")),
                 _ => throw new UserError(
                     $"{value.Origin}: a theme has no colour "
-                        + $"{role}{DidYouMean.Hint(role, [.. Roles.Select(r => r.Name), "heat", "tiles", "like"])}")
+                        + $"{role}{DidYouMean.FormatHint(role, [.. Roles.Select(r => r.Name), "heat", "tiles", "like"])}")
                 {
                     ExitCode = ExitCodes.Usage,
                 },
             };
         }
 
-        return colours;
+        return colors;
     }
 
-    private static uint[] List(HoconValue value, string key) => value is HoconArray { Items.Count: >= 2 and <= 32 } list
-        ? [.. list.Items.Select(i => Colour(i, key))]
-        : throw Wrong(value, key, "a list of 2 to 32 colours, cool to hot");
+    private static uint[] ParseColorList(HoconValue value, string key) => value is HoconArray { Items.Count: >= 2 and <= 32 } list
+        ? [.. list.Items.Select(i => ParseColor(i, key))]
+        : throw CreateInvalidValueError(value, key, "a list of 2 to 32 colours, cool to hot");
 
-    private static uint Colour(HoconValue value, string key) =>
+    private static uint ParseColor(HoconValue value, string key) =>
         value is HoconScalar { Text: ['#', _, _, _, _, _, _] text }
             && uint.TryParse(text.AsSpan(1), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var rgb)
-            ? Rgb.Hex(rgb)
-            : throw Wrong(value, key, "a colour such as \"#73daca\", in quotes");
+            ? Rgb.FromHex(rgb)
+            : throw CreateInvalidValueError(value, key, "a colour such as \"#73daca\", in quotes");
 
-    private static UserError Wrong(HoconValue value, string key, string expected) =>
-        new($"{value.Origin}: {Key}.{key} is {(value is HoconScalar scalar ? $"\"{scalar.Text}\"" : value.Kind)}; it must be {expected}")
+    private static UserError CreateInvalidValueError(HoconValue value, string key, string expected) =>
+        new($"{value.Origin}: {ConfigKey}.{key} is {(value is HoconScalar scalar ? $"\"{scalar.Text}\"" : value.Kind)}; it must be {expected}")
         {
             ExitCode = ExitCodes.Usage,
         };

@@ -2,10 +2,10 @@ namespace ClusterMonitor.Tui;
 
 internal sealed class AlertCurve
 {
-    private const int Steps = 240;
+    private const int TargetPointCount = 240;
     private const long MinuteMs = 60_000;
-    private static readonly TimeSpan LeastAround = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan MostAround = TimeSpan.FromHours(6);
+    private static readonly TimeSpan MinPadding = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxPadding = TimeSpan.FromHours(6);
 
     private readonly ChartSeries _series = new();
     private string _key = "";
@@ -14,28 +14,28 @@ internal sealed class AlertCurve
 
     public TimeSpan Span { get; private set; }
 
-    /// <summary>The chart's right edge, Unix milliseconds.</summary>
+    /// <summary>The time at the right edge of the chart, in Unix milliseconds.</summary>
     public long EndMs { get; private set; }
 
-    /// <summary>The query for the seed; null when the alert has no metric in the history.</summary>
-    public static HistoryQuery? Query(AlertInfo alert, long nowMs)
+    /// <summary>Creates the history query for the alert's metric, or returns null if the alert has no stored metric.</summary>
+    public static HistoryQuery? CreateQuery(AlertInfo alert, long nowMs)
     {
         if (alert.Metric.Length == 0 || alert.NodeId == "seed" || alert.Metric.StartsWith("monitor.", StringComparison.Ordinal))
         {
             return null;
         }
 
-        var overMs = alert.ResolvedMs > 0 ? alert.ResolvedMs : nowMs;
-        var around = Math.Clamp((overMs - alert.SinceMs) / 3, (long)LeastAround.TotalMilliseconds, (long)MostAround.TotalMilliseconds);
-        var from = alert.SinceMs - around;
-        var to = Math.Min(nowMs, overMs + around);
-        var step = Math.Max(1, (to - from) / Steps / 1000) * 1000;
+        var alertEndMs = alert.ResolvedMs > 0 ? alert.ResolvedMs : nowMs;
+        var paddingMs = Math.Clamp((alertEndMs - alert.SinceMs) / 3, (long)MinPadding.TotalMilliseconds, (long)MaxPadding.TotalMilliseconds);
+        var fromMs = alert.SinceMs - paddingMs;
+        var toMs = Math.Min(nowMs, alertEndMs + paddingMs);
+        var stepMs = Math.Max(1, (toMs - fromMs) / TargetPointCount / 1000) * 1000;
         var query = new HistoryQuery
         {
             Node = alert.NodeId,
-            FromMs = from,
-            ToMs = to,
-            StepMs = step > MinuteMs ? step / MinuteMs * MinuteMs : step,
+            FromMs = fromMs,
+            ToMs = toMs,
+            StepMs = stepMs > MinuteMs ? stepMs / MinuteMs * MinuteMs : stepMs,
         };
         var selector = new MetricSelector { Metric = alert.Metric };
         selector.Attributes.Add(alert.Attributes);
@@ -43,22 +43,22 @@ internal sealed class AlertCurve
         return query;
     }
 
-    /// <summary>Whether it is of this alert, and there is something to draw.</summary>
-    public bool IsOf(AlertInfo alert) => _series.NewestMs > 0 && _key == AlertListState.KeyOf(alert);
+    /// <summary>Returns true if the loaded series belongs to the given alert and contains data.</summary>
+    public bool HasDataFor(AlertInfo alert) => _series.NewestMs > 0 && _key == AlertListState.GetKey(alert);
 
-    public void Take(string key, HistoryAnswer answer)
+    public void Load(string key, HistoryAnswer response)
     {
         _key = key;
-        _series.Reset(TimeSpan.FromMilliseconds(answer.StepMs));
-        if (answer.Series.Count > 0)
+        _series.Reset(TimeSpan.FromMilliseconds(response.StepMs));
+        if (response.Series.Count > 0)
         {
-            _series.Load(answer.Series[0], thenLive: false);
-            Unit = answer.Series[0].Unit;
+            _series.Load(response.Series[0], keepLivePoints: false);
+            Unit = response.Series[0].Unit;
         }
 
-        Span = TimeSpan.FromMilliseconds(answer.ToMs - answer.FromMs);
-        EndMs = answer.ToMs;
+        Span = TimeSpan.FromMilliseconds(response.ToMs - response.FromMs);
+        EndMs = response.ToMs;
     }
 
-    public void Sample(Span<double> columns) => _series.Sample(columns, Span, EndMs);
+    public void Sample(Span<double> columns) => _series.Resample(columns, Span, EndMs);
 }

@@ -9,205 +9,206 @@ internal enum ConnectionStatus
     Lost,
 }
 
-/// <param name="Question">Null: the dashboard ends at once. Otherwise it is asked first, answered with y or n.</param>
-internal sealed record QuitDecision(string? Question);
+/// <param name="ConfirmationPrompt">The yes/no confirmation to show before quitting, or null to quit immediately.</param>
+internal sealed record QuitDecision(string? ConfirmationPrompt);
 
-/// <summary>All that the dashboard knows. Only the thread that draws changes it.</summary>
+/// <summary>Holds the state of the dashboard. Must be modified only on the UI thread.</summary>
 internal sealed class AppState
 {
     private const int MaxWaitMs = 1000;
 
-    /// <summary>Above this many nodes, the seed sends only some of them each second.</summary>
-    private const int FewNodes = 1000;
+    /// <summary>For fleets larger than this, the seed sends only a subset of the nodes each second.</summary>
+    private const int FullUpdateNodeLimit = 1000;
 
-    /// <summary>A test message may take its time on the way out.</summary>
-    private static readonly TimeSpan OrderPatience = TimeSpan.FromSeconds(40);
+    /// <summary>The timeout is long because delivering a test notification can be slow.</summary>
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(40);
 
-    /// <summary>Samples that arrive together from many nodes are drawn together; none waits longer than this.</summary>
-    private static readonly TimeSpan Coalesce = TimeSpan.FromMilliseconds(40);
+    /// <summary>The maximum time for which samples are batched, so that updates from many nodes are drawn in one frame.</summary>
+    private static readonly TimeSpan CoalesceInterval = TimeSpan.FromMilliseconds(40);
 
-    private static readonly TimeSpan LeftAloneAfter = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(20);
 
-    private Prompt? _typed;
-    private long _usedAt;
+    private Prompt? _activePrompt;
+    private long _lastInputTimestamp;
 
-    public AppState(Clock clock, string seedAddress, Theme theme, PageSet pages, Func<QuitDecision>? askBeforeQuit = null)
+    public AppState(Clock clock, string seedAddress, Theme theme, ViewSet viewSet, Func<QuitDecision>? askBeforeQuit = null)
     {
         Clock = clock;
         SeedAddress = seedAddress;
         Theme = theme;
         AskBeforeQuit = askBeforeQuit;
-        Past = new TimeTravel(clock);
+        History = new TimeTravel(clock);
         Nodes = new NodeList
         {
-            AlertOf = id => Past.Active ? Severity.Unspecified : Alerts.MarkOf(id),
-            AlertsVersion = () => Past.Active ? -1 : Alerts.Version,
+            GetAlertSeverity = id => History.IsActive ? Severity.Unspecified : Alerts.GetHighestSeverity(id),
+            GetAlertsVersion = () => History.IsActive ? -1 : Alerts.Version,
         };
-        Node = new NodePage(ChartDefinition.For(theme), clock);
-        Views = pages.Views;
-        Line = new CommandLine(pages.Commands);
+        Node = new NodeViewState(ChartDefinition.GetDefaults(theme), clock);
+        Views = viewSet.Views;
+        CommandInput = new CommandLine(viewSet.Commands);
         View = Views[0];
-        Used();
+        RecordUserInput();
     }
 
     public Clock Clock { get; }
 
     public string SeedAddress { get; }
 
-    /// <summary>user@host, for requests to the seed.</summary>
-    public string Who { get; init; } = "";
+    /// <summary>The identity sent with requests to the seed, as user@host.</summary>
+    public string User { get; init; } = "";
 
-    public bool MayOperate { get; init; } = true;
+    public bool IsOperator { get; init; } = true;
     public Func<QuitDecision>? AskBeforeQuit { get; }
     public Theme Theme { get; private set; }
     public ThemeCatalog Themes { get; init; } = ThemeCatalog.Default;
 
-    /// <summary>Which theme the person has chosen; empty: none, so that the settings count.</summary>
+    /// <summary>The theme selected by the user, or an empty string to use the configured theme.</summary>
     public string ThemeName { get; private set; } = "";
 
     public IReadOnlyList<IView> Views { get; }
 
     public IView View { get; set; }
 
-    /// <summary>Where <c>?</c> came from.</summary>
-    public IView? Before { get; set; }
+    /// <summary>The view to return to when the help view is closed.</summary>
+    public IView? PreviousView { get; set; }
 
-    public CommandLine Line { get; }
+    public CommandLine CommandInput { get; }
     public Form? Form { get; set; }
-    public Prompt? Prompt => Line.Prompt ?? (_typed is { Active: true } ? _typed : null);
+    public Prompt? Prompt => CommandInput.Prompt ?? (_activePrompt is { IsActive: true } ? _activePrompt : null);
     public MetricNameCache Metrics { get; } = new();
-    public FleetState Live { get; } = new();
-    public TimeTravel Past { get; }
+    public FleetState LiveFleet { get; } = new();
+    public TimeTravel History { get; }
 
-    /// <summary>The displayed fleet: the live one, or that of the past.</summary>
-    public FleetState Fleet => Past.Fleet ?? Live;
+    /// <summary>The fleet being displayed, either live or historical.</summary>
+    public FleetState Fleet => History.Fleet ?? LiveFleet;
 
     public NodeList Nodes { get; }
-    public NodePage Node { get; }
-    public TopPage Top { get; } = new();
+    public NodeViewState Node { get; }
+    public TopViewState Top { get; } = new();
     public EventLog Events { get; } = new();
     public AlertListState Alerts { get; } = new();
     public AlertCurve AlertCurve { get; } = new();
 
-    /// <summary>A message in the last line, such as the seed's answer to an order, and whether it reports success.</summary>
+    /// <summary>The status message shown in the footer, such as the result of a command, and whether it indicates success.</summary>
     public (string Text, bool Done) Notice { get; set; } = ("", true);
 
-    /// <summary>Orders to the seed that have not been sent yet.</summary>
-    public Queue<SeedRequest> Requests { get; } = new();
+    /// <summary>The commands that have not been sent to the seed yet.</summary>
+    public Queue<SeedRequest> PendingCommands { get; } = new();
 
     public ConnectionStatus Connection { get; set; } = ConnectionStatus.Connecting;
 
-    public string ConnectionProblem { get; set; } = "";
+    public string ConnectionError { get; set; } = "";
 
-    /// <summary>This machine's clock at the last frame.</summary>
+    /// <summary>The local time at which the last frame was received.</summary>
     public DateTimeOffset LastFrameAt { get; set; }
 
-    public bool Quit { get; set; }
+    public bool QuitRequested { get; set; }
 
     public bool SuspendRequested { get; set; }
 
-    /// <summary>To be put into the clipboard of the person's terminal; null: nothing.</summary>
-    public string? ToCopy { get; set; }
+    /// <summary>The text to copy to the terminal clipboard, or null if there is none.</summary>
+    public string? PendingClipboardText { get; set; }
 
     public bool RedrawRequested { get; set; }
 
-    /// <summary>The numbers on the screen are not of now.</summary>
-    public bool Stale => Lost && Past.Fleet is null;
+    /// <summary>Gets whether the displayed live data is out of date because the connection was lost.</summary>
+    public bool IsStale => IsConnectionLost && History.Fleet is null;
 
-    /// <summary>The seed has stopped answering.</summary>
-    public bool Lost => Connection != ConnectionStatus.Live && Live.IsKnown;
+    /// <summary>Gets whether a previously connected seed has stopped responding.</summary>
+    public bool IsConnectionLost => Connection != ConnectionStatus.Live && LiveFleet.IsLoaded;
 
-    public long Handled { get; set; }
+    public long HandledResponseCount { get; set; }
 
     /// <summary>
-    /// The newest frame of the fleet is not on the terminal yet. Until it is, no other is asked for: a slow terminal gets fewer, larger
-    /// frames.
+    /// Gets or sets whether the latest fleet frame is still waiting to be drawn. No new frame is requested until it is drawn, so a slow
+    /// terminal receives fewer, larger frames.
     /// </summary>
-    public bool FrameOwed { get; set; }
+    public bool IsFramePending { get; set; }
 
-    /// <summary>The person has pressed a key or used the mouse.</summary>
-    public void Used() => _usedAt = Clock.Time.GetTimestamp();
+    /// <summary>Records keyboard or mouse activity and resets the idle timer.</summary>
+    public void RecordUserInput() => _lastInputTimestamp = Clock.Time.GetTimestamp();
 
-    public void Disconnected(string why)
+    public void OnDisconnected(string reason)
     {
-        Connection = Live.IsKnown ? ConnectionStatus.Lost : ConnectionStatus.Connecting;
-        ConnectionProblem = why;
+        Connection = LiveFleet.IsLoaded ? ConnectionStatus.Lost : ConnectionStatus.Connecting;
+        ConnectionError = reason;
     }
 
-    /// <summary>A question was answered, refused (<see cref="QueryRefused"/>), or not answered at all (<see cref="RequestFailed"/>).</summary>
-    public void Take(SeedRequest question, object answer)
+    /// <summary>
+    /// Applies the outcome of a request, which is a response, a rejection (<see cref="QueryRefused"/>) or a failure
+    /// (<see cref="RequestFailed"/>).
+    /// </summary>
+    public void Apply(SeedRequest request, object response)
     {
-        Handled++;
-        question.Answered(answer);
+        HandledResponseCount++;
+        request.OnResponse(response);
         OpenSelected();
     }
 
-    /// <summary>
-    /// The current questions to the seed: the fleet, alerts, the displayed instant, and those of the view.
-    /// </summary>
-    public IEnumerable<SeedRequest> Questions()
+    /// <summary>Returns the active requests for the fleet, the alerts, the selected point in time, and the current form and view.</summary>
+    public IEnumerable<SeedRequest> GetRequests()
     {
-        yield return new SeedRequest("fleet", Live.Pull(MaxWaitMs, Live.Count > FewNodes ? Sight() : null), answer =>
+        yield return new SeedRequest("fleet", LiveFleet.CreatePull(MaxWaitMs, LiveFleet.Count > FullUpdateNodeLimit ? CreateViewport() : null), response =>
         {
-            if (answer is FleetFrame frame)
+            if (response is FleetFrame frame)
             {
-                Take(frame);
+                Apply(frame);
             }
         })
-        { Vital = true, Held = FrameOwed, Every = Coalesce };
-        yield return Alerts.Question();
-        if (Past.Question(Take) is { } past)
+        { IsRequired = true, IsHeld = IsFramePending, Interval = CoalesceInterval };
+        yield return Alerts.CreateRequest();
+        if (History.CreateRequest(Apply) is { } historyRequest)
         {
-            yield return past;
+            yield return historyRequest;
         }
 
-        if (Line.Prompt is not null && Metrics.Question(Live) is { } metrics)
+        if (CommandInput.Prompt is not null && Metrics.CreateRequest(LiveFleet) is { } metricsRequest)
         {
-            yield return metrics;
+            yield return metricsRequest;
         }
 
-        foreach (var question in Form?.Questions(this) ?? [])
+        foreach (var request in Form?.GetRequests(this) ?? [])
         {
-            yield return question;
+            yield return request;
         }
 
-        foreach (var question in View.Questions(this))
+        foreach (var request in View.GetRequests(this))
         {
-            yield return question;
+            yield return request;
         }
     }
 
-    /// <summary>Takes a frame. False: it does not follow the last one, and everything has to be requested again.</summary>
-    public bool Take(FleetFrame frame)
+    /// <summary>Applies a fleet frame. Returns false if the frame is out of sequence and a full update is required.</summary>
+    public bool Apply(FleetFrame frame)
     {
-        FrameOwed = true;
-        if (!Live.Apply(frame))
+        IsFramePending = true;
+        if (!LiveFleet.Apply(frame))
         {
             return false;
         }
 
-        if (Live.IsPartial)
+        if (LiveFleet.IsPartial)
         {
             return true;
         }
 
-        Clock.SeedSaid(frame.TimeMs);
+        Clock.SyncWithSeed(frame.TimeMs);
         LastFrameAt = Clock.Now;
         Connection = ConnectionStatus.Live;
-        ConnectionProblem = "";
+        ConnectionError = "";
         Nodes.Refresh(Fleet);
-        if (!Past.Active && Live.Find(Node.Id) is { HasNumbers: true } open)
+        if (!History.IsActive && LiveFleet.Find(Node.Id) is { HasNumbers: true } openNode)
         {
-            Node.Append(open.Vitals);
+            Node.Append(openNode.Vitals);
         }
 
         OpenSelected();
         return true;
     }
 
-    public void Take(FleetAt answer)
+    public void Apply(FleetAt response)
     {
-        Past.Take(answer);
+        History.Apply(response);
         Nodes.Refresh(Fleet);
         OpenSelected();
     }
@@ -220,80 +221,80 @@ internal sealed class AppState
         }
     }
 
-    /// <summary>Asks the seed to do something; its answer becomes the <see cref="Notice"/>.</summary>
-    public void Ask(IMessage order) => Ask(order, (text, isDone) => Notice = (text, isDone));
+    /// <summary>Queues a command for the seed and shows the result as the <see cref="Notice"/>.</summary>
+    public void SendCommand(IMessage command) => SendCommand(command, (text, succeeded) => Notice = (text, succeeded));
 
-    public void Ask(IMessage order, Action<string, bool> answered) => Requests.Enqueue(new SeedRequest("order", Signed(order), answer =>
+    public void SendCommand(IMessage command, Action<string, bool> onCompleted) => PendingCommands.Enqueue(new SeedRequest("order", WithUser(command), response =>
     {
-        var (text, isDone) = answer switch
+        var (text, succeeded) = response switch
         {
             OperatorDone done => (done.Text, true),
             QueryRefused refused => (refused.Text, false),
             _ => ("the seed did not answer; it may or may not have done it", false),
         };
-        answered(text, isDone);
+        onCompleted(text, succeeded);
     })
-    { Patience = OrderPatience });
+    { Timeout = CommandTimeout });
 
-    public bool UseTheme(string name)
+    public bool TrySetTheme(string name)
     {
-        if (Themes.Find(name) is not { } colours)
+        if (Themes.Find(name) is not { } colors)
         {
             return false;
         }
 
-        Theme = new Theme(Theme.Depth, Theme.Tier, colours);
+        Theme = new Theme(Theme.Depth, Theme.Tier, colors);
         ThemeName = name;
-        Node.Charts = ChartDefinition.For(Theme);
+        Node.Charts = ChartDefinition.GetDefaults(Theme);
         return true;
     }
 
-    public Preferences Preferences() => new()
+    public Preferences GetPreferences() => new()
     {
         Theme = ThemeName,
-        Sort = Nodes.SortColumn.Word,
+        Sort = Nodes.SortColumn.Key,
         Descending = Nodes.Descending,
         Filter = Nodes.FilterText,
         Zoom = Node.Range.Name,
-        Columns = string.Join('\n', Nodes.Columns.Select(c => c.Word)),
+        Columns = string.Join('\n', Nodes.Columns.Select(c => c.Key)),
     };
 
-    /// <summary>Restores the choices of last time. Columns and pages that no longer exist are ignored.</summary>
-    public void Recall(Preferences preferences)
+    /// <summary>Restores the preferences of the previous session, ignoring values that are no longer valid.</summary>
+    public void RestorePreferences(Preferences preferences)
     {
-        UseTheme(preferences.Theme);
+        TrySetTheme(preferences.Theme);
         if (preferences.Columns.Length > 0)
         {
-            Nodes.Columns = [.. preferences.Columns.Split('\n').Select(word => NodeColumn.Parse(word, out _)).OfType<NodeColumn>()];
+            Nodes.Columns = [.. preferences.Columns.Split('\n').Select(name => NodeColumn.Parse(name, out _)).OfType<NodeColumn>()];
         }
 
-        Nodes.SortBy(Nodes.Sortable.FirstOrDefault(c => c.Word == preferences.Sort) ?? NodeColumn.Name, preferences.Descending);
+        Nodes.SortBy(Nodes.SortableColumns.FirstOrDefault(c => c.Key == preferences.Sort) ?? NodeColumn.Name, preferences.Descending);
         Nodes.FilterText = preferences.Filter;
-        Node.ZoomTo(ChartRange.All.Index().FirstOrDefault(r => r.Item.Name == preferences.Zoom, (ChartRange.Initial, default)).Index);
+        Node.ZoomTo(ChartRange.All.Index().FirstOrDefault(r => r.Item.Name == preferences.Zoom, (ChartRange.DefaultIndex, default)).Index);
     }
 
-    public void Travel(long byMs) => TravelTo((Past.AtMs ?? Clock.SeedNowMs) + byMs);
+    public void SeekBy(long offsetMs) => SeekTo((History.AtMs ?? Clock.SeedNowMs) + offsetMs);
 
-    /// <summary>Looks at an instant; after now it is now.</summary>
-    public void TravelTo(long ms)
+    /// <summary>Moves to the given point in time. A time in the future returns to live data.</summary>
+    public void SeekTo(long timeMs)
     {
-        if (!Live.IsKnown)
+        if (!LiveFleet.IsLoaded)
         {
             return;
         }
 
-        Past.Go(ms);
-        if (!Past.Active)
+        History.SeekTo(timeMs);
+        if (!History.IsActive)
         {
-            TravelBack();
+            ReturnToLive();
         }
     }
 
-    public void TravelBack()
+    public void ReturnToLive()
     {
-        Past.Back();
+        History.ReturnToLive();
         Nodes.Refresh(Fleet);
-        Node.ForgetPast();
+        Node.ClearHistoricalValues();
     }
 
     public void FilterNodes(string text)
@@ -302,11 +303,11 @@ internal sealed class AppState
         Nodes.Refresh(Fleet);
     }
 
-    /// <summary>Puts what is typed from now on into this line, until Enter or Esc.</summary>
-    public void Type(Prompt line, string text = "")
+    /// <summary>Activates the prompt, which receives keyboard input until Enter or Esc is pressed.</summary>
+    public void ShowPrompt(Prompt prompt, string text = "")
     {
-        _typed = line;
-        line.Begin(text);
+        _activePrompt = prompt;
+        prompt.Begin(text);
     }
 
     public void Show(IView view)
@@ -324,29 +325,29 @@ internal sealed class AppState
     public void OpenNode(string id)
     {
         Node.Open(id);
-        Show(Named("node"));
+        Show(GetView("node"));
     }
 
-    public void OpenService(string name)
+    public void OpenCheck(string name)
     {
-        var checks = Named("checks");
-        checks.Ask(this, name);
+        var checks = GetView("checks");
+        checks.ApplyArgument(this, name);
         Show(checks);
     }
 
-    private IView Named(string name) => Views.First(v => v.Name == name);
+    private IView GetView(string name) => Views.First(v => v.Name == name);
 
-    /// <summary>Adds the viewer's name to an order.</summary>
-    private IMessage Signed(IMessage order)
+    /// <summary>Sets the command's <c>who</c> field, if it has one, to the current user.</summary>
+    private IMessage WithUser(IMessage command)
     {
-        order.Descriptor.FindFieldByName("who")?.Accessor.SetValue(order, Who);
-        return order;
+        command.Descriptor.FindFieldByName("who")?.Accessor.SetValue(command, User);
+        return command;
     }
 
-    private FleetSight Sight()
+    private FleetSight CreateViewport()
     {
-        var sight = Nodes.Sight(Node.Id);
-        sight.LeftAlone = !View.ShowsAllNodes && Nodes.FilterText.Length == 0 && Clock.Time.GetElapsedTime(_usedAt) > LeftAloneAfter;
-        return sight;
+        var viewport = Nodes.CreateViewport(Node.Id);
+        viewport.LeftAlone = !View.ShowsAllNodes && Nodes.FilterText.Length == 0 && Clock.Time.GetElapsedTime(_lastInputTimestamp) > IdleTimeout;
+        return viewport;
     }
 }

@@ -2,95 +2,92 @@ using Terminal.Gui.Drivers;
 
 namespace ClusterMonitor.Tui;
 
-/// <summary>
-/// <c>:</c> and a command, for everything that has a key or a verb. Suggestions for the typed letters appear above the line; Tab accepts
-/// one.
-/// </summary>
-internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> commands)
+/// <summary>The command line opened with <c>:</c>. Suggestions for the typed text appear above the line, and Tab accepts one.</summary>
+internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> getCommands)
 {
-    private const int MostShown = 8;
-    private const int MostRemembered = 100;
+    private const int MaxVisibleSuggestions = 8;
+    private const int MaxHistoryLength = 100;
 
     private readonly Prompt _prompt = new(":", "a page, a key's word or a verb; Tab completes, Esc leaves");
-    private readonly List<string> _before = [];
-    private List<Suggestion> _fitting = [];
-    private int _recalled;
+    private readonly List<string> _history = [];
+    private List<Suggestion> _suggestions = [];
+    private int _historyIndex;
 
-    public Prompt? Prompt => _prompt.Active ? _prompt : null;
+    public Prompt? Prompt => _prompt.IsActive ? _prompt : null;
 
-    /// <summary>Index of the suggestion chosen with the arrows; -1: none.</summary>
-    public int Chosen { get; private set; } = -1;
+    /// <summary>The index of the selected suggestion, or -1 if none is selected.</summary>
+    public int SelectedIndex { get; private set; } = -1;
 
     public void Begin(AppState state)
     {
         _prompt.Begin("");
-        _recalled = _before.Count;
-        Look(state);
+        _historyIndex = _history.Count;
+        UpdateSuggestions(state);
     }
 
     public void OnKey(AppState state, Key key)
     {
-        switch (key.Bare.KeyCode)
+        switch (key.WithoutModifiers.KeyCode)
         {
             case KeyCode.Enter:
                 Run(state);
                 break;
-            case KeyCode.Tab when !key.IsShift && _fitting.Count > 0:
-                Take(_fitting[Math.Max(0, Chosen)]);
+            case KeyCode.Tab when !key.IsShift && _suggestions.Count > 0:
+                AcceptSuggestion(_suggestions[Math.Max(0, SelectedIndex)]);
                 break;
-            case KeyCode.CursorDown when Chosen < 0 && _recalled < _before.Count:
-                Recall(1);
+            case KeyCode.CursorDown when SelectedIndex < 0 && _historyIndex < _history.Count:
+                NavigateHistory(1);
                 break;
             case KeyCode.CursorDown:
-                Step(1);
+                MoveSelection(1);
                 return;
-            case KeyCode.CursorUp or KeyCode.Tab when Chosen >= 0:
-                Step(-1);
+            case KeyCode.CursorUp or KeyCode.Tab when SelectedIndex >= 0:
+                MoveSelection(-1);
                 return;
             case KeyCode.CursorUp:
-                Recall(-1);
+                NavigateHistory(-1);
                 break;
             default:
-                _recalled = _before.Count;
+                _historyIndex = _history.Count;
                 _prompt.OnKey(key);
                 break;
         }
 
-        Look(state);
+        UpdateSuggestions(state);
     }
 
     public void Draw(Screen screen, Theme theme)
     {
-        var rows = Math.Min(Math.Min(MostShown, _fitting.Count), screen.Height - 4);
+        var rows = Math.Min(Math.Min(MaxVisibleSuggestions, _suggestions.Count), screen.Height - 4);
         if (rows <= 0)
         {
             return;
         }
 
-        var first = Math.Clamp(Chosen - rows + 1, 0, _fitting.Count - rows);
-        var left = Math.Min(screen.Width / 2, _fitting.Max(s => Width.OfText(s.Text)) + 1);
-        var width = Math.Min(screen.Width - 2, left + _fitting.Max(s => Width.OfText(s.Meaning)) + 3);
+        var first = Math.Clamp(SelectedIndex - rows + 1, 0, _suggestions.Count - rows);
+        var nameWidth = Math.Min(screen.Width / 2, _suggestions.Max(s => DisplayWidth.GetTextWidth(s.Text)) + 1);
+        var width = Math.Min(screen.Width - 2, nameWidth + _suggestions.Max(s => DisplayWidth.GetTextWidth(s.Description)) + 3);
         var area = new Rect(1, screen.Height - 1 - rows, width, rows);
-        screen.Fill(area, theme.Mono ? Rgb.Default : theme.Panel);
+        screen.Fill(area, theme.IsMonochrome ? Rgb.Default : theme.Panel);
         for (var i = 0; i < rows; i++)
         {
-            var (text, meaning) = _fitting[first + i];
-            var on = first + i == Chosen;
-            var style = on ? new Style(theme.Text, theme.Selection, theme.SelectionAttributes) : new Style(theme.Text);
+            var (text, description) = _suggestions[first + i];
+            var isSelected = first + i == SelectedIndex;
+            var style = isSelected ? new Style(theme.Text, theme.Selection, theme.SelectionAttributes) : new Style(theme.Text);
             screen.Fill(
                 new Rect(area.X, area.Y + i, width, 1),
-                on ? theme.Selection : theme.Mono ? Rgb.Default : theme.Panel,
-                on ? theme.SelectionAttributes : default);
-            screen.Field(area.X + 1, area.Y + i, text, left, style.Bold);
-            screen.Field(area.X + left + 2, area.Y + i, meaning, width - left - 3, on ? style : new Style(theme.Muted));
+                isSelected ? theme.Selection : theme.IsMonochrome ? Rgb.Default : theme.Panel,
+                isSelected ? theme.SelectionAttributes : default);
+            screen.DrawField(area.X + 1, area.Y + i, text, nameWidth, style.Bold);
+            screen.DrawField(area.X + nameWidth + 2, area.Y + i, description, width - nameWidth - 3, isSelected ? style : new Style(theme.Muted));
         }
     }
 
     private void Run(AppState state)
     {
-        if (Chosen >= 0)
+        if (SelectedIndex >= 0)
         {
-            Take(_fitting[Chosen]);
+            AcceptSuggestion(_suggestions[SelectedIndex]);
         }
 
         var text = _prompt.Text.Trim();
@@ -101,78 +98,78 @@ internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> 
         }
 
         var (name, arguments) = Split(text);
-        var words = commands(state);
-        var found = words.FirstOrDefault(w => w.Name == name)
-            ?? (words.Where(w => w.Name.StartsWith(name, StringComparison.Ordinal)).ToArray() is [var only] ? only : null);
-        if (found is null)
+        var available = getCommands(state);
+        var command = available.FirstOrDefault(w => w.Name == name)
+            ?? (available.Where(w => w.Name.StartsWith(name, StringComparison.Ordinal)).ToArray() is [var only] ? only : null);
+        if (command is null)
         {
-            _prompt.Complaint = $"there is no command {name}{Hosting.DidYouMean.Hint(name, words.Select(w => w.Name))}";
+            _prompt.Error = $"there is no command {name}{Hosting.DidYouMean.FormatHint(name, available.Select(w => w.Name))}";
         }
-        else if (found.Run(state, arguments) is { } complaint)
+        else if (command.Run(state, arguments) is { } error)
         {
-            _prompt.Complaint = complaint;
+            _prompt.Error = error;
         }
         else
         {
-            Remember(text);
+            AddToHistory(text);
             _prompt.Clear();
         }
     }
 
-    private void Remember(string text)
+    private void AddToHistory(string text)
     {
-        _before.Remove(text);
-        _before.Add(text);
-        if (_before.Count > MostRemembered)
+        _history.Remove(text);
+        _history.Add(text);
+        if (_history.Count > MaxHistoryLength)
         {
-            _before.RemoveAt(0);
+            _history.RemoveAt(0);
         }
     }
 
-    private void Recall(int by)
+    private void NavigateHistory(int offset)
     {
-        _recalled = Math.Clamp(_recalled + by, 0, _before.Count);
-        _prompt.Set(_recalled < _before.Count ? _before[_recalled] : "");
+        _historyIndex = Math.Clamp(_historyIndex + offset, 0, _history.Count);
+        _prompt.SetText(_historyIndex < _history.Count ? _history[_historyIndex] : "");
     }
 
-    private void Step(int by) =>
-        Chosen = _fitting.Count == 0 ? -1 : Chosen < 0 ? 0 : (Chosen + by + _fitting.Count) % _fitting.Count;
+    private void MoveSelection(int offset) =>
+        SelectedIndex = _suggestions.Count == 0 ? -1 : SelectedIndex < 0 ? 0 : (SelectedIndex + offset + _suggestions.Count) % _suggestions.Count;
 
-    private void Take(Suggestion suggestion) => _prompt.Set(_prompt.Text[..(_prompt.Text.LastIndexOf(' ') + 1)] + suggestion.Text + " ");
+    private void AcceptSuggestion(Suggestion suggestion) => _prompt.SetText(_prompt.Text[..(_prompt.Text.LastIndexOf(' ') + 1)] + suggestion.Text + " ");
 
-    private void Look(AppState state)
+    private void UpdateSuggestions(AppState state)
     {
-        Chosen = -1;
-        _fitting = _prompt.Active ? [.. Suggest(state, _prompt.Text)] : [];
+        SelectedIndex = -1;
+        _suggestions = _prompt.IsActive ? [.. GetSuggestions(state, _prompt.Text)] : [];
     }
 
-    private IEnumerable<Suggestion> Suggest(AppState state, string text)
+    private IEnumerable<Suggestion> GetSuggestions(AppState state, string text)
     {
-        var words = commands(state);
+        var available = getCommands(state);
         var (name, _) = Split(text);
         if (!text.Contains(' ', StringComparison.Ordinal))
         {
-            return Fit(words.Select(w => new Suggestion(w.Name, w.Arguments.Length > 0 ? $"{w.Arguments}  {w.Meaning}" : w.Meaning)), text);
+            return FilterSuggestions(available.Select(w => new Suggestion(w.Name, w.Arguments.Length > 0 ? $"{w.Arguments}  {w.Description}" : w.Description)), text);
         }
 
-        if (words.FirstOrDefault(w => w.Name == name) is not { } word)
+        if (available.FirstOrDefault(w => w.Name == name) is not { } command)
         {
             return [];
         }
 
         var parts = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        var begun = text.EndsWith(' ') ? "" : parts[^1];
-        var done = parts[1..(text.EndsWith(' ') ? parts.Length : parts.Length - 1)];
-        return Fit(word.Choices(state, done).Select(c => new Suggestion(c, "")), begun).Where(s => s.Text != begun);
+        var partialArg = text.EndsWith(' ') ? "" : parts[^1];
+        var completedArgs = parts[1..(text.EndsWith(' ') ? parts.Length : parts.Length - 1)];
+        return FilterSuggestions(command.GetCompletions(state, completedArgs).Select(c => new Suggestion(c, "")), partialArg).Where(s => s.Text != partialArg);
     }
 
-    private static IEnumerable<Suggestion> Fit(IEnumerable<Suggestion> all, string letters) => all
-        .Where(s => s.Text.Contains(letters, StringComparison.OrdinalIgnoreCase))
-        .OrderBy(s => !s.Text.StartsWith(letters, StringComparison.OrdinalIgnoreCase))
+    private static IEnumerable<Suggestion> FilterSuggestions(IEnumerable<Suggestion> suggestions, string input) => suggestions
+        .Where(s => s.Text.Contains(input, StringComparison.OrdinalIgnoreCase))
+        .OrderBy(s => !s.Text.StartsWith(input, StringComparison.OrdinalIgnoreCase))
         .Take(200);
 
     private static (string Name, string Arguments) Split(string text) =>
         text.Split(' ', 2, StringSplitOptions.TrimEntries) is [var name, var rest] ? (name, rest) : (text, "");
 }
 
-internal readonly record struct Suggestion(string Text, string Meaning);
+internal readonly record struct Suggestion(string Text, string Description);

@@ -1,54 +1,54 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>The current values of one node, found by name and attributes. A metric that nobody here knows does no harm.</summary>
+/// <summary>Provides the current metric values of a node by name and attributes. Unknown metrics are ignored.</summary>
 internal sealed class DetailMetrics
 {
-    private readonly List<(MetricDescriptorProto Metric, double Value)> _all = [];
+    private readonly List<(MetricDescriptorProto Metric, double Value)> _values = [];
 
     public DetailMetrics(NodeDetail detail)
     {
         for (var i = 0; i < detail.Metrics.Count && i < detail.Current.Count; i++)
         {
-            _all.Add((detail.Metrics[i], detail.Current[i]));
+            _values.Add((detail.Metrics[i], detail.Current[i]));
         }
 
-        Filesystems = [.. Groups("system.filesystem.utilization", "mountpoint").Select(Filesystem).OrderByDescending(f => f.Fraction)];
-        Disks = [.. Groups("system.disk.io", "device").Select(Disk).OrderByDescending(d => d.Busy)];
-        Interfaces = [.. Groups("system.network.io", "device").Select(Interface).OrderByDescending(i => i.Receive + i.Transmit)];
-        Temperatures = [.. Sensors()];
-        Hardware = HardwarePart.Of(_all);
-        Own = [.. _all.Where(m => !m.Metric.Name.Contains('.', StringComparison.Ordinal)).Select(Describe)];
-        Upkeep = DescribeUpkeep();
-        Containers = Workloads("container", "container");
-        Units = Workloads("systemd.unit", "unit");
-        Cores = [.. Groups("system.cpu.utilization", "cpu")
+        Filesystems = [.. GetAttributeValues("system.filesystem.utilization", "mountpoint").Select(GetFilesystemUsage).OrderByDescending(f => f.Fraction)];
+        Disks = [.. GetAttributeValues("system.disk.io", "device").Select(GetDiskActivity).OrderByDescending(d => d.Busy)];
+        Interfaces = [.. GetAttributeValues("system.network.io", "device").Select(GetInterfaceActivity).OrderByDescending(i => i.Receive + i.Transmit)];
+        Temperatures = [.. GetSensors()];
+        Hardware = HardwarePart.FromMetrics(_values);
+        CustomMetrics = [.. _values.Where(m => !m.Metric.Name.Contains('.', StringComparison.Ordinal)).Select(CreateCustomMetric)];
+        UpdateStatus = FormatUpdateStatus();
+        Containers = GetWorkloads("container", "container");
+        Units = GetWorkloads("systemd.unit", "unit");
+        Cores = [.. GetAttributeValues("system.cpu.utilization", "cpu")
             .OrderBy(c => int.TryParse(c, NumberStyles.None, CultureInfo.InvariantCulture, out var n) ? n : int.MaxValue)
-            .Select(Core)];
+            .Select(GetCoreUtilization)];
     }
 
     public IReadOnlyList<double> Cores { get; }
-    public IReadOnlyList<FilesystemUse> Filesystems { get; }
+    public IReadOnlyList<FilesystemUsage> Filesystems { get; }
     public IReadOnlyList<DiskActivity> Disks { get; }
     public IReadOnlyList<InterfaceActivity> Interfaces { get; }
     public IReadOnlyList<Sensor> Temperatures { get; }
-    public IReadOnlyList<WorkloadUse> Containers { get; }
+    public IReadOnlyList<WorkloadUsage> Containers { get; }
 
-    /// <summary>The metrics that rules name.</summary>
-    public IReadOnlyList<WorkloadUse> Units { get; }
+    /// <summary>The resource usage of the systemd units that are referenced by rules.</summary>
+    public IReadOnlyList<WorkloadUsage> Units { get; }
     public IReadOnlyList<HardwarePart> Hardware { get; }
 
-    /// <summary>The metrics that people added themselves.</summary>
-    public IReadOnlyList<CustomMetric> Own { get; }
+    /// <summary>The user-defined metrics, which are identified by having no dot in their name.</summary>
+    public IReadOnlyList<CustomMetric> CustomMetrics { get; }
 
-    /// <summary>Updates and a restart that the machine waits for; empty: none.</summary>
-    public string Upkeep { get; }
+    /// <summary>A summary of pending updates and required reboots, or an empty string if there are none.</summary>
+    public string UpdateStatus { get; }
 
-    /// <summary>The value of the first metric of this name with these attributes; NaN when there is none.</summary>
+    /// <summary>Returns the value of the first metric with the given name and attributes, or NaN if there is none.</summary>
     public double Find(string name, params ReadOnlySpan<(string Key, string Value)> attributes)
     {
-        foreach (var (metric, value) in _all)
+        foreach (var (metric, value) in _values)
         {
-            if (metric.Name == name && Has(metric, attributes))
+            if (metric.Name == name && HasAttributes(metric, attributes))
             {
                 return value;
             }
@@ -57,13 +57,13 @@ internal sealed class DetailMetrics
         return double.NaN;
     }
 
-    /// <summary>The sum over all metrics of this name with these attributes; NaN when there is none.</summary>
+    /// <summary>Returns the sum of all metrics with the given name and attributes, or NaN if there are none.</summary>
     public double Sum(string name, params ReadOnlySpan<(string Key, string Value)> attributes)
     {
         var sum = double.NaN;
-        foreach (var (metric, value) in _all)
+        foreach (var (metric, value) in _values)
         {
-            if (metric.Name == name && Has(metric, attributes) && !double.IsNaN(value))
+            if (metric.Name == name && HasAttributes(metric, attributes) && !double.IsNaN(value))
             {
                 sum = double.IsNaN(sum) ? value : sum + value;
             }
@@ -72,22 +72,22 @@ internal sealed class DetailMetrics
         return sum;
     }
 
-    private static CustomMetric Describe((MetricDescriptorProto Metric, double Value) own)
+    private static CustomMetric CreateCustomMetric((MetricDescriptorProto Metric, double Value) entry)
     {
-        var (metric, value) = own;
+        var (metric, value) = entry;
         var labels = string.Join(' ', metric.Attributes.Select(a => $"{a.Key}={a.Value}"));
-        var rate = metric.Kind == MetricKindProto.MetricKindCounter ? "/s" : "";
-        return new CustomMetric($"{metric.Name} {labels}".TrimEnd(), double.IsNaN(value) ? "-" : Quantity.Say(value, metric.Unit + rate));
+        var rateSuffix = metric.Kind == MetricKindProto.MetricKindCounter ? "/s" : "";
+        return new CustomMetric($"{metric.Name} {labels}".TrimEnd(), double.IsNaN(value) ? "-" : Quantity.Say(value, metric.Unit + rateSuffix));
     }
 
-    private string DescribeUpkeep()
+    private string FormatUpdateStatus()
     {
-        var waiting = Find("system.updates.waiting");
+        var pending = Find("system.updates.waiting");
         var security = Find("system.updates.security");
         var parts = new List<string>();
-        if (waiting > 0)
+        if (pending > 0)
         {
-            parts.Add(Quantity.Say(waiting, "{update}") + " waiting");
+            parts.Add(Quantity.Say(pending, "{update}") + " waiting");
         }
 
         if (security > 0)
@@ -108,7 +108,7 @@ internal sealed class DetailMetrics
         return string.Join(", ", parts);
     }
 
-    private static string? Attribute(MetricDescriptorProto metric, string key)
+    private static string? GetAttribute(MetricDescriptorProto metric, string key)
     {
         foreach (var attribute in metric.Attributes)
         {
@@ -121,11 +121,11 @@ internal sealed class DetailMetrics
         return null;
     }
 
-    private static bool Has(MetricDescriptorProto metric, ReadOnlySpan<(string Key, string Value)> attributes)
+    private static bool HasAttributes(MetricDescriptorProto metric, ReadOnlySpan<(string Key, string Value)> attributes)
     {
         foreach (var (key, value) in attributes)
         {
-            if (Attribute(metric, key) != value)
+            if (GetAttribute(metric, key) != value)
             {
                 return false;
             }
@@ -134,27 +134,27 @@ internal sealed class DetailMetrics
         return true;
     }
 
-    private IEnumerable<string> Groups(string name, string key) => _all
+    private IEnumerable<string> GetAttributeValues(string name, string key) => _values
         .Where(m => m.Metric.Name == name)
-        .Select(m => Attribute(m.Metric, key))
+        .Select(m => GetAttribute(m.Metric, key))
         .OfType<string>()
         .Distinct(StringComparer.Ordinal);
 
-    /// <summary>Busy: what is neither idle nor waiting for a disk.</summary>
-    private double Core(string cpu)
+    /// <summary>Returns the utilization of a core, excluding idle and iowait time.</summary>
+    private double GetCoreUtilization(string cpu)
     {
-        double busy = 0, whole = double.NaN, idle = double.NaN;
-        foreach (var (metric, value) in _all)
+        double busy = 0, total = double.NaN, idle = double.NaN;
+        foreach (var (metric, value) in _values)
         {
-            if (metric.Name != "system.cpu.utilization" || Attribute(metric, "cpu") != cpu || double.IsNaN(value))
+            if (metric.Name != "system.cpu.utilization" || GetAttribute(metric, "cpu") != cpu || double.IsNaN(value))
             {
                 continue;
             }
 
-            switch (Attribute(metric, "state"))
+            switch (GetAttribute(metric, "state"))
             {
                 case null:
-                    whole = value;
+                    total = value;
                     break;
                 case "idle" or "iowait":
                     idle = value;
@@ -165,10 +165,10 @@ internal sealed class DetailMetrics
             }
         }
 
-        return !double.IsNaN(whole) ? whole : busy > 0 || !double.IsNaN(idle) ? busy : double.NaN;
+        return !double.IsNaN(total) ? total : busy > 0 || !double.IsNaN(idle) ? busy : double.NaN;
     }
 
-    private FilesystemUse Filesystem(string mount)
+    private FilesystemUsage GetFilesystemUsage(string mount)
     {
         var used = Find("system.filesystem.usage", ("mountpoint", mount), ("state", "used"));
         var limit = Find("system.filesystem.limit", ("mountpoint", mount));
@@ -177,39 +177,39 @@ internal sealed class DetailMetrics
             limit = Sum("system.filesystem.usage", ("mountpoint", mount));
         }
 
-        return new FilesystemUse(mount, Find("system.filesystem.utilization", ("mountpoint", mount)), used, limit);
+        return new FilesystemUsage(mount, Find("system.filesystem.utilization", ("mountpoint", mount)), used, limit);
     }
 
-    private DiskActivity Disk(string device) => new(
+    private DiskActivity GetDiskActivity(string device) => new(
         device,
         Find("system.disk.io", ("device", device), ("direction", "read")),
         Find("system.disk.io", ("device", device), ("direction", "write")),
         Find("system.disk.io_time", ("device", device)));
 
-    private InterfaceActivity Interface(string device) => new(
+    private InterfaceActivity GetInterfaceActivity(string device) => new(
         device,
         Find("system.network.io", ("device", device), ("direction", "receive")),
         Find("system.network.io", ("device", device), ("direction", "transmit")),
         Sum("system.network.errors", ("device", device)),
         Sum("system.network.dropped", ("device", device)));
 
-    /// <summary>The running ones, the busiest first.</summary>
-    /// <param name="metrics">The start of the names of their metrics.</param>
-    private List<WorkloadUse> Workloads(string metrics, string attribute) =>
+    /// <summary>Returns the running workloads in descending order of CPU usage.</summary>
+    /// <param name="metricPrefix">The prefix of the workload metric names.</param>
+    private List<WorkloadUsage> GetWorkloads(string metricPrefix, string attribute) =>
     [
-        .. Groups($"{metrics}.cpu.time", attribute)
-            .Select(name => new WorkloadUse(
+        .. GetAttributeValues($"{metricPrefix}.cpu.time", attribute)
+            .Select(name => new WorkloadUsage(
                 name,
-                Find($"{metrics}.cpu.time", (attribute, name)),
-                Find($"{metrics}.memory.working_set", (attribute, name)),
-                Find($"{metrics}.memory.limit", (attribute, name))))
+                Find($"{metricPrefix}.cpu.time", (attribute, name)),
+                Find($"{metricPrefix}.memory.working_set", (attribute, name)),
+                Find($"{metricPrefix}.memory.limit", (attribute, name))))
             .Where(w => !double.IsNaN(w.Cpu))
             .OrderByDescending(w => w.Cpu),
     ];
 
-    private IEnumerable<Sensor> Sensors()
+    private IEnumerable<Sensor> GetSensors()
     {
-        foreach (var (metric, value) in _all)
+        foreach (var (metric, value) in _values)
         {
             if (metric.Name == "hw.temperature" && !double.IsNaN(value))
             {
@@ -220,19 +220,18 @@ internal sealed class DetailMetrics
     }
 }
 
-internal sealed record FilesystemUse(string Mount, double Fraction, double Used, double Limit);
+internal sealed record FilesystemUsage(string Mount, double Fraction, double Used, double Limit);
 
-/// <summary>Bytes per second, and the fraction of time that it was busy.</summary>
+/// <summary>Disk throughput in bytes per second and the fraction of time for which the disk was busy.</summary>
 internal sealed record DiskActivity(string Device, double Read, double Write, double Busy);
 
-/// <summary>Bytes per second, errors and drops per second.</summary>
+/// <summary>Network throughput in bytes per second, and errors and drops per second.</summary>
 internal sealed record InterfaceActivity(string Device, double Receive, double Transmit, double Errors, double Drops);
 
-/// <summary>Cores, and bytes; NaN without a limit.</summary>
-internal sealed record WorkloadUse(string Name, double Cpu, double Memory, double Limit);
+/// <summary>CPU usage in cores and memory usage in bytes. The limit is NaN if none is set.</summary>
+internal sealed record WorkloadUsage(string Name, double Cpu, double Memory, double Limit);
 
-/// <summary>Degrees Celsius.</summary>
 internal readonly record struct Sensor(string Name, double Celsius);
 
-/// <param name="Name">With its labels.</param>
+/// <param name="Name">The metric name, including its labels.</param>
 internal sealed record CustomMetric(string Name, string Value);

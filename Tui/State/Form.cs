@@ -2,27 +2,27 @@ using Google.Protobuf;
 
 namespace ClusterMonitor.Tui;
 
-/// <param name="IsGood">Null: neither good nor bad.</param>
-internal readonly record struct FormMessage(string Text, bool? IsGood = null);
+/// <param name="IsSuccess">True for success, false for an error, or null for a neutral message.</param>
+internal readonly record struct FormMessage(string Text, bool? IsSuccess = null);
 
-/// <param name="hint">Shown while the field has the focus.</param>
+/// <param name="hint">The help text shown while the field has focus.</param>
 internal sealed class FormField(string label, string text, string hint)
 {
     public string Label { get; } = label;
     public string Hint { get; } = hint;
     public string Text { get; set; } = text;
 
-    /// <summary>The allowed values; empty: any text.</summary>
+    /// <summary>The allowed values, or an empty list if the field accepts any text.</summary>
     public IReadOnlyList<string> Options { get; init; } = [];
 
-    /// <summary>Whether it matters, as the others are filled in.</summary>
-    public Func<bool> Matters { get; init; } = static () => true;
+    /// <summary>Determines whether the field applies, given the values of the other fields.</summary>
+    public Func<bool> IsApplicable { get; init; } = static () => true;
 }
 
 internal sealed record FormAction(string Name, Action<AppState> Run)
 {
-    /// <summary>Keys that press it where nothing is typed into.</summary>
-    public string Letters { get; init; } = "";
+    /// <summary>The characters that trigger the action when no text field has focus.</summary>
+    public string ShortcutKeys { get; init; } = "";
 }
 
 internal abstract class Form
@@ -31,22 +31,22 @@ internal abstract class Form
 
     public abstract IReadOnlyList<FormField> Fields { get; }
 
-    /// <summary>The buttons, the one that one goes on with first.</summary>
-    public abstract IReadOnlyList<FormAction> Acts { get; }
+    /// <summary>The form's buttons, with the default button first.</summary>
+    public abstract IReadOnlyList<FormAction> Actions { get; }
 
-    public FormMessage Word { get; protected set; } = new("");
+    public FormMessage Message { get; protected set; } = new("");
 
-    public virtual IEnumerable<SeedRequest> Questions(AppState state) => [];
+    public virtual IEnumerable<SeedRequest> GetRequests(AppState state) => [];
 
-    protected void Order(AppState state, IMessage order, Action? done = null)
+    protected void SendCommand(AppState state, IMessage command, Action? onSuccess = null)
     {
-        Word = new FormMessage("asking the seed");
-        state.Ask(order, (text, isDone) =>
+        Message = new FormMessage("asking the seed");
+        state.SendCommand(command, (text, succeeded) =>
         {
-            Word = new FormMessage(text, isDone);
-            if (isDone)
+            Message = new FormMessage(text, succeeded);
+            if (succeeded)
             {
-                done?.Invoke();
+                onSuccess?.Invoke();
             }
         });
     }

@@ -1,58 +1,58 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>A part of the machine, such as an array, a fan or a GPU.</summary>
-/// <param name="Name">Its type and name: <c>raid md0</c>.</param>
-/// <param name="Figures">What it measures: <c>63%  4.66 GiB of 14.9 GiB  61.5 W</c>.</param>
-/// <param name="State">A word, empty where nothing tells.</param>
-/// <param name="Badness">0 is as it should be, 3 has failed.</param>
-internal sealed record HardwarePart(string Name, string Figures, string State, int Badness)
+/// <summary>A hardware component such as a RAID array, fan or GPU.</summary>
+/// <param name="Name">The type and device name, such as <c>raid md0</c>.</param>
+/// <param name="Readings">The formatted readings, such as <c>63% 4.66 GiB 61.5 W</c>.</param>
+/// <param name="State">The state label, or an empty string if the state is unknown.</param>
+/// <param name="SeverityLevel">The severity, from 0 (healthy) to 3 (failed).</param>
+internal sealed record HardwarePart(string Name, string Readings, string State, int SeverityLevel)
 {
-    // The states of hw.status that are worth a word, the worst first.
-    private static readonly (string State, string Word, int Badness)[] States =
+    // The hw.status states that are displayed, in descending order of severity.
+    private static readonly (string State, string Word, int Badness)[] ReportedStates =
     [
         ("failed", "failed", 3), ("degraded", "degraded", 2), ("low", "almost empty", 2), ("discharging", "on battery", 1),
         ("disconnected", "unplugged", 0),
     ];
 
-    /// <summary>All parts of a node, broken ones first.</summary>
-    public static IReadOnlyList<HardwarePart> Of(IEnumerable<(MetricDescriptorProto Metric, double Value)> metrics) =>
+    /// <summary>Returns all hardware components of a node, failed components first.</summary>
+    public static IReadOnlyList<HardwarePart> FromMetrics(IEnumerable<(MetricDescriptorProto Metric, double Value)> metrics) =>
     [
         .. metrics
             .Where(m => m.Metric.Name.StartsWith("hw.", StringComparison.Ordinal) && m.Metric.Name != "hw.temperature")
-            .GroupBy(m => (Type: TypeOf(m.Metric), Device: Attribute(m.Metric, "device") ?? ""))
-            .Select(part => Describe(part.Key.Type, part.Key.Device, [.. part]))
-            .OrderByDescending(p => p.Badness)
+            .GroupBy(m => (Type: GetPartType(m.Metric), Device: GetAttribute(m.Metric, "device") ?? ""))
+            .Select(part => Create(part.Key.Type, part.Key.Device, [.. part]))
+            .OrderByDescending(p => p.SeverityLevel)
             .ThenBy(p => p.Name, StringComparer.Ordinal),
     ];
 
-    private static HardwarePart Describe(string type, string device, List<(MetricDescriptorProto Metric, double Value)> values)
+    private static HardwarePart Create(string type, string device, List<(MetricDescriptorProto Metric, double Value)> values)
     {
-        string[] figures =
+        string[] readings =
         [
-            Say("hw.gpu.utilization", "1"),
-            Say("hw.gpu.memory.usage", "By"),
-            Say("hw.power", "W"),
-            Say("hw.fan.speed", "rpm"),
-            Say("hw.battery.charge", "1"),
-            Say("hw.battery.time_left", "s", " left"),
-            Say("hw.ups.utilization", "1", " load"),
-            Say("hw.physical_disk.endurance_utilization", "1", " of its life left"),
+            FormatReading("hw.gpu.utilization", "1"),
+            FormatReading("hw.gpu.memory.usage", "By"),
+            FormatReading("hw.power", "W"),
+            FormatReading("hw.fan.speed", "rpm"),
+            FormatReading("hw.battery.charge", "1"),
+            FormatReading("hw.battery.time_left", "s", " left"),
+            FormatReading("hw.ups.utilization", "1", " load"),
+            FormatReading("hw.physical_disk.endurance_utilization", "1", " of its life left"),
         ];
         var states = values.Where(v => v.Metric.Name == "hw.status").ToList();
-        var (_, word, badness) = Array.Find(States, s => states.Exists(v => v.Value > 0 && Attribute(v.Metric, "state") == s.State));
-        var isAsleep = type == "gpu" && double.IsNaN(Value("hw.gpu.utilization"));
-        word ??= isAsleep ? "asleep" : states.Exists(v => !double.IsNaN(v.Value)) ? "ok" : "";
-        return new HardwarePart($"{type} {device}", string.Join("  ", figures.Where(f => f.Length > 0)), word, badness);
+        var (_, label, severityLevel) = Array.Find(ReportedStates, s => states.Exists(v => v.Value > 0 && GetAttribute(v.Metric, "state") == s.State));
+        var isSuspended = type == "gpu" && double.IsNaN(GetValue("hw.gpu.utilization"));
+        label ??= isSuspended ? "asleep" : states.Exists(v => !double.IsNaN(v.Value)) ? "ok" : "";
+        return new HardwarePart($"{type} {device}", string.Join("  ", readings.Where(f => f.Length > 0)), label, severityLevel);
 
-        double Value(string name) => values.Where(v => v.Metric.Name == name).Select(v => v.Value).DefaultIfEmpty(double.NaN).First();
+        double GetValue(string name) => values.Where(v => v.Metric.Name == name).Select(v => v.Value).DefaultIfEmpty(double.NaN).First();
 
-        string Say(string name, string unit, string more = "") =>
-            Value(name) is var value && double.IsNaN(value) ? "" : Quantity.Say(value, unit) + more;
+        string FormatReading(string name, string unit, string suffix = "") =>
+            GetValue(name) is var value && double.IsNaN(value) ? "" : Quantity.Say(value, unit) + suffix;
     }
 
-    private static string TypeOf(MetricDescriptorProto metric) => Attribute(metric, "type")
+    private static string GetPartType(MetricDescriptorProto metric) => GetAttribute(metric, "type")
         ?? (metric.Name.StartsWith("hw.physical_disk.", StringComparison.Ordinal) ? "disk" : metric.Name.Split('.')[1]);
 
-    private static string? Attribute(MetricDescriptorProto metric, string key) =>
+    private static string? GetAttribute(MetricDescriptorProto metric, string key) =>
         metric.Attributes.FirstOrDefault(a => a.Key == key)?.Value;
 }

@@ -1,48 +1,51 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>A page of the dashboard: its keys, and how it is drawn.</summary>
+/// <summary>Defines the key bindings, data requests and rendering of a dashboard view.</summary>
 internal interface IView
 {
-    /// <summary>On its tab, and for <c>Tui frame --view</c>.</summary>
+    /// <summary>The name shown on the tab and accepted by <c>Tui frame --view</c>.</summary>
     string Name { get; }
 
-    /// <summary>Whether its name is always in the first line, with a number; else only while it is shown.</summary>
+    /// <summary>Gets whether the view has a permanent, numbered tab. Other views appear in the header only while active.</summary>
     bool IsTab => true;
 
-    /// <summary>Whether nodes are selected in it, which the other pages then show.</summary>
+    /// <summary>Gets whether selecting a node in this view also opens that node for the other views.</summary>
     bool SelectsNodes => false;
 
-    /// <summary>Whether it shows numbers of nodes that the list has out of sight.</summary>
+    /// <summary>Gets whether the view needs data for nodes outside the visible part of the node list.</summary>
     bool ShowsAllNodes => false;
 
     KeyMap Keys { get; }
 
-    IEnumerable<SeedRequest> Questions(AppState state) => [];
+    IEnumerable<SeedRequest> GetRequests(AppState state) => [];
 
-    /// <summary>Something lies over it that takes every key.</summary>
-    bool TakesAllKeys => false;
+    /// <summary>Gets whether an overlay is open that captures all keyboard input.</summary>
+    bool CapturesAllKeys => false;
 
-    /// <summary>How far the plain arrows move through time, milliseconds; 0: they have another meaning; null: it shows no past.</summary>
-    long? ArrowMs(AppState state) => null;
+    /// <summary>
+    /// Returns the time step of the unmodified arrow keys in milliseconds, 0 if the view uses those keys for another purpose, or null if
+    /// the view does not support history.
+    /// </summary>
+    long? GetArrowStepMs(AppState state) => null;
 
-    /// <summary>Names of its arguments on the command line; empty: none.</summary>
-    string Argument => "";
+    /// <summary>The argument placeholder shown on the command line, or an empty string if the view takes no argument.</summary>
+    string ArgumentName => "";
 
-    /// <summary>Without an argument it shows all, rather than what it showed last.</summary>
+    /// <summary>Gets whether opening the view without an argument shows all items instead of the previous selection.</summary>
     bool CanShowAll => false;
 
-    /// <summary>Suggestions for the next argument, given the ones before.</summary>
-    IEnumerable<string> Choices(AppState state, string[] done) => [];
+    /// <summary>Returns the completions for the next argument, given the preceding arguments.</summary>
+    IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => [];
 
-    /// <summary>Shows the things that the arguments name; returns an error text, or null.</summary>
-    string? Ask(AppState state, string argument) => $"{Name} takes no arguments";
+    /// <summary>Applies a command-line argument to the view. Returns an error message, or null on success.</summary>
+    string? ApplyArgument(AppState state, string argument) => $"{Name} takes no arguments";
 
-    /// <summary>Whether what it shows has come from the seed.</summary>
+    /// <summary>Returns true if the view's data has been loaded from the seed.</summary>
     bool IsReady(AppState state);
 
-    void OnKey(AppState state, Key key) => Keys.Run(state, key);
+    void OnKey(AppState state, Key key) => Keys.TryHandle(state, key);
 
-    /// <summary>A press of the left button or a turn of the wheel, below the first line.</summary>
+    /// <summary>Handles a left click or a wheel event below the header line.</summary>
     void OnMouse(AppState state, Mouse mouse)
     {
     }
@@ -50,4 +53,4 @@ internal interface IView
     void Draw(Screen screen, Rect area, AppState state, Theme theme);
 }
 
-internal sealed record PageSet(IReadOnlyList<IView> Views, Func<AppState, IReadOnlyList<PaletteCommand>> Commands);
+internal sealed record ViewSet(IReadOnlyList<IView> Views, Func<AppState, IReadOnlyList<PaletteCommand>> Commands);

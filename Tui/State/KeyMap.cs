@@ -3,12 +3,12 @@ using Terminal.Gui.Input;
 
 namespace ClusterMonitor.Tui;
 
-/// <summary>The library's bindings of keys, each with an action of ours.</summary>
+/// <summary>Maps keys to dashboard actions using Terminal.Gui key bindings.</summary>
 internal sealed class KeyMap : IEnumerable
 {
     private readonly KeyBindings _bindings = new();
     private readonly List<PageKey> _keys = [];
-    private readonly List<(PageKey[] Keys, string Text)> _help = [];
+    private readonly List<(PageKey[] Keys, string Text)> _helpEntries = [];
 
     public Action<AppState> this[params Key[] keys]
     {
@@ -21,35 +21,35 @@ internal sealed class KeyMap : IEnumerable
         }
     }
 
-    /// <summary>For the last line, in its order.</summary>
+    /// <summary>The keys shown in the footer, in display order.</summary>
     public IReadOnlyList<PageKey> Hints { get; private set; } = [];
 
-    /// <summary>For the help page.</summary>
-    public IReadOnlyList<(PageKey[] Keys, string Text)> Help => _help;
+    /// <summary>The key descriptions shown in the help view.</summary>
+    public IReadOnlyList<(PageKey[] Keys, string Text)> HelpEntries => _helpEntries;
 
-    /// <param name="help">Their line on the help page; empty: none.</param>
-    public void Add(string help, params PageKey[] keys)
+    /// <param name="helpText">The description shown in the help view, or an empty string to omit the keys from help.</param>
+    public void Add(string helpText, params PageKey[] keys)
     {
-        foreach (var (key, act) in keys.SelectMany(k => k.Acts).Where(a => a.Act is not null))
+        foreach (var (key, handler) in keys.SelectMany(k => k.Bindings).Where(a => a.Act is not null))
         {
-            this[key] = act!;
+            this[key] = handler!;
         }
 
         _keys.AddRange(keys);
-        Hints = [.. _keys.Where(k => k.Place > 0).OrderBy(k => k.Place)];
-        if (help.Length > 0)
+        Hints = [.. _keys.Where(k => k.Position > 0).OrderBy(k => k.Position)];
+        if (helpText.Length > 0)
         {
-            _help.Add((keys, help));
+            _helpEntries.Add((keys, helpText));
         }
     }
 
-    public bool NeedsOperator(Key key) =>
-        key.Typed is { } typed && _keys.Any(k => k.NeedsOperator && k.Acts.Any(a => a.Key.Typed == typed));
+    public bool RequiresOperator(Key key) =>
+        key.TypedRune is { } typed && _keys.Any(k => k.RequiresOperator && k.Bindings.Any(a => a.Key.TypedRune == typed));
 
     IEnumerator IEnumerable.GetEnumerator() => _keys.GetEnumerator();
 
-    /// <summary>Does what the key is bound to. False: nothing is.</summary>
-    public bool Run(AppState state, Key key)
+    /// <summary>Invokes the action bound to the key. Returns false if the key is not bound.</summary>
+    public bool TryHandle(AppState state, Key key)
     {
         if (!TryFind(key, out var binding))
         {
@@ -61,11 +61,11 @@ internal sealed class KeyMap : IEnumerable
     }
 
     /// <summary>
-    /// A character is what was typed, however it was; a key that has no meaning of its own with Shift, Control or Alt means what it does
-    /// without.
+    /// Matches printable keys by the typed character, regardless of modifiers. Other keys fall back to the unmodified binding if the
+    /// combination with Shift, Ctrl or Alt is not bound.
     /// </summary>
     private bool TryFind(Key key, out KeyBinding binding) =>
-        key.Typed is { } typed
-            ? _bindings.TryGet(Key.Typing(typed), out binding)
-            : _bindings.TryGet(key, out binding) || (key.Bare.Typed is null && _bindings.TryGet(key.Bare, out binding));
+        key.TypedRune is { } typed
+            ? _bindings.TryGet(Key.FromRune(typed), out binding)
+            : _bindings.TryGet(key, out binding) || (key.WithoutModifiers.TypedRune is null && _bindings.TryGet(key.WithoutModifiers, out binding));
 }

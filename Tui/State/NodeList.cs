@@ -1,15 +1,15 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>The nodes in the order and under the filter that the person has chosen, with one of them selected.</summary>
+/// <summary>A sorted, filtered and selectable list of nodes.</summary>
 /// <remarks>
-/// Selection sticks to a node once it has been moved; before that, and after Home, the first row is selected. So a list sorted by a
-/// number that changes each second neither moves the view nor loses the selected node. And however many frames a second
-/// has, rows change places only once in it, or nobody could read them.
+/// The first row stays selected until the user moves the selection, and again after Home is pressed; otherwise the selection follows its
+/// node. A list sorted by a changing value therefore neither scrolls nor loses the selection. Incoming frames reorder the rows at most once
+/// per second to keep them readable.
 /// </remarks>
 internal sealed class NodeList : RowList<FleetRow>
 {
-    /// <summary>Orders by how urgently a person is needed.</summary>
-    private static readonly AvailabilityState[] MostUrgentLast =
+    /// <summary>The states in ascending order of urgency.</summary>
+    private static readonly AvailabilityState[] StatesByUrgency =
     [
         AvailabilityLeft, AvailabilityExpectedOff, AvailabilityUp, AvailabilityJoining, AvailabilityUnknown, AvailabilitySuspect,
         AvailabilityUnreachable, AvailabilityDown,
@@ -19,27 +19,27 @@ internal sealed class NodeList : RowList<FleetRow>
     private NodeFilter _filter = NodeFilter.None;
     private FleetState? _fleet;
     private int _shape = -1;
-    private long _frames;
-    private long _second;
-    private (FleetCounts? Fleet, int Alerts) _ranked;
-    private bool _stale = true;
+    private long _frameCount;
+    private long _lastSortSecond;
+    private (FleetCounts? Fleet, int Alerts) _lastRankInputs;
+    private bool _needsSort = true;
 
     public NodeList()
-        : base(static (a, b) => a.Id == b.Id) => StaysFirst = true;
+        : base(static (a, b) => a.Id == b.Id) => PinsFirstRow = true;
 
-    /// <summary>The columns after the name.</summary>
-    public IReadOnlyList<NodeColumn> Columns { get; set; } = NodeColumn.Usual;
+    /// <summary>The columns displayed after the name column.</summary>
+    public IReadOnlyList<NodeColumn> Columns { get; set; } = NodeColumn.DefaultColumns;
 
-    public IEnumerable<NodeColumn> Sortable => [NodeColumn.State, .. Columns.Where(c => c.IsNumber), NodeColumn.Name];
+    public IEnumerable<NodeColumn> SortableColumns => [NodeColumn.State, .. Columns.Where(c => c.IsNumeric), NodeColumn.Name];
 
-    /// <summary>The worst alert about a node that nobody has acknowledged: by it, nodes of the same state are sorted.</summary>
-    public Func<string, Severity> AlertOf { get; init; } = static _ => Severity.Unspecified;
+    /// <summary>Returns the highest severity among a node's unacknowledged alerts. Used to sort nodes that have the same state.</summary>
+    public Func<string, Severity> GetAlertSeverity { get; init; } = static _ => Severity.Unspecified;
 
-    /// <summary>Another number whenever <see cref="AlertOf"/> may answer otherwise.</summary>
-    public Func<int> AlertsVersion { get; init; } = static () => 0;
+    /// <summary>Returns a version number that changes whenever the result of <see cref="GetAlertSeverity"/> may change.</summary>
+    public Func<int> GetAlertsVersion { get; init; } = static () => 0;
 
-    /// <summary>Ids of the nodes that are marked, in the order in which they were.</summary>
-    public List<string> Marked { get; } = [];
+    /// <summary>The IDs of the marked nodes, in the order in which they were marked.</summary>
+    public List<string> MarkedIds { get; } = [];
 
     public NodeColumn SortColumn { get; private set; } = NodeColumn.State;
 
@@ -51,32 +51,32 @@ internal sealed class NodeList : RowList<FleetRow>
         set
         {
             _filter = NodeFilter.Parse(value);
-            _stale = true;
+            _needsSort = true;
         }
     }
 
-    /// <summary>Sorts by this column; by the same again, the other way round.</summary>
-    /// <remarks>Names rise, numbers fall: what people want to see first.</remarks>
-    public void SortBy(NodeColumn column) => SortBy(column, column == SortColumn ? !Descending : column.IsNumber);
+    /// <summary>Sorts by the given column, or reverses the order if the list is already sorted by that column.</summary>
+    /// <remarks>By default, names sort in ascending order and numbers in descending order.</remarks>
+    public void SortBy(NodeColumn column) => SortBy(column, column == SortColumn ? !Descending : column.IsNumeric);
 
     public void SortBy(NodeColumn column, bool descending)
     {
         SortColumn = column;
         Descending = descending;
-        _stale = true;
+        _needsSort = true;
     }
 
-    /// <summary>Marks the selected node, or takes its mark away, and goes on to the next.</summary>
-    public void Mark()
+    /// <summary>Toggles the mark on the selected node and selects the next node.</summary>
+    public void ToggleMark()
     {
         if (Selected is { } selected)
         {
-            if (!Marked.Remove(selected.Id))
+            if (!MarkedIds.Remove(selected.Id))
             {
-                Marked.Add(selected.Id);
+                MarkedIds.Add(selected.Id);
             }
 
-            Move(1);
+            MoveSelection(1);
         }
     }
 
@@ -85,74 +85,74 @@ internal sealed class NodeList : RowList<FleetRow>
     public void Refresh(FleetState fleet)
     {
         var second = fleet.TimeMs / 1000;
-        var others = _fleet != fleet || _shape != fleet.Shape;
-        if (others)
+        var nodeSetChanged = _fleet != fleet || _shape != fleet.StructureVersion;
+        if (nodeSetChanged)
         {
             _order.Reset(fleet.Rows);
         }
-        else if (_stale || SortColumn.Number is null || fleet.Frames > _frames + 1)
+        else if (_needsSort || SortColumn.Summary is null || fleet.FrameCount > _frameCount + 1)
         {
-            // Alerts and other metrics change without a frame.
-            _order.ChangeAll();
+            // Alerts and metric columns can change without a fleet frame, so refresh every row.
+            _order.InvalidateAll();
         }
-        else if (fleet.Frames > _frames)
+        else if (fleet.FrameCount > _frameCount)
         {
-            _order.Change(fleet.Changed);
+            _order.Invalidate(fleet.ChangedRows);
         }
 
         _fleet = fleet;
-        _shape = fleet.Shape;
-        _frames = fleet.Frames;
-        var ranked = (fleet.Tally, AlertsVersion());
-        var moved = _filter.Text.Length > 0 || SortColumn.IsNumber || (SortColumn == NodeColumn.State && ranked != _ranked);
-        if (others || _stale || (moved && second != _second))
+        _shape = fleet.StructureVersion;
+        _frameCount = fleet.FrameCount;
+        var rankInputs = (fleet.Counts, GetAlertsVersion());
+        var orderMayHaveChanged = _filter.Text.Length > 0 || SortColumn.IsNumeric || (SortColumn == NodeColumn.State && rankInputs != _lastRankInputs);
+        if (nodeSetChanged || _needsSort || (orderMayHaveChanged && second != _lastSortSecond))
         {
-            _second = second;
-            _ranked = ranked;
-            _stale = false;
-            _order.Sort(PlaceOf);
+            _lastSortSecond = second;
+            _lastRankInputs = rankInputs;
+            _needsSort = false;
+            _order.Sort(GetSortPosition);
             Show(_order);
         }
     }
 
-    /// <summary>The nodes on the screen, and the numbers by which others would come onto it.</summary>
-    /// <param name="open">Id of a node that another page shows.</param>
-    public FleetSight Sight(string? open)
+    /// <summary>Describes the visible nodes and the range of sort values that would bring another node into view.</summary>
+    /// <param name="openNodeId">The ID of a node that is open in another view, or null.</param>
+    public FleetSight CreateViewport(string? openNodeId)
     {
-        var sight = new FleetSight();
+        var viewport = new FleetSight();
         var end = Math.Min(RowOffset + Viewport.Height, Rows.Count);
         for (var i = RowOffset; i < end; i++)
         {
-            sight.NodeIds.Add(Rows[i].Id);
+            viewport.NodeIds.Add(Rows[i].Id);
         }
 
-        sight.NodeIds.Add(Marked);
-        if (open is not null)
+        viewport.NodeIds.Add(MarkedIds);
+        if (openNodeId is not null)
         {
-            sight.NodeIds.Add(open);
+            viewport.NodeIds.Add(openNodeId);
         }
 
-        if (SortColumn.Number is { } column && _filter.Text.Length == 0 && end - RowOffset > 1)
+        if (SortColumn.Summary is { } column && _filter.Text.Length == 0 && end - RowOffset > 1)
         {
             var first = Rows[RowOffset];
             var last = Rows[end - 1];
-            var top = RowOffset > 0 ? first.ValueOf(column) : Descending ? double.PositiveInfinity : double.NegativeInfinity;
-            sight.SortedBy = column.JsonName;
-            sight.Above = Math.Min(top, last.ValueOf(column));
-            sight.Below = Math.Max(top, last.ValueOf(column));
+            var top = RowOffset > 0 ? first.GetValue(column) : Descending ? double.PositiveInfinity : double.NegativeInfinity;
+            viewport.SortedBy = column.JsonName;
+            viewport.Above = Math.Min(top, last.GetValue(column));
+            viewport.Below = Math.Max(top, last.GetValue(column));
         }
 
-        return sight;
+        return viewport;
     }
 
-    public void Select(string id) => Choose(new FleetRow(id));
+    public void Select(string id) => TrySelect(new FleetRow(id));
 
-    /// <summary>A row without the number comes last, whichever way round.</summary>
-    private double? PlaceOf(FleetRow row, int byName) => !_filter.Matches(row) ? null
-        : KeyOf(row, byName) is var key && double.IsNaN(key) ? double.PositiveInfinity
+    /// <summary>Rows without a value sort last in both directions.</summary>
+    private double? GetSortPosition(FleetRow row, int nameRank) => !_filter.Matches(row) ? null
+        : GetSortKey(row, nameRank) is var key && double.IsNaN(key) ? double.PositiveInfinity
         : Descending ? -key : key;
 
-    private double KeyOf(FleetRow row, int byName) => SortColumn == NodeColumn.Name ? byName
-        : SortColumn.IsNumber ? SortColumn.ValueOf(row)
-        : -((Array.IndexOf(MostUrgentLast, row.State) * 8) + (int)AlertOf(row.Id));
+    private double GetSortKey(FleetRow row, int nameRank) => SortColumn == NodeColumn.Name ? nameRank
+        : SortColumn.IsNumeric ? SortColumn.GetValue(row)
+        : -((Array.IndexOf(StatesByUrgency, row.State) * 8) + (int)GetAlertSeverity(row.Id));
 }

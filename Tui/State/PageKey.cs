@@ -3,65 +3,70 @@ using Terminal.Gui.ViewBase;
 
 namespace ClusterMonitor.Tui;
 
-/// <summary>A key, or several with one meaning: the only place that names it. Last line, help, mouse and commands read this.</summary>
-/// <param name="Name">As on the keyboard: <c>s</c>, <c>Enter</c>, <c>+ -</c>.</param>
-/// <param name="Word">Its meaning in the last line, which is also its command; empty: it has none.</param>
-/// <param name="Place">Its place in the last line, the most useful first; 0: it is not there.</param>
-/// <param name="Acts">Empty, or without an act: the keys belong to what pages share, such as those of time.</param>
-internal sealed record PageKey(string Name, string Word, int Place, params (Key Key, Action<AppState>? Act)[] Acts)
+/// <summary>
+/// Describes one key, or several keys with the same function. This is the single definition used by the footer, the help view, mouse
+/// handling and the command line.
+/// </summary>
+/// <param name="Name">The displayed key name, such as <c>s</c>, <c>Enter</c> or <c>+ -</c>.</param>
+/// <param name="Label">The footer label, which is also the command name. Empty if the key has no label.</param>
+/// <param name="Position">The sort position in the footer, lowest first, or 0 to hide the key.</param>
+/// <param name="Bindings">
+/// The keys and their handlers. Shared keys that are handled elsewhere, such as history navigation, have no handler.
+/// </param>
+internal sealed record PageKey(string Name, string Label, int Position, params (Key Key, Action<AppState>? Act)[] Bindings)
 {
-    public PageKey(Key key, string word, int place, Action<AppState>? act = null)
-        : this(key.Typed is { Value: > ' ' } typed ? typed.ToString() : key.ToString(), word, place, (key, act))
+    public PageKey(Key key, string label, int position, Action<AppState>? handler = null)
+        : this(key.TypedRune is { Value: > ' ' } typed ? typed.ToString() : key.ToString(), label, position, (key, handler))
     {
     }
 
-    /// <summary>Viewers neither see it nor may press it.</summary>
-    public bool NeedsOperator { get; init; }
+    /// <summary>Gets whether the key is hidden and disabled for viewers.</summary>
+    public bool RequiresOperator { get; init; }
 
-    /// <summary>The key that a click on its name presses; null: the name is of several.</summary>
-    public Key? Clicked => Acts is [var (key, _)] ? key : null;
+    /// <summary>The key that is sent when the hint is clicked, or null if the hint covers several keys.</summary>
+    public Key? ClickKey => Bindings is [var (key, _)] ? key : null;
 
-    public PageKey At(int place) => this with { Place = place };
+    public PageKey WithPosition(int position) => this with { Position = position };
 
-    /// <param name="list">The library's table, or what else knows its commands.</param>
-    public static PageKey Rows(Func<AppState, View> list, int place = 0) =>
-        new("↑↓", "select", place, Moves(command => state => list(state).InvokeCommand(command)));
+    /// <param name="getList">Returns the Terminal.Gui view that handles the navigation commands.</param>
+    public static PageKey ForRowSelection(Func<AppState, View> getList, int position = 0) =>
+        new("↑↓", "select", position, CreateNavigationBindings(command => state => getList(state).InvokeCommand(command)));
 
-    /// <summary>The same keys where nothing is selected, and only the visible part moves.</summary>
-    /// <param name="scroll">Takes how many lines; beyond an end means to it.</param>
-    /// <param name="page">Lines that PageUp and PageDown go.</param>
-    public static PageKey Scroll(Action<int> scroll, Func<int> page, int place) =>
-        new("↑↓", "scroll", place, Moves(command => _ => scroll(command switch
+    /// <summary>Creates the navigation keys for a view that scrolls without a selection.</summary>
+    /// <param name="scroll">Scrolls by the given number of lines, clamping at either end.</param>
+    /// <param name="getPageSize">Returns the number of lines that PageUp and PageDown scroll.</param>
+    public static PageKey ForScrolling(Action<int> scroll, Func<int> getPageSize, int position) =>
+        new("↑↓", "scroll", position, CreateNavigationBindings(command => _ => scroll(command switch
         {
             Command.Up => -1,
             Command.Down => 1,
-            Command.PageUp => -page(),
-            Command.PageDown => page(),
+            Command.PageUp => -getPageSize(),
+            Command.PageDown => getPageSize(),
             Command.Start => -1 << 20,
             _ => 1 << 20,
         })));
 
-    /// <param name="zoom">Takes -1 for less, 1 for more.</param>
-    public static PageKey Zoom(Action<AppState, int> zoom, int place = 0, string word = "zoom") => new(
+    /// <param name="zoom">Called with -1 to zoom in and 1 to zoom out.</param>
+    public static PageKey ForZoom(Action<AppState, int> zoom, int position = 0, string label = "zoom") => new(
         "+ -",
-        word,
-        place,
+        label,
+        position,
         ('+', state => zoom(state, -1)),
         ('=', state => zoom(state, -1)),
         ('-', state => zoom(state, 1)),
         ('_', state => zoom(state, 1)));
 
-    private static (Key Key, Action<AppState>? Act)[] Moves(Func<Command, Action<AppState>> act) =>
+    private static (Key Key, Action<AppState>? Act)[] CreateNavigationBindings(Func<Command, Action<AppState>> createHandler) =>
     [
-        (Key.CursorUp, act(Command.Up)),
-        ('k', act(Command.Up)),
-        (Key.CursorDown, act(Command.Down)),
-        ('j', act(Command.Down)),
-        (Key.PageUp, act(Command.PageUp)),
-        (Key.PageDown, act(Command.PageDown)),
-        (Key.Home, act(Command.Start)),
-        ('g', act(Command.Start)),
-        (Key.End, act(Command.End)),
-        ('G', act(Command.End)),
+        (Key.CursorUp, createHandler(Command.Up)),
+        ('k', createHandler(Command.Up)),
+        (Key.CursorDown, createHandler(Command.Down)),
+        ('j', createHandler(Command.Down)),
+        (Key.PageUp, createHandler(Command.PageUp)),
+        (Key.PageDown, createHandler(Command.PageDown)),
+        (Key.Home, createHandler(Command.Start)),
+        ('g', createHandler(Command.Start)),
+        (Key.End, createHandler(Command.End)),
+        ('G', createHandler(Command.End)),
     ];
 }

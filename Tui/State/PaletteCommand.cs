@@ -1,12 +1,12 @@
 namespace ClusterMonitor.Tui;
 
-/// <param name="Arguments">Names of its arguments, as <c>NODE TIME WHY</c>; empty: none.</param>
-/// <param name="Run">Runs it with the rest of the line; returns an error text, or null.</param>
-internal sealed record PaletteCommand(string Name, string Arguments, string Meaning, Func<AppState, string, string?> Run)
+/// <param name="Arguments">The argument placeholders, such as <c>NODE DURATION REASON</c>, or an empty string if there are none.</param>
+/// <param name="Run">Runs the command with the rest of the line. Returns an error message, or null on success.</param>
+internal sealed record PaletteCommand(string Name, string Arguments, string Description, Func<AppState, string, string?> Run)
 {
-    /// <summary>A command without arguments.</summary>
-    public PaletteCommand(string name, string meaning, Action<AppState> run)
-        : this(name, "", meaning, (state, _) =>
+    /// <summary>Creates a command that takes no arguments.</summary>
+    public PaletteCommand(string name, string description, Action<AppState> run)
+        : this(name, "", description, (state, _) =>
         {
             run(state);
             return null;
@@ -14,5 +14,5 @@ internal sealed record PaletteCommand(string Name, string Arguments, string Mean
     {
     }
 
-    public Func<AppState, string[], IEnumerable<string>> Choices { get; init; } = static (_, _) => [];
+    public Func<AppState, string[], IEnumerable<string>> GetCompletions { get; init; } = static (_, _) => [];
 }

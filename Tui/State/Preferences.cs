@@ -4,110 +4,111 @@ namespace ClusterMonitor.Tui;
 
 internal sealed record Preferences
 {
-    /// <summary>Empty: from the settings.</summary>
+    /// <summary>The theme name, or an empty string to use the configured theme.</summary>
     public string Theme { get; init; } = "";
 
-    /// <summary>The column by which nodes are sorted, as <see cref="NodeColumn.Word"/>.</summary>
-    public string Sort { get; init; } = NodeColumn.State.Word;
+    /// <summary>The <see cref="NodeColumn.Key"/> of the column by which nodes are sorted.</summary>
+    public string Sort { get; init; } = NodeColumn.State.Key;
 
     public bool Descending { get; init; }
 
     public string Filter { get; init; } = "";
 
-    /// <summary>How much time charts show, as <see cref="ChartRange.Name"/>.</summary>
-    public string Zoom { get; init; } = ChartRange.All[ChartRange.Initial].Name;
+    /// <summary>The <see cref="ChartRange.Name"/> of the chart time range.</summary>
+    public string Zoom { get; init; } = ChartRange.All[ChartRange.DefaultIndex].Name;
 
     /// <summary>
-    /// The columns of the list of nodes in their order, each a line of <see cref="NodeColumn.Word"/>; empty: the usual ones.
+    /// The <see cref="NodeColumn.Key"/> of each node list column in display order, one per line. An empty string selects the default
+    /// columns.
     /// </summary>
-    public string Columns { get; init; } = string.Join('\n', NodeColumn.Usual.Select(c => c.Word));
+    public string Columns { get; init; } = string.Join('\n', NodeColumn.DefaultColumns.Select(c => c.Key));
 
-    /// <summary>
-    /// Reads the stored choices; a value of a newer program that this one does not know is ignored when it is used.
-    /// </summary>
-    public static Preferences Read(HoconObject from)
+    /// <summary>Reads stored preferences. Unknown values written by a newer version are ignored when the preferences are applied.</summary>
+    public static Preferences Read(HoconObject config)
     {
         return new Preferences
         {
-            Theme = Text("theme", ""),
-            Sort = Text("sort", NodeColumn.State.Word),
-            Descending = Text("descending", "off") == "on",
-            Filter = Text("filter", ""),
-            Zoom = Text("zoom", ChartRange.All[ChartRange.Initial].Name),
-            Columns = from.TryGet("columns", out var columns) && columns is HoconArray list
+            Theme = GetString("theme", ""),
+            Sort = GetString("sort", NodeColumn.State.Key),
+            Descending = GetString("descending", "off") == "on",
+            Filter = GetString("filter", ""),
+            Zoom = GetString("zoom", ChartRange.All[ChartRange.DefaultIndex].Name),
+            Columns = config.TryGet("columns", out var columns) && columns is HoconArray list
                 ? string.Join('\n', list.Items.OfType<HoconScalar>().Select(c => c.Text))
                 : new Preferences().Columns,
         };
 
-        string Text(string key, string otherwise) =>
-            from.TryGet(key, out var value) && value is HoconScalar scalar ? scalar.Text : otherwise;
+        string GetString(string key, string defaultValue) =>
+            config.TryGet(key, out var value) && value is HoconScalar scalar ? scalar.Text : defaultValue;
     }
 
     public string ToHocon()
     {
-        var here = new HoconOrigin("preferences", 0, 0);
+        var origin = new HoconOrigin("preferences", 0, 0);
         return new HoconObject(
             [
-                new("theme", Scalar(Theme)), new("sort", Scalar(Sort)), new("descending", Scalar(Descending ? "on" : "off")),
-                new("filter", Scalar(Filter)), new("zoom", Scalar(Zoom)),
-                new("columns", new HoconArray([.. Columns.Split('\n').Select(Scalar)], here)),
+                new("theme", CreateScalar(Theme)), new("sort", CreateScalar(Sort)), new("descending", CreateScalar(Descending ? "on" : "off")),
+                new("filter", CreateScalar(Filter)), new("zoom", CreateScalar(Zoom)),
+                new("columns", new HoconArray([.. Columns.Split('\n').Select(CreateScalar)], origin)),
             ],
-            here).ToHocon();
+            origin).ToHocon();
 
-        HoconScalar Scalar(string text) => new(text, quoted: true, here);
+        HoconScalar CreateScalar(string text) => new(text, quoted: true, origin);
     }
 }
 
-/// <summary>Where preferences lie between two sittings: a file of the person's own, written by the dashboard alone.</summary>
+/// <summary>Persists preferences between sessions in a per-user file that only the dashboard writes.</summary>
 internal sealed class PreferencesFile(string path)
 {
-    private string _written = "";
-    private Task _writing = Task.CompletedTask;
+    private string _savedText = "";
+    private Task _writeTask = Task.CompletedTask;
 
-    /// <summary>Where the XDG base directory specification has such things; null for a user without a home.</summary>
-    public static PreferencesFile? For(Func<string, string?> environment)
+    /// <summary>
+    /// Locates the file according to the XDG Base Directory Specification. Returns null if the user has no home directory.
+    /// </summary>
+    public static PreferencesFile? Locate(Func<string, string?> getEnvironmentVariable)
     {
-        var state = environment("XDG_STATE_HOME") is { Length: > 0 } own ? own
-            : environment("HOME") is { Length: > 0 } home ? Path.Combine(home, ".local", "state")
+        var stateDirectory = getEnvironmentVariable("XDG_STATE_HOME") is { Length: > 0 } xdgStateHome ? xdgStateHome
+            : getEnvironmentVariable("HOME") is { Length: > 0 } home ? Path.Combine(home, ".local", "state")
             : null;
-        return state is null || !Path.IsPathRooted(state)
+        return stateDirectory is null || !Path.IsPathRooted(stateDirectory)
             ? null
-            : new PreferencesFile(Path.Combine(state, "clustermonitor", "dashboard.conf"));
+            : new PreferencesFile(Path.Combine(stateDirectory, "clustermonitor", "dashboard.conf"));
     }
 
-    /// <param name="problem">Why they can't be read; empty on success.</param>
-    public Preferences Read(out string problem)
+    /// <param name="errorMessage">The error message if the file cannot be read, or an empty string on success.</param>
+    public Preferences Read(out string errorMessage)
     {
-        problem = "";
+        errorMessage = "";
         try
         {
             var preferences = File.Exists(path) ? Preferences.Read(HoconFile.Read(path, static _ => null)) : new Preferences();
-            _written = preferences.ToHocon();
+            _savedText = preferences.ToHocon();
             return preferences;
         }
         catch (HoconException e)
         {
-            problem = $"what you chose last time is lost: {e.Message}";
+            errorMessage = $"what you chose last time is lost: {e.Message}";
             return new Preferences();
         }
     }
 
-    /// <summary>Writes them if they have changed, outside the thread that draws.</summary>
-    /// <returns>Why the last write failed; empty on success.</returns>
-    public string Keep(Preferences preferences)
+    /// <summary>Writes the preferences on a background thread if they have changed.</summary>
+    /// <returns>The error from the previous write, or an empty string if that write succeeded.</returns>
+    public string Save(Preferences preferences)
     {
-        if (!_writing.IsCompleted)
+        if (!_writeTask.IsCompleted)
         {
             return "";
         }
 
-        var problem = _writing.Exception?.InnerException is { } error ? $"your choices can't be kept: {error.Message}" : "";
-        _writing = Task.CompletedTask;
+        var errorMessage = _writeTask.Exception?.InnerException is { } error ? $"your choices can't be kept: {error.Message}" : "";
+        _writeTask = Task.CompletedTask;
         var text = preferences.ToHocon();
-        if (text != _written)
+        if (text != _savedText)
         {
-            _written = text;
-            _writing = Task.Run(() =>
+            _savedText = text;
+            _writeTask = Task.Run(() =>
             {
                 FileModes.CreateFolder(Path.GetDirectoryName(path)!, FileModes.OwnerFolder);
                 FileModes.WriteAtomically(
@@ -115,10 +116,10 @@ internal sealed class PreferencesFile(string path)
             });
         }
 
-        return problem;
+        return errorMessage;
     }
 
-    /// <summary>Ends when all is written, or can't be.</summary>
-    public Task Flush() =>
-        _writing.ContinueWith(static _ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+    /// <summary>Returns a task that completes when the pending write has succeeded or failed.</summary>
+    public Task FlushAsync() =>
+        _writeTask.ContinueWith(static _ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 }

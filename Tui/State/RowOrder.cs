@@ -3,96 +3,96 @@ using System.Collections;
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// Rows sorted by a number, and by name where that is equal. Only rows that have changed are read again and merged with the others: a
-/// large fleet sends the numbers of a few hundred nodes a second.
+/// Keeps rows sorted by a numeric key and then by name. Only changed rows are re-evaluated and merged with the rest, because a large fleet
+/// updates only a few hundred nodes per second.
 /// </summary>
 internal sealed class RowOrder : IReadOnlyList<FleetRow>
 {
-    private readonly List<FleetRow> _byName = [];
-    private readonly List<Entry> _fresh = [];
-    private int[] _placeByNumber = [];
+    private readonly List<FleetRow> _rowsByName = [];
+    private readonly List<Entry> _updatedEntries = [];
+    private int[] _nameRankByNumber = [];
     private Entry[] _sorted = [];
     private bool[] _changed = [];
 
     public int Count { get; private set; }
 
-    public FleetRow this[int index] => _byName[_sorted.AsSpan(0, Count)[index].ByName];
+    public FleetRow this[int index] => _rowsByName[_sorted.AsSpan(0, Count)[index].NameRank];
 
-    /// <summary>Takes other rows. It is empty until it is sorted.</summary>
+    /// <summary>Replaces the rows. The list is empty until <see cref="Sort"/> is called.</summary>
     public void Reset(IEnumerable<FleetRow> rows)
     {
-        _byName.Clear();
-        _byName.AddRange(rows);
-        _byName.Sort(static (x, y) =>
+        _rowsByName.Clear();
+        _rowsByName.AddRange(rows);
+        _rowsByName.Sort(static (x, y) =>
             NaturalOrder.Compare(x.Name, y.Name) is not 0 and var order ? order : string.CompareOrdinal(x.Id, y.Id));
-        _placeByNumber = new int[_byName.Count == 0 ? 0 : _byName.Max(row => row.Number) + 1];
-        foreach (var (place, row) in _byName.Index())
+        _nameRankByNumber = new int[_rowsByName.Count == 0 ? 0 : _rowsByName.Max(row => row.Number) + 1];
+        foreach (var (nameRank, row) in _rowsByName.Index())
         {
-            _placeByNumber[row.Number] = place;
+            _nameRankByNumber[row.Number] = nameRank;
         }
 
         Count = 0;
-        _sorted = new Entry[_byName.Count];
-        _changed = new bool[_byName.Count];
-        ChangeAll();
+        _sorted = new Entry[_rowsByName.Count];
+        _changed = new bool[_rowsByName.Count];
+        InvalidateAll();
     }
 
-    public void ChangeAll() => Array.Fill(_changed, true);
+    public void InvalidateAll() => Array.Fill(_changed, true);
 
-    public void Change(IEnumerable<FleetRow> rows)
+    public void Invalidate(IEnumerable<FleetRow> rows)
     {
         foreach (var row in rows)
         {
-            _changed[_placeByNumber[row.Number]] = true;
+            _changed[_nameRankByNumber[row.Number]] = true;
         }
     }
 
-    /// <param name="keyOf">Of a row and its place by name. Null: the row is left out.</param>
-    public void Sort(Func<FleetRow, int, double?> keyOf)
+    /// <param name="getKey">Returns the sort key for a row and its rank by name, or null to exclude the row.</param>
+    public void Sort(Func<FleetRow, int, double?> getKey)
     {
         var sorted = _sorted;
         var changed = _changed;
-        _fresh.Clear();
+        _updatedEntries.Clear();
         for (var i = 0; i < changed.Length; i++)
         {
-            if (changed[i] && keyOf(_byName[i], i) is { } key)
+            if (changed[i] && getKey(_rowsByName[i], i) is { } key)
             {
-                _fresh.Add(new Entry(key, i));
+                _updatedEntries.Add(new Entry(key, i));
             }
         }
 
-        var kept = 0;
+        var unchangedCount = 0;
         foreach (var entry in sorted.AsSpan(0, Count))
         {
-            sorted[kept] = entry;
-            kept += changed[entry.ByName] ? 0 : 1;
+            sorted[unchangedCount] = entry;
+            unchangedCount += changed[entry.NameRank] ? 0 : 1;
         }
 
-        // From the end, so that no entry is overwritten before it has moved.
-        _fresh.Sort();
-        Count = kept + _fresh.Count;
-        for (var left = _fresh.Count; left > 0; left--)
+        // Merge from the end so that no entry is overwritten before it has been moved.
+        _updatedEntries.Sort();
+        Count = unchangedCount + _updatedEntries.Count;
+        for (var remaining = _updatedEntries.Count; remaining > 0; remaining--)
         {
-            var fresh = _fresh[left - 1];
-            for (; kept > 0 && fresh.IsBefore(sorted[kept - 1]); kept--)
+            var updated = _updatedEntries[remaining - 1];
+            for (; unchangedCount > 0 && updated.IsBefore(sorted[unchangedCount - 1]); unchangedCount--)
             {
-                sorted[kept + left - 1] = sorted[kept - 1];
+                sorted[unchangedCount + remaining - 1] = sorted[unchangedCount - 1];
             }
 
-            sorted[kept + left - 1] = fresh;
+            sorted[unchangedCount + remaining - 1] = updated;
         }
 
         Array.Clear(changed);
     }
 
-    public IEnumerator<FleetRow> GetEnumerator() => _sorted.Take(Count).Select(entry => _byName[entry.ByName]).GetEnumerator();
+    public IEnumerator<FleetRow> GetEnumerator() => _sorted.Take(Count).Select(entry => _rowsByName[entry.NameRank]).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    private readonly record struct Entry(double Key, int ByName) : IComparable<Entry>
+    private readonly record struct Entry(double Key, int NameRank) : IComparable<Entry>
     {
         public int CompareTo(Entry other) => IsBefore(other) ? -1 : other.IsBefore(this) ? 1 : 0;
 
-        public bool IsBefore(Entry other) => Key < other.Key || (Key == other.Key && ByName < other.ByName);
+        public bool IsBefore(Entry other) => Key < other.Key || (Key == other.Key && NameRank < other.NameRank);
     }
 }

@@ -1,109 +1,112 @@
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// The instant that the dashboard shows: the present, or a second of the past, which stays until it is moved. The clock follows, so that
-/// ages and charts refer to the same instant.
+/// Tracks whether the dashboard shows live data or a fixed second in the past. The clock is kept in sync so that ages and charts refer to
+/// the same time.
 /// </summary>
 internal sealed class TimeTravel(Clock clock)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>The parts of a fleet that have come, while there are more.</summary>
-    private FleetAt? _begun;
+    /// <summary>Accumulates a multi-part fleet response until the last part arrives.</summary>
+    private FleetAt? _partialFleet;
 
-    /// <summary>The displayed instant of the past, a whole second of Unix milliseconds; null: the present.</summary>
-    public long? AtMs => clock.LookedAtMs;
+    /// <summary>The selected time in Unix milliseconds, truncated to a whole second, or null when showing live data.</summary>
+    public long? AtMs => clock.SelectedTimeMs;
 
-    public bool Active => AtMs is not null;
+    public bool IsActive => AtMs is not null;
 
-    /// <summary>The fleet as it was, of the last instant that has been answered; null before the first answer.</summary>
+    /// <summary>The most recently loaded historical fleet, or null if none has been loaded.</summary>
     public FleetState? Fleet { get; private set; }
 
-    /// <summary>The instant is asked for, and what is on the screen is still of another.</summary>
-    public bool Loading => AtMs is { } at && Problem.Length == 0 && Fleet?.TimeMs != at;
+    /// <summary>Gets whether the fleet for the selected time has not been loaded yet.</summary>
+    public bool IsLoading => AtMs is { } atMs && Error.Length == 0 && Fleet?.TimeMs != atMs;
 
-    public string Problem { get; private set; } = "";
+    public string Error { get; private set; } = "";
 
-    /// <summary>Looks at an instant; in the seed's current second or after it, that is now.</summary>
-    public void Go(long ms)
+    /// <summary>Selects a point in time. A time in or after the seed's current second returns to live data.</summary>
+    public void SeekTo(long timeMs)
     {
-        if (ms / 1000 >= clock.SeedNowMs / 1000)
+        if (timeMs / 1000 >= clock.SeedNowMs / 1000)
         {
-            Back();
+            ReturnToLive();
             return;
         }
 
-        clock.LookedAtMs = Math.Max(0, ms / 1000 * 1000);
-        Problem = "";
+        clock.SelectedTimeMs = Math.Max(0, timeMs / 1000 * 1000);
+        Error = "";
     }
 
-    public void Back()
+    public void ReturnToLive()
     {
-        clock.LookedAtMs = null;
+        clock.SelectedTimeMs = null;
         Fleet = null;
-        Problem = "";
+        Error = "";
     }
 
-    /// <summary>Asks how the fleet was, or for the next part of it; null when that is known, or nobody looks.</summary>
-    public SeedRequest? Question(Action<FleetAt> take)
+    /// <summary>
+    /// Creates the request for the historical fleet or its next part. Returns null if the fleet is already loaded or live data is shown.
+    /// </summary>
+    public SeedRequest? CreateRequest(Action<FleetAt> onLoaded)
     {
-        if (AtMs is not { } at || Fleet?.TimeMs == at)
+        if (AtMs is not { } atMs || Fleet?.TimeMs == atMs)
         {
             return null;
         }
 
-        var begun = _begun?.TimeMs == at ? _begun : null;
-        var after = begun?.More ?? "";
-        return new SeedRequest($"past {at} {after}", new FleetAtQuery { TimeMs = at, Parts = true, After = after }, answer =>
+        var partialFleet = _partialFleet?.TimeMs == atMs ? _partialFleet : null;
+        var continuationToken = partialFleet?.More ?? "";
+        return new SeedRequest($"past {atMs} {continuationToken}", new FleetAtQuery { TimeMs = atMs, Parts = true, After = continuationToken }, response =>
         {
-            if (answer is FleetAt part)
+            if (response is FleetAt part)
             {
-                Join(begun, part, take);
+                AppendPart(partialFleet, part, onLoaded);
             }
             else
             {
-                Refuse(at, answer is QueryRefused refused ? refused.Text : "the seed did not answer");
+                SetError(atMs, response is QueryRefused refused ? refused.Text : "the seed did not answer");
             }
         })
         {
-            // While the arrow key is held down, only the last instant is asked for.
-            Patience = Patience,
-            Lane = "past",
+            // Requests share a queue, so holding down an arrow key requests only the latest selected time.
+            Timeout = RequestTimeout,
+            QueueName = "past",
         };
     }
 
     /// <summary>
-    /// Takes the fleet at an instant. An answer for an instant that was left long ago is still nearer than the one on the screen.
+    /// Applies a historical fleet. A response for a previously selected time is still applied, because it is closer to the current
+    /// selection than the displayed data.
     /// </summary>
-    public void Take(FleetAt answer)
+    public void Apply(FleetAt response)
     {
-        if (Active)
+        if (IsActive)
         {
-            Fleet = FleetState.Of(answer);
+            Fleet = FleetState.From(response);
         }
     }
 
-    public void Refuse(long atMs, string why)
+    public void SetError(long atMs, string error)
     {
         if (AtMs == atMs)
         {
-            Problem = why;
+            Error = error;
         }
     }
 
-    private void Join(FleetAt? begun, FleetAt part, Action<FleetAt> take)
+    private void AppendPart(FleetAt? partialFleet, FleetAt part, Action<FleetAt> onLoaded)
     {
-        var fleet = begun ?? part;
-        if (begun is not null)
+        var fleet = partialFleet ?? part;
+        if (partialFleet is not null)
         {
             fleet.Nodes.Add(part.Nodes);
             fleet.More = part.More;
         }
 
-        _begun = fleet.More.Length > 0 ? fleet : null;
-        if (_begun is null)
+        _partialFleet = fleet.More.Length > 0 ? fleet : null;
+        if (_partialFleet is null)
         {
-            take(fleet);
+            onLoaded(fleet);
         }
     }
 }

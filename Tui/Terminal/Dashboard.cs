@@ -2,114 +2,116 @@ namespace ClusterMonitor.Tui;
 
 internal sealed record DashboardOptions
 {
-    /// <summary>The seed as the person knows it: HOST:PORT.</summary>
+    /// <summary>The seed address shown to the user, as HOST:PORT.</summary>
     public required string SeedAddress { get; init; }
 
-    /// <summary>user@host.</summary>
-    public required string Who { get; init; }
+    /// <summary>The user's identity, as user@host.</summary>
+    public required string User { get; init; }
 
-    public bool MayOperate { get; init; } = true;
+    public bool IsOperator { get; init; } = true;
     public required string Version { get; init; }
     public required TimeProvider Time { get; init; }
     public required Func<string, string?> Environment { get; init; }
 
-    /// <summary>Null: from the environment.</summary>
-    public ColourDepth? Depth { get; init; }
+    /// <summary>The color depth, or null to detect it from the environment.</summary>
+    public ColorDepth? ColorDepthOverride { get; init; }
 
-    /// <summary>Null: from the environment.</summary>
-    public GlyphTier? Tier { get; init; }
+    /// <summary>The glyph tier, or null to detect it from the environment.</summary>
+    public GlyphTier? GlyphTierOverride { get; init; }
 
     public ThemeCatalog Themes { get; init; } = ThemeCatalog.Default;
 
     public string Theme { get; init; } = ThemeCatalog.Auto;
 
-    /// <summary>File for a person's choices; null: they are not stored.</summary>
+    /// <summary>The file that stores user preferences, or null if preferences are not saved.</summary>
     public PreferencesFile? Preferences { get; init; }
 
-    /// <summary>Wheel and clicks; the terminal's own selection then needs Shift.</summary>
-    public bool Mouse { get; init; } = true;
+    /// <summary>Enables wheel and click input. While enabled, selecting text in the terminal requires Shift.</summary>
+    public bool EnableMouse { get; init; } = true;
 
-    /// <summary>Ctrl-Z stops the process. Not in the seed, which would stop watching.</summary>
-    public bool MaySuspend { get; init; } = true;
+    /// <summary>Allows Ctrl-Z to suspend the process. Disabled in the seed process, where suspending would stop monitoring.</summary>
+    public bool AllowSuspend { get; init; } = true;
 
-    /// <summary>Asked when the person wants to quit; null: at once.</summary>
+    /// <summary>Determines whether quitting requires confirmation. If null, the dashboard quits immediately.</summary>
     public Func<QuitDecision>? AskBeforeQuit { get; init; }
 }
 
 internal static class Dashboard
 {
     /// <summary>
-    /// Draws until the person quits, the terminal goes away, or the token is cancelled; then restores the terminal.
+    /// Runs the dashboard until the user quits, the terminal disconnects or the token is canceled, and then restores the terminal.
     /// </summary>
-    /// <param name="connecting">The link to the seed; it is closed at the end. Its actors and the terminal take equally long to start, so
-    /// both start at the same time.</param>
-    /// <exception cref="Hosting.UserError">The seed can't be reached.</exception>
-    public static async Task<ExitReason> RunAsync(Task<SeedLink> connecting, DashboardOptions options, CancellationToken cancel)
+    /// <param name="linkTask">
+    /// The pending connection to the seed, which is disposed on exit. The connection and the terminal start concurrently because they take
+    /// a similar amount of time.
+    /// </param>
+    /// <exception cref="Hosting.UserError">The seed cannot be reached.</exception>
+    public static async Task<ExitReason> RunAsync(Task<SeedLink> linkTask, DashboardOptions options, CancellationToken cancellationToken)
     {
-        var theme = Theme.Detect(options.Environment, options.Depth, options.Tier);
+        var theme = Theme.Detect(options.Environment, options.ColorDepthOverride, options.GlyphTierOverride);
         theme = new Theme(theme.Depth, theme.Tier, options.Themes.Find(options.Theme));
         var state = new AppState(
-            new Clock(options.Time) { NamesZone = CurrentUser.IsElsewhere(options.Environment) },
+            new Clock(options.Time) { ShowTimeZone = CurrentUser.MayBeRemote(options.Environment) },
             options.SeedAddress,
             theme,
             ViewCatalog.Pages,
             options.AskBeforeQuit)
-        { Who = options.Who, MayOperate = options.MayOperate, Themes = options.Themes };
-        if (options.Preferences?.Read(out var problem) is { } preferences)
+        { User = options.User, IsOperator = options.IsOperator, Themes = options.Themes };
+        if (options.Preferences?.Read(out var error) is { } preferences)
         {
-            state.Recall(preferences);
-            state.Notice = (problem, false);
+            state.RestorePreferences(preferences);
+            state.Notice = (error, false);
         }
 
         using var port = new TerminalPort();
         using var guard = new TerminalGuard();
         var loop = new TerminalLoop(port, new AnsiWriter(theme.Depth, Theme.IsUtf8(options.Environment)), options);
-        using var signals = new TerminalSignals(loop, port, options.MaySuspend);
-        using var cancelled = cancel.Register(() =>
+        using var signals = new TerminalSignals(loop, port, options.AllowSuspend);
+        using var registration = cancellationToken.Register(() =>
         {
-            port.Abandon(); // it may be blocked
-            loop.End(ExitReason.Ended);
+            port.Abandon(); // A write may be blocked.
+            loop.RequestExit(ExitReason.Ended);
         });
-        var toAsker = new SeedPollerChannel();
-        var links = new WindowCallbacks(toAsker.Tell, () => loop.End(ExitReason.Quit), loop.Redraw, loop.Stop)
+        var pollerChannel = new SeedPollerChannel();
+        var callbacks = new WindowCallbacks(pollerChannel.Tell, () => loop.RequestExit(ExitReason.Quit), loop.RequestRedraw, loop.RequestSuspend)
         {
             Wake = port.Wake,
-            Copy = text => port.Write(TerminalModes.Copy(text)),
-            Remember = chosen => options.Preferences?.Keep(chosen) ?? "",
+            CopyToClipboard = text => port.Write(TerminalModes.GetClipboardSequence(text)),
+            SavePreferences = current => options.Preferences?.Save(current) ?? "",
         };
-        using var window = new DashboardWindow(state, links);
-        var connected = ConnectAsync();
-        UnhandledExceptionEventHandler restore = (_, _) => guard.Restore(); // before the exception is printed
-        AppDomain.CurrentDomain.UnhandledException += restore;
+        using var window = new DashboardWindow(state, callbacks);
+        var connectTask = ConnectAsync();
+        UnhandledExceptionEventHandler restoreTerminal = (_, _) => guard.Restore(); // Runs before the exception is printed.
+        AppDomain.CurrentDomain.UnhandledException += restoreTerminal;
         try
         {
-            // Starting a shell takes longer than drawing the first frame, so it runs in parallel.
+            // Starting a shell takes longer than drawing the first frame, so start it in parallel.
             _ = Task.Run(() => guard.Start(port.Attributes), CancellationToken.None);
-            var end = await Task.Factory.StartNew(
+            var exitReason = await Task.Factory.StartNew(
                 () =>
                 {
-                    Thread.CurrentThread.Name = "screen"; // for who looks at what it costs
-                    return loop.Run(window, options.MaySuspend ? signals.Suspend : null);
+                    Thread.CurrentThread.Name = "screen"; // Identifies the thread in profilers.
+                    return loop.Run(window, options.AllowSuspend ? signals.Suspend : null);
                 },
                 CancellationToken.None,
                 TaskCreationOptions.LongRunning,
                 TaskScheduler.Default).ConfigureAwait(false);
-            await connected.ConfigureAwait(false);
-            return end;
+            await connectTask.ConfigureAwait(false);
+            return exitReason;
         }
         finally
         {
-            AppDomain.CurrentDomain.UnhandledException -= restore;
+            AppDomain.CurrentDomain.UnhandledException -= restoreTerminal;
             if (options.Preferences is { } file)
             {
-                await file.Flush().ConfigureAwait(false);
-                file.Keep(state.Preferences());
-                await file.Flush().ConfigureAwait(false);
+                await file.FlushAsync().ConfigureAwait(false);
+                file.Save(state.GetPreferences());
+                await file.FlushAsync().ConfigureAwait(false);
             }
 
-            if (connecting.IsCompletedSuccessfully)
+            if (linkTask.IsCompletedSuccessfully)
             {
-                await connecting.Result.DisposeAsync().ConfigureAwait(false);
+                await linkTask.Result.DisposeAsync().ConfigureAwait(false);
             }
         }
 
@@ -117,15 +119,15 @@ internal static class Dashboard
         {
             try
             {
-                var link = await connecting.ConfigureAwait(false);
-                var settings = new SeedPollerOptions(options.Who, options.Version, options.Time) { Doors = link.Doors };
-                var asker = link.System.ActorOf(Props.Create(() => new SeedPoller(link.Door, settings, window.Post)), "dashboard-asker");
-                link.System.ActorOf(Props.Create(() => new ConnectionErrorTracker(asker)), "dashboard-link");
-                toAsker.Meet(asker);
+                var link = await linkTask.ConfigureAwait(false);
+                var pollerOptions = new SeedPollerOptions(options.User, options.Version, options.Time) { Failover = link.Failover };
+                var poller = link.System.ActorOf(Props.Create(() => new SeedPoller(link.Router, pollerOptions, window.Post)), "dashboard-asker");
+                link.System.ActorOf(Props.Create(() => new ConnectionErrorTracker(poller)), "dashboard-link");
+                pollerChannel.Attach(poller);
             }
             catch
             {
-                loop.End(ExitReason.Ended);
+                loop.RequestExit(ExitReason.Ended);
                 throw;
             }
         }

@@ -6,79 +6,79 @@ using Terminal.Gui.Views;
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// The library's window over the whole terminal. Keys, mouse and pastes come from the library, data from <see cref="Post"/>; each changes
-/// the state, and all changes since the last frame are drawn together.
+/// The full-screen Terminal.Gui window. Input events and updates from <see cref="Post"/> modify the state, and all changes since the last
+/// frame are drawn together.
 /// </summary>
 internal sealed class DashboardWindow : Runnable
 {
     private readonly AppState _state;
-    private readonly ConcurrentQueue<Action<AppState>> _posted = new();
-    private readonly WindowCallbacks _links;
+    private readonly ConcurrentQueue<Action<AppState>> _pendingUpdates = new();
+    private readonly WindowCallbacks _callbacks;
     private FormView? _form;
-    private long _second;
-    private bool _isTold;
+    private long _lastUpdateSecond;
+    private bool _requestsPublished;
 
-    public DashboardWindow(AppState state, WindowCallbacks links)
+    public DashboardWindow(AppState state, WindowCallbacks callbacks)
     {
         _state = state;
-        _links = links;
-        Border.Settings &= ~BorderSettings.TerminalTitle; // the person's own stays
-        TellQuestions();
+        _callbacks = callbacks;
+        Border.Settings &= ~BorderSettings.TerminalTitle; // Keep the user's terminal title.
+        PublishRequests();
     }
 
-    /// <summary>Queues a change to the state, from any thread, without waiting.</summary>
-    public void Post(Action<AppState> change)
+    /// <summary>Queues a state update. This method is thread-safe and does not block.</summary>
+    public void Post(Action<AppState> update)
     {
-        _posted.Enqueue(change);
-        _links.Wake();
+        _pendingUpdates.Enqueue(update);
+        _callbacks.Wake();
     }
 
-    /// <summary>Does all that was posted, and all that a new second brings, to be drawn together.</summary>
-    public void TakePosted()
+    /// <summary>Applies all queued updates and the once-per-second housekeeping, and then schedules a single redraw.</summary>
+    public void ProcessPendingUpdates()
     {
         var second = _state.Clock.Now.ToUnixTimeSeconds();
-        if (_posted.IsEmpty && second == _second)
+        if (_pendingUpdates.IsEmpty && second == _lastUpdateSecond)
         {
             return;
         }
 
-        if (second != _second && _links.Remember(_state.Preferences()) is { Length: > 0 } problem)
+        if (second != _lastUpdateSecond && _callbacks.SavePreferences(_state.GetPreferences()) is { Length: > 0 } error)
         {
-            _state.Notice = (problem, false);
+            _state.Notice = (error, false);
         }
 
-        _second = second;
-        while (_posted.TryDequeue(out var change))
+        _lastUpdateSecond = second;
+        while (_pendingUpdates.TryDequeue(out var update))
         {
-            change(_state);
+            update(_state);
         }
 
-        ShowForm();
+        SyncFormView();
         SetNeedsDraw();
-        _isTold = false;
+        _requestsPublished = false;
     }
 
-    /// <summary>All that was drawn is on the terminal: more may be asked for.</summary>
-    public void Shown()
+    /// <summary>Called when the latest frame has been sent to the terminal, which allows the next fleet frame to be requested.</summary>
+    public void OnFrameSent()
     {
-        // The questions also depend on what there was room for.
-        _state.FrameOwed = false;
-        _isTold = false;
+        // The active requests also depend on which panels fit on the screen.
+        _state.IsFramePending = false;
+        _requestsPublished = false;
     }
 
-    /// <summary>Nothing is left to draw: passes on the questions to the seed, if they may be others than before.</summary>
-    public void Rest()
+    /// <summary>Called when there is nothing left to draw. Publishes the active requests if they may have changed.</summary>
+    public void OnIdle()
     {
-        if (!_isTold)
+        if (!_requestsPublished)
         {
-            TellQuestions();
+            PublishRequests();
         }
     }
 
     protected override bool OnKeyDown(Key key)
     {
-        Press(key);
-        return true; // none is left for what the library's own configuration binds to keys
+        HandleKey(key);
+        return true; // Suppress default key bindings.
     }
 
     protected override bool OnMouseEvent(Mouse mouse)
@@ -88,15 +88,15 @@ internal sealed class DashboardWindow : Runnable
             return true;
         }
 
-        var at = mouse.ScreenPosition;
-        if (mouse.IsPress && at.Y == Frame.Height - 1 && Footer.KeyAt(at.X, Frame.Width, _state, _state.Theme) is { } key)
+        var position = mouse.ScreenPosition;
+        if (mouse.IsLeftPress && position.Y == Frame.Height - 1 && Footer.GetKeyAt(position.X, Frame.Width, _state, _state.Theme) is { } key)
         {
-            Press(key);
+            HandleKey(key);
         }
         else
         {
             Input.OnMouse(_state, mouse, Frame.Width);
-            Changed();
+            OnStateChanged();
         }
 
         return true;
@@ -113,7 +113,7 @@ internal sealed class DashboardWindow : Runnable
 
     protected override bool OnClearingViewport()
     {
-        // Every cell is painted, and before the views that lie over the page.
+        // Draw here so that the page is painted in full before any overlay views.
         Page.Draw(new Screen(App!.Driver!.GetOutputBuffer()), _state);
         return true;
     }
@@ -122,40 +122,40 @@ internal sealed class DashboardWindow : Runnable
     {
         if (_form is not null)
         {
-            return; // into the field that has the focus
+            return; // The focused field handles it.
         }
 
         Input.OnPaste(_state, e.Text);
-        Changed();
+        OnStateChanged();
         e.Handled = true;
     }
 
-    private void Press(Key key)
+    private void HandleKey(Key key)
     {
         Input.OnKey(_state, key);
-        Changed();
+        OnStateChanged();
     }
 
-    private void Changed()
+    private void OnStateChanged()
     {
-        Obey();
-        ShowForm();
-        TellQuestions();
+        RunRequestedActions();
+        SyncFormView();
+        PublishRequests();
         SetNeedsDraw();
     }
 
-    private void ShowForm()
+    private void SyncFormView()
     {
-        if (_form is { } old && old.Form != _state.Form)
+        if (_form is { } previous && previous.Form != _state.Form)
         {
             _form = null;
-            Remove(old);
-            App?.Invoke(old.Dispose); // it may be its own key that ended it
+            Remove(previous);
+            App?.Invoke(previous.Dispose); // Its key handler may be running.
         }
 
         if (_state.Form is { } form && _form is null)
         {
-            _form = new FormView(form, _state, _state.Theme, Changed);
+            _form = new FormView(form, _state, _state.Theme, OnStateChanged);
             _form.Arrange(Frame.Width, Frame.Height);
             Add(_form);
             _form.SetFocus();
@@ -164,52 +164,52 @@ internal sealed class DashboardWindow : Runnable
         _form?.Arrange(Frame.Width, Frame.Height);
     }
 
-    private void Obey()
+    private void RunRequestedActions()
     {
-        if (_state.Quit)
+        if (_state.QuitRequested)
         {
-            _links.Quit();
+            _callbacks.Quit();
         }
 
         if (_state.RedrawRequested)
         {
             _state.RedrawRequested = false;
-            _links.Redraw();
+            _callbacks.Redraw();
         }
 
-        if (_state.ToCopy is { } text)
+        if (_state.PendingClipboardText is { } text)
         {
-            _state.ToCopy = null;
-            _links.Copy(text);
+            _state.PendingClipboardText = null;
+            _callbacks.CopyToClipboard(text);
         }
 
         if (_state.SuspendRequested)
         {
             _state.SuspendRequested = false;
-            _links.Suspend();
+            _callbacks.Suspend();
         }
     }
 
-    private void TellQuestions()
+    private void PublishRequests()
     {
-        _isTold = true;
-        _links.ToSeed(new ActiveRequests([.. _state.Questions()], _state.Handled));
-        while (_state.Requests.TryDequeue(out var order))
+        _requestsPublished = true;
+        _callbacks.SendToPoller(new ActiveRequests([.. _state.GetRequests()], _state.HandledResponseCount));
+        while (_state.PendingCommands.TryDequeue(out var command))
         {
-            _links.ToSeed(order);
+            _callbacks.SendToPoller(command);
         }
     }
 }
 
-/// <param name="ToSeed">Takes questions to the seed: the whole list, or a single order.</param>
-internal sealed record WindowCallbacks(Action<object> ToSeed, Action Quit, Action Redraw, Action Suspend)
+/// <param name="SendToPoller">Sends the list of active requests, or a single command, to the seed poller.</param>
+internal sealed record WindowCallbacks(Action<object> SendToPoller, Action Quit, Action Redraw, Action Suspend)
 {
-    /// <summary>Something was posted: the loop is to look. From any thread.</summary>
+    /// <summary>Wakes the main loop after an update is posted. Can be called from any thread.</summary>
     public Action Wake { get; init; } = static () => { };
 
-    /// <summary>Puts a text into the clipboard of the terminal, if it lets programs do that.</summary>
-    public Action<string> Copy { get; init; } = static _ => { };
+    /// <summary>Copies text to the terminal clipboard, if the terminal allows it.</summary>
+    public Action<string> CopyToClipboard { get; init; } = static _ => { };
 
-    /// <summary>Takes what the person has chosen, each second; gives why it can't be kept, or nothing.</summary>
-    public Func<Preferences, string> Remember { get; init; } = static _ => "";
+    /// <summary>Saves the preferences. Called once per second; returns an error message, or an empty string on success.</summary>
+    public Func<Preferences, string> SavePreferences { get; init; } = static _ => "";
 }

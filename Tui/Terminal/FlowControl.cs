@@ -1,71 +1,73 @@
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// Draws no faster than the terminal shows: each frame ends with a question (device status report, <c>CSI 5 n</c>), and the next
-/// is drawn when the answer is there. Without it, a slow link queues frames and a key press is seen half a minute later.
+/// Limits the frame rate to what the terminal can display. Each frame ends with a device status request (<c>CSI 5 n</c>), and the next
+/// frame is drawn when the response arrives. Without this, a slow connection queues frames and delays key presses by up to half a minute.
 /// </summary>
 /// <remarks>
-/// Nothing waits for an answer for ever: after <see cref="Patience"/> the next frame is drawn anyway, and after a few silent
-/// frames it stops asking (until an answer comes after all). A terminal that has never answered gets little patience.
+/// The next frame is drawn anyway after <see cref="ResponseTimeout"/>. After several consecutive timeouts, status requests are disabled until a
+/// response arrives. A shorter timeout applies to a terminal that has never responded.
 /// </remarks>
 internal sealed class FlowControl
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The same while no answer has ever come.</summary>
-    public static readonly TimeSpan FirstPatience = TimeSpan.FromSeconds(1);
+    /// <summary>The timeout that applies until the terminal has responded for the first time.</summary>
+    public static readonly TimeSpan InitialResponseTimeout = TimeSpan.FromSeconds(1);
 
-    private const int GiveUpAfter = 3;
+    private const int MaxConsecutiveTimeouts = 3;
 
     private int _outstanding;
-    private int _silent;
-    private bool _everAnswered;
-    private DateTimeOffset _askedAt;
+    private int _consecutiveTimeouts;
+    private bool _hasResponded;
+    private DateTimeOffset _requestedAt;
 
-    public static ReadOnlySpan<byte> Question => "\e[5n"u8;
+    public static ReadOnlySpan<byte> StatusRequest => "\e[5n"u8;
 
-    /// <summary>An answer is still on its way; on leaving it is worth a short wait, or it lands in the shell.</summary>
-    public bool Waiting => _outstanding > 0;
+    /// <summary>
+    /// Gets whether a response is outstanding. Callers should wait briefly before exiting, or the shell will receive the response as input.
+    /// </summary>
+    public bool IsAwaitingResponse => _outstanding > 0;
 
-    public bool Asks => _silent < GiveUpAfter;
+    public bool IsEnabled => _consecutiveTimeouts < MaxConsecutiveTimeouts;
 
-    /// <summary>The answer is <c>CSI 0 n</c>.</summary>
-    public const string AnswerValue = "0";
+    /// <summary>The parameter of the expected response, <c>CSI 0 n</c>.</summary>
+    public const string StatusOkValue = "0";
 
-    public bool MayDraw(DateTimeOffset now)
+    public bool CanDraw(DateTimeOffset now)
     {
         if (_outstanding == 0)
         {
             return true;
         }
 
-        if (now - _askedAt < (_everAnswered ? Patience : FirstPatience))
+        if (now - _requestedAt < (_hasResponded ? ResponseTimeout : InitialResponseTimeout))
         {
             return false;
         }
 
         _outstanding = 0;
-        _silent++;
+        _consecutiveTimeouts++;
         return true;
     }
 
-    public void Asked(DateTimeOffset now)
+    public void OnRequestSent(DateTimeOffset now)
     {
         _outstanding++;
-        _askedAt = now;
+        _requestedAt = now;
     }
 
-    public void Answered()
+    public void OnResponseReceived()
     {
         _outstanding = Math.Max(0, _outstanding - 1);
-        _silent = 0;
-        _everAnswered = true;
+        _consecutiveTimeouts = 0;
+        _hasResponded = true;
     }
 
-    /// <summary>Time until <see cref="MayDraw"/> returns true without an answer.</summary>
-    public TimeSpan Remaining(DateTimeOffset now)
+    /// <summary>Returns the time until <see cref="CanDraw"/> returns true if no response arrives.</summary>
+    public TimeSpan GetRemainingTime(DateTimeOffset now)
     {
-        var left = _askedAt + (_everAnswered ? Patience : FirstPatience) - now;
-        return _outstanding == 0 || left < TimeSpan.Zero ? TimeSpan.Zero : left;
+        var remaining = _requestedAt + (_hasResponded ? ResponseTimeout : InitialResponseTimeout) - now;
+        return _outstanding == 0 || remaining < TimeSpan.Zero ? TimeSpan.Zero : remaining;
     }
 }

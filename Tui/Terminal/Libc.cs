@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace ClusterMonitor.Tui;
 
-/// <summary>The few calls of libc that a terminal needs. Constants are Linux's, the same on x64 and arm64.</summary>
+/// <summary>The libc imports needed for terminal I/O. The constants are the Linux values, which are identical on x64 and arm64.</summary>
 internal static unsafe partial class Libc
 {
     public const int StandardOutput = 1;
@@ -17,14 +17,14 @@ internal static unsafe partial class Libc
     public const int PollError = 8;
     public const int PollHangUp = 16;
 
-    public const int SetNow = 0;
+    public const int SetAttributesNow = 0;
 
     public const int SignalTerminalStop = 20;
 
-    public const int Interrupted = 4;
-    public const int TryAgain = 11;
+    public const int ErrorInterrupted = 4;
+    public const int ErrorTryAgain = 11;
 
-    /// <summary>More than any libc's struct termios.</summary>
+    /// <summary>A buffer size in bytes that is larger than struct termios in any libc.</summary>
     public const int TermiosSize = 128;
 
     [LibraryImport("libc", EntryPoint = "tcgetattr", SetLastError = true)]

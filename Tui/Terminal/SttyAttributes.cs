@@ -2,12 +2,14 @@ using System.Buffers.Binary;
 
 namespace ClusterMonitor.Tui;
 
-/// <summary>A struct termios as <c>stty -g</c> prints it and <c>stty</c> takes it: hexadecimal flags and characters.</summary>
+/// <summary>
+/// Formats a struct termios in the <c>stty -g</c> format, a colon-separated list of hexadecimal flags and control characters.
+/// </summary>
 internal static class SttyAttributes
 {
-    // glibc and musl on Linux: four 32-bit flags, the line discipline, then 32 control characters.
-    private const int LineDiscipline = 16;
-    private const int Characters = 32;
+    // On Linux, glibc and musl store four 32-bit flags, the line discipline and then 32 control characters.
+    private const int LineDisciplineOffset = 16;
+    private const int ControlCharacterCount = 32;
 
     public static string Format(ReadOnlySpan<byte> termios)
     {
@@ -17,9 +19,9 @@ internal static class SttyAttributes
             text.Append(CultureInfo.InvariantCulture, $"{BinaryPrimitives.ReadUInt32LittleEndian(termios[(4 * i)..]):x}:");
         }
 
-        for (var i = 0; i < Characters; i++)
+        for (var i = 0; i < ControlCharacterCount; i++)
         {
-            text.Append(CultureInfo.InvariantCulture, $"{termios[LineDiscipline + 1 + i]:x}{(i + 1 < Characters ? ":" : "")}");
+            text.Append(CultureInfo.InvariantCulture, $"{termios[LineDisciplineOffset + 1 + i]:x}{(i + 1 < ControlCharacterCount ? ":" : "")}");
         }
 
         return text.ToString();

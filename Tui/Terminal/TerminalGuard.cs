@@ -4,74 +4,74 @@ using System.Diagnostics;
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// A shell that waits on a pipe. When this process vanishes without a word (SIGKILL, out of memory, a crash in native code)
-/// its read ends, and it puts the terminal back.
+/// Runs a shell that waits on a pipe and restores the terminal if this process terminates abruptly (SIGKILL, out of memory or a native
+/// crash).
 /// </summary>
 internal sealed class TerminalGuard : IDisposable
 {
     private static readonly string Script =
         "trap '' INT HUP TERM QUIT TSTP; read -r word || { stty \"$1\" </dev/tty; "
-        + $"printf '{TerminalModes.Farewell.Replace("\e", "\\033", StringComparison.Ordinal)}' >/dev/tty; }} 2>/dev/null";
+        + $"printf '{TerminalModes.ResetSequence.Replace("\e", "\\033", StringComparison.Ordinal)}' >/dev/tty; }} 2>/dev/null";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
     private Process? _shell;
-    private bool _isOver;
+    private bool _isStopped;
 
-    /// <summary>Begins to watch; where there is no shell, nobody does.</summary>
-    /// <param name="attributes">What to go back to, as <c>stty</c> takes it.</param>
+    /// <summary>Starts the guard process. Does nothing if no shell is available.</summary>
+    /// <param name="attributes">The terminal attributes to restore, in <c>stty -g</c> format.</param>
     public void Start(string attributes)
     {
-        // All three are redirected: for a child that shares the terminal, the runtime would touch the terminal's attributes.
-        var start = new ProcessStartInfo("/bin/sh")
+        // Redirect all three streams, because the runtime changes the terminal attributes for a child process that shares the terminal.
+        var startInfo = new ProcessStartInfo("/bin/sh")
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             UseShellExecute = false,
         };
-        start.ArgumentList.Add("-c");
-        start.ArgumentList.Add(Script);
-        start.ArgumentList.Add("clustermonitor-terminal-guard");
-        start.ArgumentList.Add(attributes);
+        startInfo.ArgumentList.Add("-c");
+        startInfo.ArgumentList.Add(Script);
+        startInfo.ArgumentList.Add("clustermonitor-terminal-guard");
+        startInfo.ArgumentList.Add(attributes);
         lock (_lock)
         {
-            // A person who quits at once is quicker than a shell starts; a late guard would mistake the next program's terminal for this
-            // one's.
-            if (_isOver)
+            // The user can quit before the shell starts. A guard that started late would reset the terminal while the next program is using
+            // it.
+            if (_isStopped)
             {
                 return;
             }
 
             try
             {
-                _shell = Process.Start(start);
+                _shell = Process.Start(startInfo);
             }
             catch (Win32Exception)
             {
-                // No shell: the dashboard works without.
+                // The guard is optional, so continue without a shell.
             }
         }
     }
 
-    /// <summary>An error is about to be printed: restores the terminal at once.</summary>
+    /// <summary>Restores the terminal immediately so that an error can be printed.</summary>
     public void Restore()
     {
         lock (_lock)
         {
-            _isOver = true;
+            _isStopped = true;
             _shell?.StandardInput.Close();
-            _shell?.WaitForExit(Patience);
+            _shell?.WaitForExit(ExitTimeout);
         }
     }
 
-    /// <summary>Sends it home: the terminal is in order.</summary>
+    /// <summary>Signals the guard process to exit without modifying the terminal.</summary>
     public void Dispose()
     {
         lock (_lock)
         {
-            _isOver = true;
+            _isStopped = true;
             if (_shell is null)
             {
                 return;
@@ -84,7 +84,7 @@ internal sealed class TerminalGuard : IDisposable
             }
             catch (Exception e) when (e is IOException or ObjectDisposedException)
             {
-                // It has been killed, or has done its work: nothing left to send home.
+                // The guard process has already exited.
             }
 
             _shell.Dispose();

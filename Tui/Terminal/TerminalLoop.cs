@@ -11,185 +11,192 @@ internal enum ExitReason
 }
 
 /// <summary>
-/// Runs the window in the library's loop, on the terminal of this process. By itself that loop looks 25 times a second for something to do;
-/// here it sleeps until something was typed or posted.
+/// Runs the window in the Terminal.Gui main loop on this process's terminal. The loop sleeps until input arrives or an update is posted,
+/// instead of polling 25 times per second.
 /// </summary>
 internal sealed class TerminalLoop(TerminalPort port, AnsiWriter writer, DashboardOptions options)
 {
-    private const string AnswerTerminator = "n";
+    private const string StatusResponseTerminator = "n";
 
-    private static readonly TimeSpan LateAnswers = TimeSpan.FromMilliseconds(600);
-    private const int StepMs = 4;
+    private static readonly TimeSpan ResponseDrainTimeout = TimeSpan.FromMilliseconds(600);
+    private const int ShortPollIntervalMs = 4;
 
-    /// <summary>Into a second, by when its numbers have come. Without any, times on the screen change then.</summary>
-    private const int SecondMs = 100;
+    /// <summary>
+    /// The offset into each second by which that second's samples have normally arrived. If none arrive, the displayed times are refreshed
+    /// at this offset.
+    /// </summary>
+    private const int TickOffsetMs = 100;
 
     private readonly TimeProvider _time = options.Time;
     private IApplication _app = null!;
-    private KeyFeed _keys = null!;
+    private TerminalKeyInput _input = null!;
     private DashboardWindow _window = null!;
-    private Frames _frames = null!;
+    private FrameSender _frameSender = null!;
     private Action<Action>? _suspend;
-    private readonly TaskCompletionSource<ExitReason> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private long _leftAt;
-    private volatile bool _stop;
-    private volatile bool _redraw;
+    private readonly TaskCompletionSource<ExitReason> _exit = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private long _exitStartTimestamp;
+    private volatile bool _suspendRequested;
+    private volatile bool _redrawRequested;
 
-    private bool IsGone => _end.Task is { IsCompletedSuccessfully: true, Result: ExitReason.Hangup };
+    private bool IsDisconnected => _exit.Task is { IsCompletedSuccessfully: true, Result: ExitReason.Hangup };
 
-    /// <summary>Runs until <see cref="End"/>. The terminal is left as it was found.</summary>
-    /// <param name="suspend">Called with what stops the process as Ctrl-Z does, and comes back with it; null: it may not be
-    /// stopped.</param>
+    /// <summary>Runs until <see cref="RequestExit"/> is called and then restores the terminal.</summary>
+    /// <param name="suspend">
+    /// Runs the supplied action, which suspends the process, and returns when the process resumes. Null if suspending is not allowed.
+    /// </param>
     public ExitReason Run(DashboardWindow window, Action<Action>? suspend)
     {
         _window = window;
         _suspend = suspend;
 
-        // The system is asked for the size, not the terminal itself: it answers at once, also through a slow line.
+        // Get the size from the OS instead of querying the terminal, to avoid a round trip over a slow connection.
         Driver.SizeDetection = SizeDetectionMode.Polling;
         Application.MaximumIterationsPerSecond = ushort.MaxValue;
-        _keys = new KeyFeed();
-        using (_app = KeyFeedDriver.CreateApplication(_keys))
+        _input = new TerminalKeyInput();
+        using (_app = TerminalKeyInputFactory.CreateApplication(_input))
         {
             _app.AppModel = AppModel.FullScreen;
             _app.Init(DriverRegistry.Names.ANSI);
             try
             {
-                Prepare(_app.Driver!);
+                ConfigureDriver(_app.Driver!);
                 _app.Run(window);
             }
             finally
             {
-                SayFarewell();
-                if (!port.TakesBytes)
+                ResetTerminalModes();
+                if (!port.IsWritable)
                 {
                     port.Detach();
                 }
             }
         }
 
-        return _end.Task.IsCompleted ? _end.Task.Result : ExitReason.Ended;
+        return _exit.Task.IsCompleted ? _exit.Task.Result : ExitReason.Ended;
     }
 
-    /// <summary>From any thread: the loop ends when the terminal has answered, or soon.</summary>
-    public void End(ExitReason how)
+    /// <summary>Ends the loop after the terminal has responded or a short timeout has elapsed. Can be called from any thread.</summary>
+    public void RequestExit(ExitReason reason)
     {
-        _end.TrySetResult(how);
+        _exit.TrySetResult(reason);
         port.Wake();
     }
 
-    /// <summary>From any thread: the terminal may show anything, and have another size.</summary>
-    public void Redraw()
+    /// <summary>Requests a full redraw after the terminal contents or size may have changed. Can be called from any thread.</summary>
+    public void RequestRedraw()
     {
-        _redraw = true;
+        _redrawRequested = true;
         port.Wake();
     }
 
-    /// <summary>From any thread: stops the process, as soon as the terminal is in order.</summary>
-    public void Stop()
+    /// <summary>Suspends the process after the terminal has been restored. Can be called from any thread.</summary>
+    public void RequestSuspend()
     {
-        _stop = true;
+        _suspendRequested = true;
         port.Wake();
     }
 
-    private void Prepare(IDriver driver)
+    private void ConfigureDriver(IDriver driver)
     {
         if (driver.Cols == 0 || driver.Rows == 0)
         {
-            driver.SetScreenSize(80, 24); // `ssh -tt` without a local terminal reports 0x0
+            driver.SetScreenSize(80, 24); // `ssh -tt` without a local terminal reports 0x0.
         }
 
-        _frames = new Frames(driver.GetOutputBuffer(), writer, port.Write, _time);
+        _frameSender = new FrameSender(driver.GetOutputBuffer(), writer, port.Write, _time);
         driver
             .GetInputProcessor()
             .GetParser()
-            .ExpectResponse(AnswerTerminator, FlowControl.AnswerValue, _ => _frames.Answered(), null, persistent: true);
-        port.Write(TerminalModes.Setup(options.Mouse));
+            .ExpectResponse(StatusResponseTerminator, FlowControl.StatusOkValue, _ => _frameSender.OnResponseReceived(), null, persistent: true);
+        port.Write(TerminalModes.GetSetupSequence(options.EnableMouse));
         _window.DrawComplete += (_, _) =>
         {
-            _frames.Drawn();
-            driver.SetCursorNeedsUpdate(false); // cursors are painted, as the other cells are
+            _frameSender.OnDrawComplete();
+            driver.SetCursorNeedsUpdate(false); // The cursor is drawn as a cell.
         };
         _app.TimedEvents!.Added += (_, _) => port.Wake();
-        _app.Iteration += (_, _) => Turn();
+        _app.Iteration += (_, _) => OnIteration();
     }
 
-    /// <summary>Once in each turn of the library's loop, before it takes keys and draws.</summary>
-    private void Turn()
+    /// <summary>Called once per main loop iteration, before input is processed and the screen is drawn.</summary>
+    private void OnIteration()
     {
         _app.Driver!.SetCursorNeedsUpdate(false);
-        _window.TakePosted();
-        if (_redraw)
+        _window.ProcessPendingUpdates();
+        if (_redrawRequested)
         {
-            _redraw = false;
-            _frames.Invalidate();
+            _redrawRequested = false;
+            _frameSender.Invalidate();
             _window.SetNeedsDraw();
         }
 
-        if (_end.Task.IsCompleted || _stop)
+        if (_exit.Task.IsCompleted || _suspendRequested)
         {
-            Leave();
+            ExitOrSuspend();
         }
-        else if (_frames.Send())
+        else if (_frameSender.TrySend())
         {
-            _window.Shown();
+            _window.OnFrameSent();
         }
 
-        Rest();
+        WaitForInput();
     }
 
-    private void SayFarewell() => port.TryWrite(Encoding.ASCII.GetBytes(TerminalModes.Farewell));
+    private void ResetTerminalModes() => port.TryWrite(Encoding.ASCII.GetBytes(TerminalModes.ResetSequence));
 
-    /// <summary>For good or for a while, once the terminal has answered: the shell would take a late answer for typing.</summary>
-    private void Leave()
+    /// <summary>
+    /// Exits or suspends after the outstanding status response has arrived, because the shell would treat a late response as keyboard
+    /// input.
+    /// </summary>
+    private void ExitOrSuspend()
     {
-        _leftAt = _leftAt == 0 ? _time.GetTimestamp() : _leftAt;
-        if (!IsGone && _frames.Waiting && _time.GetElapsedTime(_leftAt) < LateAnswers)
+        _exitStartTimestamp = _exitStartTimestamp == 0 ? _time.GetTimestamp() : _exitStartTimestamp;
+        if (!IsDisconnected && _frameSender.IsAwaitingResponse && _time.GetElapsedTime(_exitStartTimestamp) < ResponseDrainTimeout)
         {
             return;
         }
 
-        if (_end.Task.IsCompleted)
+        if (_exit.Task.IsCompleted)
         {
             _app.RequestStop(_window);
             return;
         }
 
-        _stop = false;
-        _leftAt = 0;
+        _suspendRequested = false;
+        _exitStartTimestamp = 0;
         if (_suspend is not null)
         {
-            SayFarewell();
-            _suspend(port.StopJob);
-            port.Write(TerminalModes.Setup(options.Mouse));
-            Redraw();
+            ResetTerminalModes();
+            _suspend(port.SuspendJob);
+            port.Write(TerminalModes.GetSetupSequence(options.EnableMouse));
+            RequestRedraw();
         }
     }
 
-    /// <summary>Reads keys, and waits for them if there is nothing else to do.</summary>
-    private void Rest()
+    /// <summary>Reads keyboard input, blocking if there is no other work to do.</summary>
+    private void WaitForInput()
     {
-        var halfway = _app.Driver!.GetInputProcessor().GetParser().State != AnsiResponseParserState.Normal
+        var hasPendingWork = _app.Driver!.GetInputProcessor().GetParser().State != AnsiResponseParserState.Normal
             || _app.TimedEvents!.Timeouts.Count > 0;
-        var wait = _window.NeedsDraw ? 0 : halfway || _leftAt != 0 ? StepMs : 1000 + SecondMs - _time.GetUtcNow().Millisecond;
-        if (_frames.DueIn is { } due)
+        var timeoutMs = _window.NeedsDraw ? 0 : hasPendingWork || _exitStartTimestamp != 0 ? ShortPollIntervalMs : 1000 + TickOffsetMs - _time.GetUtcNow().Millisecond;
+        if (_frameSender.TimeUntilNextFrame is { } untilNextFrame)
         {
-            wait = Math.Min(wait, (int)due.TotalMilliseconds + 1);
+            timeoutMs = Math.Min(timeoutMs, (int)untilNextFrame.TotalMilliseconds + 1);
         }
 
         if (!_window.NeedsDraw)
         {
-            _window.Rest();
+            _window.OnIdle();
         }
 
-        switch (port.Wait(wait))
+        switch (port.Wait(timeoutMs))
         {
             case PortEvent.Input:
-                _keys.ReadFrom(port);
+                _input.ReadFrom(port);
                 break;
             case PortEvent.HangUp:
                 port.Detach();
-                End(ExitReason.Hangup);
+                RequestExit(ExitReason.Hangup);
                 break;
         }
     }

@@ -1,21 +1,23 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>Sequences for the terminal's modes, where the library chooses others: wrapped lines and every motion of the mouse.</summary>
+/// <summary>Escape sequences that override the Terminal.Gui defaults, which enable line wrapping and report all mouse motion.</summary>
 internal static class TerminalModes
 {
-    /// <summary>Everything as a shell expects it, also what the library and the runtime's console have set. Any number of times.</summary>
-    public const string Farewell = "\e[?2026l\e[0m\e[<u\e[?1015l\e[?1006l\e[?1003l\e[?1000l\e[?2004l\e[?7h\e[?1l\e>\e[?25h\e[?1049l";
+    /// <summary>
+    /// Restores the modes that a shell expects, including those changed by Terminal.Gui and the .NET console. The sequence is idempotent.
+    /// </summary>
+    public const string ResetSequence = "\e[?2026l\e[0m\e[<u\e[?1015l\e[?1006l\e[?1003l\e[?1000l\e[?2004l\e[?7h\e[?1l\e>\e[?25h\e[?1049l";
 
     /// <summary>
-    /// Puts a text into the terminal's clipboard: OSC 52 of xterm's control sequences, which many others know; who does not shows nothing.
+    /// Returns the xterm OSC 52 sequence that copies text to the clipboard. Terminals without support ignore the sequence.
     /// </summary>
-    public static byte[] Copy(string text) => Encoding.ASCII.GetBytes($"\e]52;c;{Convert.ToBase64String(Encoding.UTF8.GetBytes(text))}\a");
+    public static byte[] GetClipboardSequence(string text) => Encoding.ASCII.GetBytes($"\e]52;c;{Convert.ToBase64String(Encoding.UTF8.GetBytes(text))}\a");
 
     /// <summary>
-    /// The alternate screen, no cursor, no wrapping at the right edge, marked pastes, and of the mouse only buttons and wheel: on a slow
-    /// line motion alone would fill it.
+    /// Returns the sequence that enables the alternate screen and bracketed paste, hides the cursor and disables line wrapping. Mouse
+    /// reporting is limited to buttons and the wheel, because motion events would saturate a slow connection.
     /// </summary>
-    public static ReadOnlySpan<byte> Setup(bool mouse) => mouse
+    public static ReadOnlySpan<byte> GetSetupSequence(bool enableMouse) => enableMouse
         ? "\e[?1049h\e[?25l\e[?7l\e[?2004h\e[?1003l\e[?1000h\e[?1006h"u8
         : "\e[?1049h\e[?25l\e[?7l\e[?2004h\e[?1003l\e[?1015l\e[?1006l"u8;
 }

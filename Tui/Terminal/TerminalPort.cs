@@ -11,22 +11,22 @@ internal enum PortEvent
 }
 
 /// <summary>
-/// The terminal of this process, opened a second time: frames are written and keys read through it, and a blocked terminal
-/// never blocks the process.
+/// Reads keys from and writes frames to the process's terminal. The terminal is reopened in non-blocking mode, so a stalled terminal cannot
+/// block the process.
 /// </summary>
 internal sealed unsafe class TerminalPort : IDisposable
 {
-    private const int PollSlice = 50;
-    private const int FarewellSlices = 10;
+    private const int PollIntervalMs = 50;
+    private const int MaxShutdownPolls = 10;
 
     private readonly int _terminal;
     private readonly bool _ownsTerminal;
-    private readonly byte[] _before = new byte[Libc.TermiosSize];
+    private readonly byte[] _originalTermios = new byte[Libc.TermiosSize];
     private readonly int _wakeRead;
     private readonly int _wakeWrite;
     private volatile bool _abandoned;
 
-    /// <exception cref="IOException">It is none.</exception>
+    /// <exception cref="IOException">The descriptor is not a terminal, or initialization failed.</exception>
     public TerminalPort(int descriptor = Libc.StandardOutput)
     {
         if (Libc.IsTerminal(descriptor) != 1)
@@ -34,36 +34,36 @@ internal sealed unsafe class TerminalPort : IDisposable
             throw new IOException("there is no terminal");
         }
 
-        // Writes must not block for ever on a frozen link, and a shared description must not be made non-blocking:
-        // the shell that comes after us would read EAGAIN.
-        var again = Libc.Open(
+        // Reopen the terminal so that writes cannot block indefinitely on a stalled connection. Making the shared file description
+        // non-blocking would cause the parent shell to get EAGAIN.
+        var reopened = Libc.Open(
             string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{descriptor}"),
             Libc.OpenReadWrite | Libc.OpenNonBlocking | Libc.OpenNoControllingTerminal | Libc.OpenCloseOnExec);
-        _ownsTerminal = again >= 0;
-        _terminal = again >= 0 ? again : descriptor;
-        fixed (byte* before = _before)
+        _ownsTerminal = reopened >= 0;
+        _terminal = reopened >= 0 ? reopened : descriptor;
+        fixed (byte* original = _originalTermios)
         {
-            if (Libc.GetAttributes(_terminal, before) != 0)
+            if (Libc.GetAttributes(_terminal, original) != 0)
             {
                 throw new IOException("the terminal's attributes can't be read: error " + Marshal.GetLastPInvokeError());
             }
         }
 
-        var wake = stackalloc int[2];
-        if (Libc.Pipe(wake, Libc.OpenNonBlocking | Libc.OpenCloseOnExec) != 0)
+        var wakePipe = stackalloc int[2];
+        if (Libc.Pipe(wakePipe, Libc.OpenNonBlocking | Libc.OpenCloseOnExec) != 0)
         {
             throw new IOException("cannot make a pipe: error " + Marshal.GetLastPInvokeError());
         }
 
-        _wakeRead = wake[0];
-        _wakeWrite = wake[1];
+        _wakeRead = wakePipe[0];
+        _wakeWrite = wakePipe[1];
     }
 
-    /// <summary>The terminal's attributes when this was made, as <c>stty</c> takes them.</summary>
-    public string Attributes => SttyAttributes.Format(_before);
+    /// <summary>The terminal attributes at construction time, in <c>stty -g</c> format.</summary>
+    public string Attributes => SttyAttributes.Format(_originalTermios);
 
-    /// <summary>False while it is blocked, or when it is gone.</summary>
-    public bool TakesBytes
+    /// <summary>Gets whether the terminal can accept output. False if the terminal is stalled or disconnected.</summary>
+    public bool IsWritable
     {
         get
         {
@@ -72,21 +72,21 @@ internal sealed unsafe class TerminalPort : IDisposable
         }
     }
 
-    /// <summary>Sleeps until something happens, or the time is over.</summary>
-    public PortEvent Wait(int milliseconds)
+    /// <summary>Blocks until an event occurs or the timeout elapses.</summary>
+    public PortEvent Wait(int timeoutMs)
     {
         var descriptors = stackalloc Libc.PollDescriptor[2];
         descriptors[0] = new Libc.PollDescriptor { Descriptor = _wakeRead, Events = Libc.PollIn };
         descriptors[1] = new Libc.PollDescriptor { Descriptor = _terminal, Events = Libc.PollIn };
-        if (Libc.Poll(descriptors, 2, milliseconds) <= 0)
+        if (Libc.Poll(descriptors, 2, timeoutMs) <= 0)
         {
             return PortEvent.None;
         }
 
         if (descriptors[0].Returned != 0)
         {
-            var waste = stackalloc byte[64];
-            while (Libc.Read(_wakeRead, waste, 64) == 64)
+            var discard = stackalloc byte[64];
+            while (Libc.Read(_wakeRead, discard, 64) == 64)
             {
             }
         }
@@ -96,7 +96,7 @@ internal sealed unsafe class TerminalPort : IDisposable
             : PortEvent.Woken;
     }
 
-    /// <returns>How many bytes; 0: nothing.</returns>
+    /// <returns>The number of bytes read, or 0 if no input is available.</returns>
     public int Read(Span<byte> bytes)
     {
         var descriptor = new Libc.PollDescriptor { Descriptor = _terminal, Events = Libc.PollIn };
@@ -111,55 +111,53 @@ internal sealed unsafe class TerminalPort : IDisposable
         }
     }
 
-    /// <summary>Ends a <see cref="Wait"/>, from any thread.</summary>
+    /// <summary>Interrupts a pending <see cref="Wait"/>. Can be called from any thread.</summary>
     public void Wake()
     {
-        byte one = 1;
-        _ = Libc.Write(_wakeWrite, &one, 1);
+        byte signal = 1;
+        _ = Libc.Write(_wakeWrite, &signal, 1);
     }
 
-    /// <summary>Writes all, waiting for a slow terminal. False when it is gone or was abandoned.</summary>
-    public bool Write(ReadOnlySpan<byte> bytes) => WriteWithin(bytes, int.MaxValue);
-
-    /// <summary>Writes as much as the terminal takes within half a second.</summary>
-    public void TryWrite(ReadOnlySpan<byte> bytes) => WriteWithin(bytes, FarewellSlices);
-
     /// <summary>
-    /// Does what the terminal does on Ctrl-Z when nobody has changed its attributes: stops the whole job, as the shell expects. Comes back
-    /// when that lets it go on.
+    /// Writes all bytes, waiting for a slow terminal if necessary. Returns false if the terminal is disconnected or the port was abandoned.
     /// </summary>
-    /// <remarks>The library's own way starts <c>stty</c>, after whose end the runtime sets the terminal once more, which may be after this
-    /// has come back.</remarks>
-    public void StopJob()
+    public bool Write(ReadOnlySpan<byte> bytes) => WriteCore(bytes, int.MaxValue);
+
+    /// <summary>Writes as many bytes as the terminal accepts within 500 ms.</summary>
+    public void TryWrite(ReadOnlySpan<byte> bytes) => WriteCore(bytes, MaxShutdownPolls);
+
+    /// <summary>Suspends the whole process group, as Ctrl-Z does in cooked mode, and returns when the shell resumes the job.</summary>
+    /// <remarks>
+    /// The Terminal.Gui implementation is not used because it starts <c>stty</c>. When that process exits, the runtime reapplies the
+    /// terminal attributes, possibly after the job has resumed.
+    /// </remarks>
+    public void SuspendJob()
     {
-        var raw = stackalloc byte[Libc.TermiosSize];
-        _ = Libc.GetAttributes(_terminal, raw);
-        fixed (byte* before = _before)
+        var rawTermios = stackalloc byte[Libc.TermiosSize];
+        _ = Libc.GetAttributes(_terminal, rawTermios);
+        fixed (byte* original = _originalTermios)
         {
-            _ = Libc.SetAttributes(_terminal, Libc.SetNow, before);
+            _ = Libc.SetAttributes(_terminal, Libc.SetAttributesNow, original);
         }
 
         _ = Libc.Kill(0, Libc.SignalTerminalStop);
-        _ = Libc.SetAttributes(_terminal, Libc.SetNow, raw);
+        _ = Libc.SetAttributes(_terminal, Libc.SetAttributesNow, rawTermios);
     }
 
-    /// <summary>The process is ending: writes stop waiting for a blocked terminal.</summary>
+    /// <summary>Stops writes from waiting for a stalled terminal during shutdown.</summary>
     public void Abandon()
     {
         _abandoned = true;
         Wake();
     }
 
-    /// <summary>
-    /// Takes the terminal away from the standard output, through which the library writes: a blocked or closed one must not block
-    /// it.
-    /// </summary>
+    /// <summary>Redirects standard output to /dev/null, so that a stalled or closed terminal cannot block Terminal.Gui writes.</summary>
     public void Detach()
     {
         Abandon();
-        var nowhere = Libc.Open("/dev/null", Libc.OpenReadWrite | Libc.OpenCloseOnExec);
-        _ = Libc.Duplicate(nowhere, Libc.StandardOutput);
-        _ = Libc.Close(nowhere);
+        var devNull = Libc.Open("/dev/null", Libc.OpenReadWrite | Libc.OpenCloseOnExec);
+        _ = Libc.Duplicate(devNull, Libc.StandardOutput);
+        _ = Libc.Close(devNull);
     }
 
     public void Dispose()
@@ -172,29 +170,29 @@ internal sealed unsafe class TerminalPort : IDisposable
         }
     }
 
-    private bool WriteWithin(ReadOnlySpan<byte> bytes, int slices)
+    private bool WriteCore(ReadOnlySpan<byte> bytes, int remainingPolls)
     {
         fixed (byte* start = bytes)
         {
             var position = start;
-            nint left = bytes.Length;
-            while (left > 0)
+            nint remaining = bytes.Length;
+            while (remaining > 0)
             {
-                var written = Libc.Write(_terminal, position, left);
+                var written = Libc.Write(_terminal, position, remaining);
                 if (written >= 0)
                 {
                     position += written;
-                    left -= written;
+                    remaining -= written;
                     continue;
                 }
 
                 switch (Marshal.GetLastPInvokeError())
                 {
-                    case Libc.Interrupted:
+                    case Libc.ErrorInterrupted:
                         continue;
-                    case Libc.TryAgain when slices-- > 0 && (!_abandoned || slices < FarewellSlices):
+                    case Libc.ErrorTryAgain when remainingPolls-- > 0 && (!_abandoned || remainingPolls < MaxShutdownPolls):
                         var descriptor = new Libc.PollDescriptor { Descriptor = _terminal, Events = Libc.PollOut };
-                        _ = Libc.Poll(&descriptor, 1, PollSlice);
+                        _ = Libc.Poll(&descriptor, 1, PollIntervalMs);
                         continue;
                     default:
                         return false;

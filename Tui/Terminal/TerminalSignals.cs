@@ -3,77 +3,77 @@ using System.Runtime.InteropServices;
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// POSIX signals, which the library does not know: without this they would leave the terminal in its alternate screen, with the mouse on.
-/// To be disposed of after the loop has ended: the terminal may go away while it does.
+/// Handles POSIX signals, which Terminal.Gui ignores and which would otherwise leave the alternate screen and mouse reporting enabled.
+/// Dispose this object only after the loop has ended, because the terminal can disconnect during shutdown.
 /// </summary>
 internal sealed class TerminalSignals : IDisposable
 {
     private readonly List<PosixSignalRegistration> _registrations = [];
     private readonly TerminalLoop _loop;
-    private PosixSignalRegistration? _stop;
+    private PosixSignalRegistration? _stopRegistration;
 
-    public TerminalSignals(TerminalLoop loop, TerminalPort port, bool suspends)
+    public TerminalSignals(TerminalLoop loop, TerminalPort port, bool allowSuspend)
     {
         _loop = loop;
         if (!OperatingSystem.IsWindows())
         {
-            On(PosixSignal.SIGWINCH, loop.Redraw);
-            On(PosixSignal.SIGCONT, loop.Redraw);
+            AddHandler(PosixSignal.SIGWINCH, loop.RequestRedraw);
+            AddHandler(PosixSignal.SIGCONT, loop.RequestRedraw);
         }
 
         foreach (var signal in new[] { PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGQUIT })
         {
-            On(signal, () =>
+            AddHandler(signal, () =>
             {
                 port.Abandon();
-                loop.End(ExitReason.Ended);
+                loop.RequestExit(ExitReason.Ended);
             });
         }
 
-        On(PosixSignal.SIGHUP, () =>
+        AddHandler(PosixSignal.SIGHUP, () =>
         {
             port.Detach();
-            loop.End(ExitReason.Hangup);
+            loop.RequestExit(ExitReason.Hangup);
         });
-        if (suspends)
+        if (allowSuspend)
         {
-            ListenForStop();
+            RegisterStopHandler();
         }
     }
 
     /// <summary>
-    /// Whether there is a shell that can continue this job. A program started by <c>ssh -t HOST COMMAND</c> leads its session: once
-    /// stopped, it would never run again.
+    /// Gets whether a shell is available to resume this job. A process started with <c>ssh -t HOST COMMAND</c> is the session leader and
+    /// would never be resumed.
     /// </summary>
     public static bool HasJobControl => OperatingSystem.IsWindows() || Libc.ProcessGroup(0) != Libc.Session(0);
 
-    /// <summary>Does what stops this process by the same signal that is listened for.</summary>
-    public void Suspend(Action stop)
+    /// <summary>Runs the suspend action with the SIGTSTP handler removed, because the action raises that signal.</summary>
+    public void Suspend(Action suspendProcess)
     {
-        _stop?.Dispose();
-        stop();
-        ListenForStop();
+        _stopRegistration?.Dispose();
+        suspendProcess();
+        RegisterStopHandler();
     }
 
     public void Dispose()
     {
-        _stop?.Dispose();
+        _stopRegistration?.Dispose();
         _registrations.ForEach(r => r.Dispose());
     }
 
-    private void ListenForStop()
+    private void RegisterStopHandler()
     {
         if (!OperatingSystem.IsWindows())
         {
-            _stop = Register(PosixSignal.SIGTSTP, _loop.Stop);
+            _stopRegistration = Register(PosixSignal.SIGTSTP, _loop.RequestSuspend);
         }
     }
 
-    private void On(PosixSignal signal, Action action) => _registrations.Add(Register(signal, action));
+    private void AddHandler(PosixSignal signal, Action handler) => _registrations.Add(Register(signal, handler));
 
-    private static PosixSignalRegistration Register(PosixSignal signal, Action action) => PosixSignalRegistration.Create(signal, context =>
+    private static PosixSignalRegistration Register(PosixSignal signal, Action handler) => PosixSignalRegistration.Create(signal, context =>
     {
         context.Cancel = true;
-        action();
+        handler();
     });
 }

@@ -2,97 +2,97 @@ namespace ClusterMonitor.Tui;
 
 internal enum ChartUnit
 {
-    /// <summary>A fraction, 0 to 1.</summary>
+    /// <summary>A fraction between 0 and 1.</summary>
     Percent,
 
     /// <summary>Bytes per second.</summary>
     Rate,
 
-    /// <summary>Anything else.</summary>
+    /// <summary>A plain number, used for all other units.</summary>
     Number,
 }
 
-/// <param name="Colour">Colour of the area; 0 = the gradient, cool at the bottom and hot at the top.</param>
-internal readonly record struct ChartStyle(string Title, ChartUnit Unit, uint Colour = Rgb.Default);
+/// <param name="Color">The fill color, or 0 to use the heat gradient.</param>
+internal readonly record struct ChartStyle(string Title, ChartUnit Unit, uint Color = Rgb.Default);
 
-/// <summary>An area over time in braille (two columns and four rows of dots a cell), with axis, scale, time labels and gaps.</summary>
+/// <summary>Draws a time series as an area chart with axes, labels and gaps, using braille characters (2x4 dots per cell).</summary>
 internal static class AreaChart
 {
     public const int AxisWidth = 6;
 
-    /// <summary>For a unit as metrics name it (UCUM).</summary>
-    public static ChartUnit UnitOf(string unit) => unit switch
+    /// <summary>Maps a UCUM metric unit to a chart unit.</summary>
+    public static ChartUnit ParseUnit(string unit) => unit switch
     {
         "1" => ChartUnit.Percent,
         "By/s" => ChartUnit.Rate,
         _ => ChartUnit.Number,
     };
 
-    public static int ColumnsFor(int width) => Math.Max(0, width - 2 - AxisWidth) * 2;
+    public static int GetColumnCount(int width) => Math.Max(0, width - 2 - AxisWidth) * 2;
 
-    /// <param name="values">A value for each column, the newest last; NaN is a gap.</param>
-    /// <param name="now">The value at the end, for the title.</param>
-    /// <param name="end">What the right edge is: now, or a time.</param>
+    /// <param name="values">One value per column, oldest first. NaN indicates a gap.</param>
+    /// <param name="currentValue">The latest value, which is shown next to the title.</param>
+    /// <param name="endLabel">The label for the right edge, either "now" or a timestamp.</param>
     public static void Draw(
-        Screen screen, Rect area, Theme theme, ChartStyle style, ReadOnlySpan<double> values, double now, TimeSpan range,
-        ReadOnlySpan<char> end, bool stale = false)
+        Screen screen, Rect area, Theme theme, ChartStyle style, ReadOnlySpan<double> values, double currentValue, TimeSpan range,
+        ReadOnlySpan<char> endLabel, bool isStale = false)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var note = style.Unit switch
         {
-            ChartUnit.Percent => Quantity.Percent(now, buffer),
-            ChartUnit.Rate => Quantity.Rate(now, buffer),
-            _ => Quantity.Number(now, buffer),
+            ChartUnit.Percent => Quantity.Percent(currentValue, buffer),
+            ChartUnit.Rate => Quantity.Rate(currentValue, buffer),
+            _ => Quantity.Number(currentValue, buffer),
         };
         Span<char> noteBuffer = stackalloc char[Quantity.BufferSize];
         note.CopyTo(noteBuffer);
         var length = note.Length;
-        if (style.Unit == ChartUnit.Rate && !double.IsNaN(now))
+        if (style.Unit == ChartUnit.Rate && !double.IsNaN(currentValue))
         {
             "/s".CopyTo(noteBuffer[length..]);
             length += 2;
         }
 
         var inner = Panel.Draw(screen, area, theme, style.Title, noteBuffer[..length]);
-        var scale = style.Unit == ChartUnit.Percent ? 1 : NiceCeiling(Peak(values));
-        if (DrawAxes(screen, inner, theme, style, scale, range, end) is not { } plot)
+        var scale = style.Unit == ChartUnit.Percent ? 1 : NiceCeiling(GetMax(values));
+        if (DrawAxes(screen, inner, theme, style, scale, range, endLabel) is not { } plot)
         {
             return;
         }
 
-        var colour = stale ? theme.Muted : style.Colour;
+        var color = isStale ? theme.Muted : style.Color;
         if (theme.Tier == GlyphTier.Full)
         {
-            Braille(screen, plot, theme, colour, values, scale, stale);
+            DrawBraille(screen, plot, theme, color, values, scale, isStale);
         }
         else
         {
-            Blocks(screen, plot, theme, colour, values, scale, stale);
+            DrawBlocks(screen, plot, theme, color, values, scale, isStale);
         }
     }
 
-    /// <summary>Draws scale and times, and gives the room between them; null: there is none.</summary>
+    /// <summary>Draws both axes and returns the plot area, or null if there is no room for a plot.</summary>
     public static Rect? DrawAxes(
-        Screen screen, Rect inner, Theme theme, ChartStyle style, double scale, TimeSpan range, ReadOnlySpan<char> end)
+        Screen screen, Rect inner, Theme theme, ChartStyle style, double scale, TimeSpan range, ReadOnlySpan<char> endLabel)
     {
         if (inner.Width <= AxisWidth + 1 || inner.Height < 1)
         {
             return null;
         }
 
-        var timeRow = inner.Height >= 5;
-        var plot = new Rect(inner.X + AxisWidth, inner.Y, inner.Width - AxisWidth, inner.Height - (timeRow ? 1 : 0));
-        DrawAxis(screen, inner, plot, theme, style, scale);
-        if (timeRow)
+        var hasTimeAxis = inner.Height >= 5;
+        var plot = new Rect(inner.X + AxisWidth, inner.Y, inner.Width - AxisWidth, inner.Height - (hasTimeAxis ? 1 : 0));
+        DrawValueAxis(screen, inner, plot, theme, style, scale);
+        if (hasTimeAxis)
         {
-            DrawTimes(screen, plot, theme, range, end);
+            DrawTimeAxis(screen, plot, theme, range, endLabel);
         }
 
         return plot;
     }
 
-    /// <summary>The highest value; 0 when there is none.</summary>
-    public static double Peak(ReadOnlySpan<double> values)
+    /// <summary>Returns the highest value, or 0 if there are no positive values.</summary>
+    public static double GetMax(ReadOnlySpan<double> values)
     {
         var peak = 0.0;
         foreach (var value in values)
@@ -103,7 +103,7 @@ internal static class AreaChart
         return peak;
     }
 
-    /// <summary>The next 1, 2 or 5 times a power of ten.</summary>
+    /// <summary>Rounds up to 1, 2 or 5 times a power of ten.</summary>
     public static double NiceCeiling(double value)
     {
         if (!(value > 0))
@@ -121,59 +121,59 @@ internal static class AreaChart
         };
     }
 
-    private static void DrawAxis(Screen screen, Rect inner, Rect plot, Theme theme, ChartStyle style, double scale)
+    private static void DrawValueAxis(Screen screen, Rect inner, Rect plot, Theme theme, ChartStyle style, double scale)
     {
         for (var y = plot.Y; y < plot.Bottom; y++)
         {
-            screen.Put(plot.X - 1, y, theme.Box[5], new Style(theme.Faint));
+            screen.Put(plot.X - 1, y, theme.BoxGlyphs[5], new Style(theme.Faint));
         }
 
-        Label(plot.Y, scale);
+        DrawLabel(plot.Y, scale);
         if (plot.Height >= 3)
         {
-            Label(plot.Bottom - 1, 0);
+            DrawLabel(plot.Bottom - 1, 0);
         }
 
         if (plot.Height >= 7)
         {
-            Label(plot.Y + (plot.Height / 2), scale / 2);
+            DrawLabel(plot.Y + (plot.Height / 2), scale / 2);
         }
 
-        void Label(int y, double value)
+        void DrawLabel(int y, double value)
         {
             Span<char> buffer = stackalloc char[Quantity.BufferSize];
             var text = style.Unit == ChartUnit.Percent ? Quantity.Percent(value, buffer) : Quantity.Short(value, buffer);
-            screen.TextRight(inner.X + AxisWidth - 1, y, text, new Style(theme.Muted));
+            screen.DrawTextRight(inner.X + AxisWidth - 1, y, text, new Style(theme.Muted));
         }
     }
 
-    private static void DrawTimes(Screen screen, Rect plot, Theme theme, TimeSpan range, ReadOnlySpan<char> end)
+    private static void DrawTimeAxis(Screen screen, Rect plot, Theme theme, TimeSpan range, ReadOnlySpan<char> endLabel)
     {
         var style = new Style(theme.Faint);
         var muted = new Style(theme.Muted);
         for (var x = plot.X; x < plot.Right; x++)
         {
-            screen.Put(x, plot.Bottom, theme.Box[4], style);
+            screen.Put(x, plot.Bottom, theme.BoxGlyphs[4], style);
         }
 
-        screen.Put(plot.X - 1, plot.Bottom, theme.Box[2], style);
-        screen.TextRight(plot.Right, plot.Bottom, end, muted);
-        Label(plot.X, range);
+        screen.Put(plot.X - 1, plot.Bottom, theme.BoxGlyphs[2], style);
+        screen.DrawTextRight(plot.Right, plot.Bottom, endLabel, muted);
+        DrawLabel(plot.X, range);
         if (plot.Width >= 36)
         {
-            Label(plot.X + (plot.Width / 2), range / 2);
+            DrawLabel(plot.X + (plot.Width / 2), range / 2);
         }
 
-        void Label(int x, TimeSpan before)
+        void DrawLabel(int x, TimeSpan age)
         {
             Span<char> buffer = stackalloc char[Quantity.BufferSize];
             buffer[0] = '-';
-            var n = 1 + Compact(before, buffer[1..]);
-            screen.Text(x, plot.Bottom, buffer[..n], muted);
+            var length = 1 + FormatDuration(age, buffer[1..]);
+            screen.DrawText(x, plot.Bottom, buffer[..length], muted);
         }
     }
 
-    private static int Compact(TimeSpan time, Span<char> buffer)
+    private static int FormatDuration(TimeSpan time, Span<char> buffer)
     {
         var culture = System.Globalization.CultureInfo.InvariantCulture;
         var written = 0;
@@ -187,12 +187,12 @@ internal static class AreaChart
         return written;
     }
 
-    private static void Braille(Screen screen, Rect plot, Theme theme, uint colour, ReadOnlySpan<double> values, double scale, bool stale)
+    private static void DrawBraille(Screen screen, Rect plot, Theme theme, uint color, ReadOnlySpan<double> values, double scale, bool isStale)
     {
         for (var cellX = 0; cellX < plot.Width; cellX++)
         {
-            var left = Dots(values, plot, cellX * 2, scale);
-            var right = Dots(values, plot, (cellX * 2) + 1, scale);
+            var left = GetDotHeight(values, plot, cellX * 2, scale);
+            var right = GetDotHeight(values, plot, (cellX * 2) + 1, scale);
             if (left < 0 && right < 0)
             {
                 screen.Put(plot.X + cellX, plot.Bottom - 1, theme.Dot, new Style(theme.Faint));
@@ -201,37 +201,40 @@ internal static class AreaChart
 
             for (var cellY = 0; cellY < plot.Height; cellY++)
             {
-                var below = (plot.Height - 1 - cellY) * 4;
-                var bits = LeftColumn(left - below) | RightColumn(right - below);
+                var dotsBelow = (plot.Height - 1 - cellY) * 4;
+                var bits = GetLeftDotMask(left - dotsBelow) | GetRightDotMask(right - dotsBelow);
                 if (bits != 0)
                 {
-                    screen.Put(plot.X + cellX, plot.Y + cellY, 0x2800u + bits, new Style(Shade(theme, colour, plot, cellY, stale)));
+                    screen.Put(plot.X + cellX, plot.Y + cellY, 0x2800u + bits, new Style(GetRowColor(theme, color, plot, cellY, isStale)));
                 }
             }
         }
     }
 
-    /// <summary>How many dots high a column is; -1 for a gap. A measured zero is still a line at the bottom.</summary>
-    private static int Dots(ReadOnlySpan<double> values, Rect plot, int column, double scale)
+    /// <summary>
+    /// Returns the height of a column in dots, or -1 for a gap. A value of zero is drawn one dot high to distinguish it from a gap.
+    /// </summary>
+    private static int GetDotHeight(ReadOnlySpan<double> values, Rect plot, int column, double scale)
     {
-        var at = values.Length - (plot.Width * 2) + column;
-        return at < 0 || double.IsNaN(values[at])
+        var index = values.Length - (plot.Width * 2) + column;
+        return index < 0 || double.IsNaN(values[index])
             ? -1
-            : Math.Max(1, (int)Math.Round(Math.Clamp(values[at] / scale, 0, 1) * plot.Height * 4));
+            : Math.Max(1, (int)Math.Round(Math.Clamp(values[index] / scale, 0, 1) * plot.Height * 4));
     }
 
-    // Dots 1 2 3 7 of the left column and 4 5 6 8 of the right one, filled from the bottom (Unicode, Braille Patterns).
-    private static uint LeftColumn(int dots) => dots switch { <= 0 => 0, 1 => 0x40, 2 => 0x44, 3 => 0x46, _ => 0x47 };
+    // In Unicode Braille Patterns, the left column is dots 1, 2, 3 and 7, and the right column is dots 4, 5, 6 and 8. Columns fill from the
+    // bottom.
+    private static uint GetLeftDotMask(int dots) => dots switch { <= 0 => 0, 1 => 0x40, 2 => 0x44, 3 => 0x46, _ => 0x47 };
 
-    private static uint RightColumn(int dots) => dots switch { <= 0 => 0, 1 => 0x80, 2 => 0xA0, 3 => 0xB0, _ => 0xB8 };
+    private static uint GetRightDotMask(int dots) => dots switch { <= 0 => 0, 1 => 0x80, 2 => 0xA0, 3 => 0xB0, _ => 0xB8 };
 
-    private static void Blocks(Screen screen, Rect plot, Theme theme, uint colour, ReadOnlySpan<double> values, double scale, bool stale)
+    private static void DrawBlocks(Screen screen, Rect plot, Theme theme, uint color, ReadOnlySpan<double> values, double scale, bool isStale)
     {
         var columns = Math.Min(values.Length / 2, plot.Width);
         for (var i = 0; i < columns; i++)
         {
-            var at = values.Length - (2 * (columns - i));
-            var value = Larger(values[at], values[at + 1]);
+            var index = values.Length - (2 * (columns - i));
+            var value = MaxIgnoringNaN(values[index], values[index + 1]);
             var x = plot.Right - columns + i;
             if (double.IsNaN(value))
             {
@@ -242,20 +245,20 @@ internal static class AreaChart
             var height = Math.Max(1, (int)Math.Round(Math.Clamp(value / scale, 0, 1) * plot.Height));
             for (var k = 0; k < height; k++)
             {
-                var glyph = theme.Ascii ? (k == height - 1 ? '*' : ':') : '█';
-                screen.Put(x, plot.Bottom - 1 - k, glyph, new Style(Shade(theme, colour, plot, plot.Height - 1 - k, stale)));
+                var glyph = theme.IsAscii ? (k == height - 1 ? '*' : ':') : '█';
+                screen.Put(x, plot.Bottom - 1 - k, glyph, new Style(GetRowColor(theme, color, plot, plot.Height - 1 - k, isStale)));
             }
         }
     }
 
-    private static double Larger(double a, double b) => double.IsNaN(a) ? b : double.IsNaN(b) ? a : Math.Max(a, b);
+    private static double MaxIgnoringNaN(double a, double b) => double.IsNaN(a) ? b : double.IsNaN(b) ? a : Math.Max(a, b);
 
-    /// <summary>Hot at the top; a single colour grows darker towards the bottom.</summary>
-    private static uint Shade(Theme theme, uint colour, Rect plot, int row, bool stale)
+    /// <summary>Returns the color of a chart row. The default is the heat gradient; an explicit color darkens toward the bottom.</summary>
+    private static uint GetRowColor(Theme theme, uint color, Rect plot, int row, bool isStale)
     {
         var height = 1 - ((row + 0.5) / plot.Height);
-        return colour == Rgb.Default ? theme.Gradient(height)
-            : stale ? colour
-            : theme.Shade(colour, height);
+        return color == Rgb.Default ? theme.GetGradientColor(height)
+            : isStale ? color
+            : theme.GetShade(color, height);
     }
 }

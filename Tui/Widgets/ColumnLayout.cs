@@ -1,88 +1,90 @@
 namespace ClusterMonitor.Tui;
 
-/// <param name="Minimum">The least columns that make sense.</param>
-/// <param name="Comfortable">What it is given before others get more than that.</param>
-/// <param name="Maximum">More than this is waste.</param>
-/// <param name="Priority">0 never goes; when it is narrow the highest goes first.</param>
-internal readonly record struct Column(string Title, int Minimum, int Comfortable, int Maximum, int Priority, bool RightAligned = false);
+/// <param name="MinWidth">The smallest usable width.</param>
+/// <param name="PreferredWidth">The width that the column receives before any column grows beyond its own preferred width.</param>
+/// <param name="MaxWidth">The largest useful width.</param>
+/// <param name="Priority">Columns with higher values are hidden first when space is limited. Columns with 0 are never hidden.</param>
+internal readonly record struct Column(string Title, int MinWidth, int PreferredWidth, int MaxWidth, int Priority, bool RightAligned = false);
 
-/// <summary>Position of a column. Zero width: it was dropped.</summary>
+/// <summary>The position of a table column. A width of zero means that the column is hidden.</summary>
 internal readonly record struct ColumnPosition(int X, int Width)
 {
-    public bool Shown => Width > 0;
+    public bool IsVisible => Width > 0;
 
     public int Right => X + Width;
 }
 
-/// <summary>Gives columns their places: drops the least important until the rest fit, then shares out what is left.</summary>
+/// <summary>
+/// Lays out table columns by hiding the least important ones until the rest fit and then distributing the remaining width.
+/// </summary>
 internal static class ColumnLayout
 {
     private const int Gap = 2;
 
-    public static void Place(ReadOnlySpan<Column> columns, int x, int width, Span<ColumnPosition> into)
+    public static void Arrange(ReadOnlySpan<Column> columns, int x, int width, Span<ColumnPosition> positions)
     {
         Span<int> widths = stackalloc int[columns.Length];
         for (var i = 0; i < columns.Length; i++)
         {
-            widths[i] = columns[i].Minimum;
+            widths[i] = columns[i].MinWidth;
         }
 
-        while (Needed(widths) > width && DropOne(columns, widths))
+        while (GetRequiredWidth(widths) > width && TryHideColumn(columns, widths))
         {
         }
 
-        Grow(columns, widths, width - Needed(widths), static c => c.Comfortable);
-        Grow(columns, widths, width - Needed(widths), static c => c.Maximum);
+        Grow(columns, widths, width - GetRequiredWidth(widths), static c => c.PreferredWidth);
+        Grow(columns, widths, width - GetRequiredWidth(widths), static c => c.MaxWidth);
         for (var i = 0; i < columns.Length; i++)
         {
-            into[i] = new ColumnPosition(x, Math.Min(widths[i], Math.Max(0, width)));
+            positions[i] = new ColumnPosition(x, Math.Min(widths[i], Math.Max(0, width)));
             x += widths[i] > 0 ? widths[i] + Gap : 0;
         }
     }
 
-    private static int Needed(ReadOnlySpan<int> widths)
+    private static int GetRequiredWidth(ReadOnlySpan<int> widths)
     {
-        int sum = 0, shown = 0;
+        int sum = 0, visibleCount = 0;
         foreach (var width in widths)
         {
             sum += width;
-            shown += width > 0 ? 1 : 0;
+            visibleCount += width > 0 ? 1 : 0;
         }
 
-        return sum + (Math.Max(0, shown - 1) * Gap);
+        return sum + (Math.Max(0, visibleCount - 1) * Gap);
     }
 
-    private static bool DropOne(ReadOnlySpan<Column> columns, Span<int> widths)
+    private static bool TryHideColumn(ReadOnlySpan<Column> columns, Span<int> widths)
     {
-        var worst = -1;
+        var candidate = -1;
         for (var i = 0; i < columns.Length; i++)
         {
-            if (widths[i] > 0 && columns[i].Priority > 0 && (worst < 0 || columns[i].Priority > columns[worst].Priority))
+            if (widths[i] > 0 && columns[i].Priority > 0 && (candidate < 0 || columns[i].Priority > columns[candidate].Priority))
             {
-                worst = i;
+                candidate = i;
             }
         }
 
-        if (worst >= 0)
+        if (candidate >= 0)
         {
-            widths[worst] = 0;
+            widths[candidate] = 0;
         }
 
-        return worst >= 0;
+        return candidate >= 0;
     }
 
-    /// <summary>Spreads the rest over the columns in turn, a cell each, up to their limits.</summary>
-    private static void Grow(ReadOnlySpan<Column> columns, Span<int> widths, int spare, Func<Column, int> limit)
+    /// <summary>Distributes the spare width round-robin, one cell at a time, up to each column's limit.</summary>
+    private static void Grow(ReadOnlySpan<Column> columns, Span<int> widths, int spareWidth, Func<Column, int> getLimit)
     {
-        for (var grown = true; spare > 0 && grown;)
+        for (var grown = true; spareWidth > 0 && grown;)
         {
             grown = false;
-            for (var i = 0; i < columns.Length && spare > 0; i++)
+            for (var i = 0; i < columns.Length && spareWidth > 0; i++)
             {
-                if (widths[i] > 0 && widths[i] < limit(columns[i]))
+                if (widths[i] > 0 && widths[i] < getLimit(columns[i]))
                 {
                     widths[i]++;
-                    spare--;
+                    spareWidth--;
                     grown = true;
                 }
             }

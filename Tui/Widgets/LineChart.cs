@@ -1,71 +1,73 @@
 namespace ClusterMonitor.Tui;
 
-/// <param name="Letter">Draws it where there are neither colours nor braille.</param>
-/// <param name="Values">A value for each column, the newest last; NaN is a gap.</param>
-internal readonly record struct ChartLine(uint Colour, char Letter, ReadOnlyMemory<double> Values);
+/// <param name="Letter">The character used to draw the line when color or braille is unavailable.</param>
+/// <param name="Values">One value per column, oldest first. NaN indicates a gap.</param>
+internal readonly record struct ChartLine(uint Color, char Letter, ReadOnlyMemory<double> Values);
 
-/// <summary>Several series over one another, each a line; axes and gaps are those of <see cref="AreaChart"/>.</summary>
+/// <summary>Draws several series as overlaid lines, with the same axes and gap handling as <see cref="AreaChart"/>.</summary>
 internal static class LineChart
 {
     public static void Draw(
-        Screen screen, Rect area, Theme theme, ChartStyle style, IReadOnlyList<ChartLine> lines, TimeSpan range, ReadOnlySpan<char> end)
+        Screen screen, Rect area, Theme theme, ChartStyle style, IReadOnlyList<ChartLine> lines, TimeSpan range, ReadOnlySpan<char> endLabel)
     {
         var inner = Panel.Draw(screen, area, theme, style.Title);
-        var peak = lines.Select(l => AreaChart.Peak(l.Values.Span)).DefaultIfEmpty().Max();
+        var peak = lines.Select(l => AreaChart.GetMax(l.Values.Span)).DefaultIfEmpty().Max();
         var scale = style.Unit == ChartUnit.Percent && peak <= 1.0001 ? 1 : AreaChart.NiceCeiling(peak);
-        if (AreaChart.DrawAxes(screen, inner, theme, style, scale, range, end) is not { } plot)
+        if (AreaChart.DrawAxes(screen, inner, theme, style, scale, range, endLabel) is not { } plot)
         {
             return;
         }
 
         var bits = new byte[plot.Width * plot.Height];
-        var owners = new byte[plot.Width * plot.Height];
+        var lineIndexes = new byte[plot.Width * plot.Height];
         for (var i = 0; i < lines.Count; i++)
         {
-            Trace(lines[i].Values.Span, plot, scale, bits, owners, (byte)i);
+            PlotLine(lines[i].Values.Span, plot, scale, bits, lineIndexes, (byte)i);
         }
 
-        for (var at = 0; at < bits.Length; at++)
+        for (var index = 0; index < bits.Length; index++)
         {
-            if (bits[at] != 0)
+            if (bits[index] != 0)
             {
-                var line = lines[owners[at]];
-                var glyph = theme.Tier == GlyphTier.Full && !theme.Mono ? 0x2800u + bits[at] : line.Letter;
-                screen.Put(plot.X + (at % plot.Width), plot.Y + (at / plot.Width), glyph, new Style(line.Colour));
+                var line = lines[lineIndexes[index]];
+                var glyph = theme.Tier == GlyphTier.Full && !theme.IsMonochrome ? 0x2800u + bits[index] : line.Letter;
+                screen.Put(plot.X + (index % plot.Width), plot.Y + (index / plot.Width), glyph, new Style(line.Color));
             }
         }
     }
 
-    /// <summary>Sets the dots of a line: from each value to the next without a hole. Where lines cross, the later one is seen.</summary>
-    private static void Trace(ReadOnlySpan<double> values, Rect plot, double scale, byte[] bits, byte[] owners, byte owner)
+    /// <summary>Sets the dots that connect consecutive values. Where lines share a cell, the line plotted last is visible.</summary>
+    private static void PlotLine(ReadOnlySpan<double> values, Rect plot, double scale, byte[] bits, byte[] lineIndexes, byte lineIndex)
     {
         var columns = Math.Min(values.Length, plot.Width * 2);
-        var before = -1;
+        var previousDot = -1;
         for (var i = 0; i < columns; i++)
         {
             var value = values[values.Length - columns + i];
             if (double.IsNaN(value))
             {
-                before = -1;
+                previousDot = -1;
                 continue;
             }
 
             var x = (plot.Width * 2) - columns + i;
             var dot = (int)Math.Round(Math.Clamp(value / scale, 0, 1) * ((plot.Height * 4) - 1));
-            var from = before < 0 ? dot : before + Math.Sign(dot - before);
+            var from = previousDot < 0 ? dot : previousDot + Math.Sign(dot - previousDot);
             for (var y = Math.Min(from, dot); y <= Math.Max(from, dot); y++)
             {
                 var cell = ((plot.Height - 1 - (y / 4)) * plot.Width) + (x / 2);
-                bits[cell] = (byte)((owners[cell] == owner ? bits[cell] : 0) | Dot(x % 2, y % 4));
-                owners[cell] = owner;
+                bits[cell] = (byte)((lineIndexes[cell] == lineIndex ? bits[cell] : 0) | GetDotMask(x % 2, y % 4));
+                lineIndexes[cell] = lineIndex;
             }
 
-            before = dot;
+            previousDot = dot;
         }
     }
 
-    /// <summary>Of a cell's eight dots, the one in this column, counted from the bottom (Unicode, Braille Patterns).</summary>
-    private static byte Dot(int column, int fromBottom) => (column, fromBottom) switch
+    /// <summary>
+    /// Returns the Unicode Braille Patterns bit for the dot in the given column and row, with rows counted from the bottom.
+    /// </summary>
+    private static byte GetDotMask(int column, int fromBottom) => (column, fromBottom) switch
     {
         (0, 0) => 0x40,
         (0, 1) => 0x04,

@@ -2,81 +2,81 @@ namespace ClusterMonitor.Tui;
 
 internal static class Panel
 {
-    public static Rect Draw(Screen screen, Rect area, Theme theme, string title, ReadOnlySpan<char> note = default, bool strong = false)
+    public static Rect Draw(Screen screen, Rect area, Theme theme, string title, ReadOnlySpan<char> note = default, bool highlighted = false)
     {
         if (area.Width < 2 || area.Height < 2)
         {
             return area.Inner;
         }
 
-        var line = new Style(strong ? theme.Accent : theme.Faint);
-        var box = theme.Box;
+        var borderStyle = new Style(highlighted ? theme.Accent : theme.Faint);
+        var box = theme.BoxGlyphs;
         int right = area.Right - 1, bottom = area.Bottom - 1;
         for (var x = area.X + 1; x < right; x++)
         {
-            screen.Put(x, area.Y, box[4], line);
-            screen.Put(x, bottom, box[4], line);
+            screen.Put(x, area.Y, box[4], borderStyle);
+            screen.Put(x, bottom, box[4], borderStyle);
         }
 
         for (var y = area.Y + 1; y < bottom; y++)
         {
-            screen.Put(area.X, y, box[5], line);
-            screen.Put(right, y, box[5], line);
+            screen.Put(area.X, y, box[5], borderStyle);
+            screen.Put(right, y, box[5], borderStyle);
         }
 
-        screen.Put(area.X, area.Y, box[0], line);
-        screen.Put(right, area.Y, box[1], line);
-        screen.Put(area.X, bottom, box[2], line);
-        screen.Put(right, bottom, box[3], line);
-        Title(screen, area, theme, title, note);
+        screen.Put(area.X, area.Y, box[0], borderStyle);
+        screen.Put(right, area.Y, box[1], borderStyle);
+        screen.Put(area.X, bottom, box[2], borderStyle);
+        screen.Put(right, bottom, box[3], borderStyle);
+        DrawTitle(screen, area, theme, title, note);
         return area.Inner;
     }
 
-    /// <summary>A line in the middle, where there is nothing else to show.</summary>
-    public static void Say(Screen screen, Rect inner, string text, Theme theme)
+    /// <summary>Draws a centered message in an otherwise empty panel.</summary>
+    public static void DrawMessage(Screen screen, Rect inner, string text, Theme theme)
     {
-        var width = Math.Min(inner.Width - 2, Width.OfText(text));
-        screen.Field(inner.X + Math.Max(1, (inner.Width - width) / 2), inner.Y + (inner.Height / 2), text, width, new Style(theme.Muted));
+        var width = Math.Min(inner.Width - 2, DisplayWidth.GetTextWidth(text));
+        screen.DrawField(inner.X + Math.Max(1, (inner.Width - width) / 2), inner.Y + (inner.Height / 2), text, width, new Style(theme.Muted));
     }
 
-    /// <summary>Writes onto the lower edge of a frame.</summary>
-    public static void Foot(Screen screen, Rect area, string text, uint colour, Theme theme)
+    /// <summary>Draws text on the bottom border of a panel.</summary>
+    public static void DrawFooter(Screen screen, Rect area, string text, uint color, Theme theme)
     {
         if (text.Length > 0 && area.Width > 8)
         {
-            var width = Math.Min(area.Width - 6, Width.OfText(text));
+            var width = Math.Min(area.Width - 6, DisplayWidth.GetTextWidth(text));
             screen.Put(area.X + 2, area.Bottom - 1, ' ', default);
-            screen.Field(area.X + 3, area.Bottom - 1, text, width, new Style(colour));
+            screen.DrawField(area.X + 3, area.Bottom - 1, text, width, new Style(color));
             screen.Put(area.X + 3 + width, area.Bottom - 1, ' ', default);
         }
     }
 
-    private static void Title(Screen screen, Rect area, Theme theme, string title, ReadOnlySpan<char> note)
+    private static void DrawTitle(Screen screen, Rect area, Theme theme, string title, ReadOnlySpan<char> note)
     {
-        var noteWidth = Width.OfText(note);
-        var titleRoom = area.Width - 6 - (noteWidth > 0 ? noteWidth + 3 : 0);
-        if (titleRoom < Math.Min(6, Width.OfText(title)))
+        var noteWidth = DisplayWidth.GetTextWidth(note);
+        var maxTitleWidth = area.Width - 6 - (noteWidth > 0 ? noteWidth + 3 : 0);
+        if (maxTitleWidth < Math.Min(6, DisplayWidth.GetTextWidth(title)))
         {
-            // Too narrow for both: the title is more important.
+            // The panel is too narrow for both, so omit the note and keep the title.
             noteWidth = 0;
-            titleRoom = area.Width - 4;
+            maxTitleWidth = area.Width - 4;
         }
 
-        if (title.Length > 0 && titleRoom > 0)
+        if (title.Length > 0 && maxTitleWidth > 0)
         {
-            var x = Blank(area.X + 2);
-            x = screen.Field(x, area.Y, title, Math.Min(titleRoom, Width.OfText(title)), new Style(theme.Accent).Bold);
-            Blank(x);
+            var x = DrawSpace(area.X + 2);
+            x = screen.DrawField(x, area.Y, title, Math.Min(maxTitleWidth, DisplayWidth.GetTextWidth(title)), new Style(theme.Accent).Bold);
+            DrawSpace(x);
         }
 
         if (noteWidth > 0)
         {
-            var x = Blank(area.Right - noteWidth - 4);
-            x = screen.Text(x, area.Y, note, new Style(theme.Muted));
-            Blank(x);
+            var x = DrawSpace(area.Right - noteWidth - 4);
+            x = screen.DrawText(x, area.Y, note, new Style(theme.Muted));
+            DrawSpace(x);
         }
 
-        int Blank(int x)
+        int DrawSpace(int x)
         {
             screen.Put(x, area.Y, ' ', default);
             return x + 1;

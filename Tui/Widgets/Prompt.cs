@@ -3,13 +3,15 @@ using Terminal.Gui.Views;
 
 namespace ClusterMonitor.Tui;
 
-/// <summary>A line that is being typed. The library's text field edits it; <see cref="Footer"/> draws it.</summary>
+/// <summary>
+/// A single-line text prompt. Editing is delegated to a Terminal.Gui text field, and <see cref="Footer"/> draws the prompt.
+/// </summary>
 internal sealed class Prompt(string label, string hint)
 {
-    /// <summary>In UTF-16 units.</summary>
+    /// <summary>The maximum text length in UTF-16 code units.</summary>
     public const int MaxLength = 200;
 
-    private static readonly KeyBindings Edits = Editing();
+    private static readonly KeyBindings EditBindings = CreateEditBindings();
 
     private TextField? _field;
 
@@ -17,42 +19,42 @@ internal sealed class Prompt(string label, string hint)
     public string Hint { get; } = hint;
     public string Text => _field?.Text ?? "";
 
-    /// <summary>Length of the text before the cursor.</summary>
+    /// <summary>The cursor position as a UTF-16 offset into the text.</summary>
     public int Cursor
     {
         get
         {
             var clusters = StringInfo.ParseCombiningCharacters(Text);
-            var at = _field?.InsertionPoint ?? 0;
-            return at < clusters.Length ? clusters[at] : Text.Length;
+            var insertionPoint = _field?.InsertionPoint ?? 0;
+            return insertionPoint < clusters.Length ? clusters[insertionPoint] : Text.Length;
         }
     }
 
-    public bool Active { get; private set; }
+    public bool IsActive { get; private set; }
 
-    /// <summary>The fault of the text, until it is changed.</summary>
-    public string Complaint { get; set; } = "";
+    /// <summary>The validation error, which is cleared on the next key press.</summary>
+    public string Error { get; set; } = "";
 
-    /// <summary>Called with the text after each change.</summary>
-    public Action<string> Typed { get; init; } = static _ => { };
+    /// <summary>Invoked with the current text after each change.</summary>
+    public Action<string> OnTextChanged { get; init; } = static _ => { };
 
-    /// <summary>Called with the text on Enter. Returns what is wrong with it, or null: then the line is closed.</summary>
-    public Func<string, string?>? Entered { get; init; }
+    /// <summary>Invoked with the text when Enter is pressed. Returns an error message, or null to close the prompt.</summary>
+    public Func<string, string?>? OnSubmit { get; init; }
 
     public void Begin(string text)
     {
-        Set(text);
-        Active = true;
+        SetText(text);
+        IsActive = true;
     }
 
-    public void Set(string text)
+    public void SetText(string text)
     {
         if (_field is null && text.Length == 0)
         {
             return;
         }
 
-        // A field is made when somebody types: every page has a line or two.
+        // Create the text field lazily, because most prompts are never used.
         _field ??= new TextField { Autocomplete = null };
         _field.Text = text;
         _field.InsertionPoint = int.MaxValue;
@@ -60,31 +62,31 @@ internal sealed class Prompt(string label, string hint)
 
     public void Clear()
     {
-        Set("");
-        Active = false;
-        Complaint = "";
+        SetText("");
+        IsActive = false;
+        Error = "";
     }
 
     public void OnKey(Key key)
     {
-        Complaint = "";
-        if (key == Key.Enter && Entered is { } entered && Text.Trim() is { Length: > 0 } text)
+        Error = "";
+        if (key == Key.Enter && OnSubmit is { } submit && Text.Trim() is { Length: > 0 } text)
         {
-            Complaint = entered(text) ?? "";
-            Active = Complaint.Length > 0;
+            Error = submit(text) ?? "";
+            IsActive = Error.Length > 0;
         }
-        else if (Edit(key))
+        else if (HandleEditKey(key))
         {
-            Typed(Text);
+            OnTextChanged(Text);
         }
     }
 
-    /// <summary>True if the text may have changed.</summary>
-    private bool Edit(Key key)
+    /// <summary>Returns true if the text may have changed.</summary>
+    private bool HandleEditKey(Key key)
     {
         if (key == Key.Enter || (key == Key.Backspace && Text.Length == 0))
         {
-            Active = false;
+            IsActive = false;
         }
         else if (key == Key.Esc)
         {
@@ -92,23 +94,23 @@ internal sealed class Prompt(string label, string hint)
         }
         else if (key == Key.U.WithCtrl)
         {
-            Set("");
+            SetText("");
         }
-        else if (key.Typed is { } typed)
+        else if (key.TypedRune is { } typed)
         {
             Insert(typed.ToString());
         }
         else
         {
-            return Text.Length > 0 && Edits.TryGet(key, out var edit) && _field!.InvokeCommand(edit.Commands[0]) == true;
+            return Text.Length > 0 && EditBindings.TryGet(key, out var binding) && _field!.InvokeCommand(binding.Commands[0]) == true;
         }
 
         return true;
     }
 
-    private static KeyBindings Editing()
+    private static KeyBindings CreateEditBindings()
     {
-        var keys = new KeyBindings();
+        var bindings = new KeyBindings();
         Bind(Command.DeleteCharLeft, Key.Backspace);
         Bind(Command.DeleteCharRight, Key.Delete);
         Bind(Command.KillWordLeft, Key.Backspace.WithCtrl, Key.Backspace.WithAlt, Key.W.WithCtrl);
@@ -119,13 +121,13 @@ internal sealed class Prompt(string label, string hint)
         Bind(Command.WordRight, Key.CursorRight.WithCtrl, Key.CursorRight.WithAlt);
         Bind(Command.LeftStart, Key.Home, Key.A.WithCtrl);
         Bind(Command.RightEnd, Key.End, Key.E.WithCtrl);
-        return keys;
+        return bindings;
 
-        void Bind(Command command, params Key[] to)
+        void Bind(Command command, params Key[] boundKeys)
         {
-            foreach (var key in to)
+            foreach (var key in boundKeys)
             {
-                keys.Add(key, command);
+                bindings.Add(key, command);
             }
         }
     }
@@ -136,13 +138,13 @@ internal sealed class Prompt(string label, string hint)
         var after = Text[Cursor..];
         foreach (var rune in text.EnumerateRunes())
         {
-            if (Width.Of(rune) >= 0 && before.Length + after.Length + rune.Utf16SequenceLength <= MaxLength)
+            if (DisplayWidth.GetRuneWidth(rune) >= 0 && before.Length + after.Length + rune.Utf16SequenceLength <= MaxLength)
             {
                 before += rune.ToString();
             }
         }
 
-        Set(before + after);
+        SetText(before + after);
         _field?.InsertionPoint = new StringInfo(before).LengthInTextElements;
     }
 }

@@ -5,22 +5,24 @@ using Terminal.Gui.Views;
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// Rows of which one is selected. The library's table moves the selection and scrolls; <see cref="TableColumns"/> draws the rows, in
-/// a twentieth of the time that the library takes.
+/// A list of rows with a single selection. The Terminal.Gui table handles selection and scrolling, while <see cref="TableColumns"/> draws
+/// the rows about 20 times faster.
 /// </summary>
 internal class RowList<T> : TableView, ITableSource
     where T : class
 {
     private readonly Func<T, T, bool> _isSame;
-    private T? _chosen;
-    private bool _isArranging;
-    private bool _isInSight;
+    private T? _trackedItem;
+    private bool _isUpdatingRows;
+    private bool _isSelectionVisible;
 
-    /// <param name="isSame">Whether two rows are of the same thing: used to find the selected one among new rows.</param>
+    /// <param name="isSame">
+    /// Determines whether two rows represent the same item. Used to preserve the selection when the rows are replaced.
+    /// </param>
     public RowList(Func<T, T, bool> isSame)
     {
         _isSame = isSame;
-        CollectionNavigator = null; // letters are the page's keys
+        CollectionNavigator = null; // Letters are view shortcuts.
         FullRowSelect = true;
         MultiSelect = false;
         Style.ShowHeaders = false;
@@ -35,8 +37,8 @@ internal class RowList<T> : TableView, ITableSource
     public T? Selected => SelectedIndex < Rows.Count ? Rows[SelectedIndex] : null;
     public int SelectedIndex => Math.Max(0, Value?.SelectedCell.Y ?? 0);
 
-    /// <summary>While the first row is selected, the selection stays on the first row when the order changes.</summary>
-    public bool StaysFirst { get; init; }
+    /// <summary>Gets whether a selection on the first row stays on the first row when the order changes.</summary>
+    public bool PinsFirstRow { get; init; }
 
     int ITableSource.Rows => Rows.Count;
 
@@ -47,70 +49,70 @@ internal class RowList<T> : TableView, ITableSource
     object ITableSource.this[int row, int col] => "";
 
     /// <summary>
-    /// Replaces the rows. The selected one stays selected; if it is gone, the one in its place.
+    /// Replaces the rows and preserves the selection. If the selected item was removed, the row at the same index is selected.
     /// </summary>
     public void Show(IReadOnlyList<T> rows)
     {
         Rows = rows;
-        var found = _chosen is null ? 0 : IndexOf(_chosen);
-        _isArranging = true;
-        SetSelection(0, found >= 0 ? found : SelectedIndex, extendExistingSelection: false);
-        _isArranging = false;
-        if (!StaysFirst)
+        var index = _trackedItem is null ? 0 : IndexOf(_trackedItem);
+        _isUpdatingRows = true;
+        SetSelection(0, index >= 0 ? index : SelectedIndex, extendExistingSelection: false);
+        _isUpdatingRows = false;
+        if (!PinsFirstRow)
         {
-            Keep();
+            TrackSelection();
         }
 
         RefreshContentSize();
-        _isInSight = false;
+        _isSelectionVisible = false;
     }
 
-    /// <summary>Selects the row of the same thing as this one. False: there is none.</summary>
-    public bool Choose(T like)
+    /// <summary>Selects the row that represents the given item. Returns false if there is no such row.</summary>
+    public bool TrySelect(T item)
     {
-        var index = IndexOf(like);
+        var index = IndexOf(item);
         if (index >= 0)
         {
             Select(index);
-            _chosen = like;
+            _trackedItem = item;
         }
 
         return index >= 0;
     }
 
-    /// <summary>Selects a row by its place; far outside means first or last.</summary>
+    /// <summary>Selects the row at the given index, clamped to the valid range.</summary>
     public void Select(int index)
     {
         SetSelection(0, Math.Clamp(index, 0, Math.Max(0, Rows.Count - 1)), extendExistingSelection: false);
-        Keep();
-        _isInSight = false;
+        TrackSelection();
+        _isSelectionVisible = false;
     }
 
-    public void Move(int by) => Select((int)Math.Clamp((long)SelectedIndex + by, 0, int.MaxValue));
+    public void MoveSelection(int offset) => Select((int)Math.Clamp((long)SelectedIndex + offset, 0, int.MaxValue));
 
-    /// <summary>Sets the rows' area on the screen, and scrolls so that the selected one is visible.</summary>
-    public void Place(Rect area)
+    /// <summary>Sets the screen area of the rows and scrolls the selected row into view.</summary>
+    public void SetBounds(Rect area)
     {
         var frame = new Rectangle(area.X, area.Y, area.Width, area.Height);
-        if (!_isInSight || frame != Frame)
+        if (!_isSelectionVisible || frame != Frame)
         {
             Frame = frame;
             Update();
-            _isInSight = true;
+            _isSelectionVisible = true;
         }
     }
 
-    /// <summary>The wheel scrolls, and moves the selection only as far as needed. A press selects a row.</summary>
-    /// <returns>True if the pressed row was selected already, and should be opened.</returns>
+    /// <summary>Handles a mouse event. A click selects a row, and the wheel scrolls while keeping the selection in view.</summary>
+    /// <returns>True if the clicked row was already selected and should be opened.</returns>
     public bool OnMouse(Mouse mouse)
     {
-        if (!mouse.IsPress)
+        if (!mouse.IsLeftPress)
         {
-            ScrollVertical(mouse.Wheel);
-            var inSight = Math.Clamp(SelectedIndex, RowOffset, RowOffset + Math.Max(0, Viewport.Height - 1));
-            if (inSight != SelectedIndex)
+            ScrollVertical(mouse.WheelDelta);
+            var visibleIndex = Math.Clamp(SelectedIndex, RowOffset, RowOffset + Math.Max(0, Viewport.Height - 1));
+            if (visibleIndex != SelectedIndex)
             {
-                Select(inSight);
+                Select(visibleIndex);
             }
 
             return false;
@@ -122,27 +124,27 @@ internal class RowList<T> : TableView, ITableSource
             return false;
         }
 
-        var isAgain = RowOffset + line == SelectedIndex;
+        var wasSelected = RowOffset + line == SelectedIndex;
         Select(RowOffset + line);
-        return isAgain;
+        return wasSelected;
     }
 
     protected override void OnValueChanged(ValueChangedEventArgs<TableSelection?> args)
     {
         base.OnValueChanged(args);
-        if (!_isArranging)
+        if (!_isUpdatingRows)
         {
-            Keep();
+            TrackSelection();
         }
     }
 
-    private void Keep() => _chosen = StaysFirst && SelectedIndex == 0 ? null : Selected;
+    private void TrackSelection() => _trackedItem = PinsFirstRow && SelectedIndex == 0 ? null : Selected;
 
-    private int IndexOf(T like)
+    private int IndexOf(T item)
     {
         for (var i = 0; i < Rows.Count; i++)
         {
-            if (_isSame(like, Rows[i]))
+            if (_isSame(item, Rows[i]))
             {
                 return i;
             }

@@ -1,27 +1,27 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>The last minute as one row of little columns, the newest on the right.</summary>
+/// <summary>Draws the last minute of CPU usage as a one-row bar chart, with the newest value on the right.</summary>
 internal static class Sparkline
 {
     /// <summary>
-    /// Draws the highest value of each <paramref name="secondsPerCell"/> seconds. These start at multiples of their length, so a column
-    /// keeps its value as it moves, and the row moves once per column: moving is what sparklines cost on a slow link.
+    /// Draws the maximum of each bucket of <paramref name="secondsPerCell"/> seconds. Buckets are aligned to multiples of their length, so
+    /// values stay stable and the row shifts only once per bucket, which reduces output on slow connections.
     /// </summary>
-    public static void Draw(TableCell place, CpuTrail trail, long lastSecond, int secondsPerCell, bool stale)
+    public static void Draw(TableCell tableCell, CpuTrail trail, long lastSecond, int secondsPerCell, bool isStale)
     {
-        var theme = place.Theme;
-        var width = place.Place.Width;
+        var theme = tableCell.Theme;
+        var width = tableCell.Position.Width;
         for (var i = 0; i < width; i++)
         {
-            var cell = (lastSecond / secondsPerCell) - (width - 1 - i);
-            var value = trail.Peak(((cell + 1) * secondsPerCell) - 1, secondsPerCell);
+            var bucket = (lastSecond / secondsPerCell) - (width - 1 - i);
+            var value = trail.Peak(((bucket + 1) * secondsPerCell) - 1, secondsPerCell);
             if (double.IsNaN(value))
             {
                 continue;
             }
 
-            var step = Math.Clamp((int)(value * theme.Spark.Length), 0, theme.Spark.Length - 1);
-            place.Screen.Put(place.Place.X + i, place.Y, theme.Spark[step], place.In(stale ? theme.Faint : theme.Heat(value)));
+            var level = Math.Clamp((int)(value * theme.SparklineGlyphs.Length), 0, theme.SparklineGlyphs.Length - 1);
+            tableCell.Screen.Put(tableCell.Position.X + i, tableCell.Y, theme.SparklineGlyphs[level], tableCell.GetStyle(isStale ? theme.Faint : theme.GetHeatColor(value)));
         }
     }
 }

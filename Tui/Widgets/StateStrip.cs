@@ -1,61 +1,65 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>States over time as a row of boxes, the newest on the right; each shows the worst state of its part.</summary>
+/// <summary>
+/// Draws the state history as a row of cells, with the newest on the right. Each cell shows the worst state in its interval.
+/// </summary>
 internal static class StateStrip
 {
-    /// <summary>A seed sends no more.</summary>
-    private const int MostTransitions = 100;
+    /// <summary>The maximum number of transitions that the seed returns.</summary>
+    private const int MaxTransitions = 100;
 
-    private static readonly AvailabilityState[] WorstLast =
+    private static readonly AvailabilityState[] StatesBySeverity =
     [
         AvailabilityUnspecified, AvailabilityJoining, AvailabilityUp, AvailabilityLeft, AvailabilityExpectedOff, AvailabilityUnknown,
         AvailabilitySuspect, AvailabilityUnreachable, AvailabilityDown,
     ];
 
     public static void Draw(
-        Screen screen, int x, int y, int width, NodeDetail detail, AvailabilityState now, long nowMs, TimeSpan span, Theme theme)
+        Screen screen, int x, int y, int width, NodeDetail detail, AvailabilityState currentState, long nowMs, TimeSpan span, Theme theme)
     {
-        var step = (long)span.TotalMilliseconds / Math.Max(1, width);
+        var stepMs = (long)span.TotalMilliseconds / Math.Max(1, width);
         for (var i = 0; i < width; i++)
         {
-            var to = nowMs - ((width - 1 - i) * step);
-            var state = Worst(detail, now, to - step, to);
-            var known = state != AvailabilityUnspecified;
-            uint glyph = !known ? theme.Dot : state == AvailabilityUp ? theme.Strip : theme.StateGlyph(state);
-            screen.Put(x + i, y, glyph, new Style(known ? theme.StateColour(state) : theme.Faint));
+            var intervalEndMs = nowMs - ((width - 1 - i) * stepMs);
+            var state = GetWorstState(detail, currentState, intervalEndMs - stepMs, intervalEndMs);
+            var isKnown = state != AvailabilityUnspecified;
+            uint glyph = !isKnown ? theme.Dot : state == AvailabilityUp ? theme.StripGlyph : theme.GetStateGlyph(state);
+            screen.Put(x + i, y, glyph, new Style(isKnown ? theme.GetStateColor(state) : theme.Faint));
         }
     }
 
-    /// <summary>The worst state between two times, unspecified where nothing is known. Transitions are newest first.</summary>
-    public static AvailabilityState Worst(NodeDetail detail, AvailabilityState now, long fromMs, long toMs)
+    /// <summary>
+    /// Returns the worst state in the given interval, or unspecified if there is no data. Transitions must be ordered newest first.
+    /// </summary>
+    public static AvailabilityState GetWorstState(NodeDetail detail, AvailabilityState currentState, long fromMs, long toMs)
     {
         if (detail.FirstSeenMs > 0 && toMs < detail.FirstSeenMs)
         {
             return AvailabilityUnspecified;
         }
 
-        var state = now;
+        var state = currentState;
         var worst = AvailabilityUnspecified;
-        foreach (var change in detail.Transitions)
+        foreach (var transition in detail.Transitions)
         {
-            // `state` held from this change on.
-            if (change.TimeMs <= toMs)
+            // The current value of `state` applies from this transition onward.
+            if (transition.TimeMs <= toMs)
             {
-                worst = Worse(worst, state);
+                worst = MaxBySeverity(worst, state);
             }
 
-            if (change.TimeMs <= fromMs)
+            if (transition.TimeMs <= fromMs)
             {
                 return worst;
             }
 
-            state = change.From;
+            state = transition.From;
         }
 
-        // Before the oldest transition that was sent: its former state, if known. Of many transitions only the newest were sent.
-        return detail.Transitions.Count >= MostTransitions ? worst : Worse(worst, state);
+        // The state before the oldest transition can be used only if the list was not truncated.
+        return detail.Transitions.Count >= MaxTransitions ? worst : MaxBySeverity(worst, state);
     }
 
-    private static AvailabilityState Worse(AvailabilityState a, AvailabilityState b) =>
-        Array.IndexOf(WorstLast, b) > Array.IndexOf(WorstLast, a) ? b : a;
+    private static AvailabilityState MaxBySeverity(AvailabilityState a, AvailabilityState b) =>
+        Array.IndexOf(StatesBySeverity, b) > Array.IndexOf(StatesBySeverity, a) ? b : a;
 }

@@ -2,22 +2,22 @@ using Terminal.Gui.Drawing;
 
 namespace ClusterMonitor.Tui;
 
-/// <summary>The columns of a table: their positions, headings, and the cells of each row.</summary>
+/// <summary>Lays out the columns of a table, draws the headings and creates the cells for each row.</summary>
 internal sealed class TableColumns(params Column[] columns)
 {
-    private readonly ColumnPosition[] _placed = new ColumnPosition[columns.Length];
+    private readonly ColumnPosition[] _positions = new ColumnPosition[columns.Length];
     private readonly char[] _buffer = new char[Quantity.BufferSize];
     private int _headingY = -1;
 
-    public ColumnPosition this[int column] => _placed[column];
+    public ColumnPosition this[int column] => _positions[column];
 
     /// <summary>
-    /// Places the columns and writes the headings into the first line, if there are any; that of the sort order is highlighted, with a mark
-    /// of its direction if one is given. Returns the area of the rows.
+    /// Lays out the columns, draws the heading row if any column has a title, and returns the area for the rows. The sort column is
+    /// highlighted, with an optional direction indicator.
     /// </summary>
-    public Rect Draw(Screen screen, Rect area, Theme theme, int? sorted = null, char mark = '\0')
+    public Rect Draw(Screen screen, Rect area, Theme theme, int? sortColumn = null, char sortIndicator = '\0')
     {
-        ColumnLayout.Place(columns, area.X + 1, area.Width - 2, _placed);
+        ColumnLayout.Arrange(columns, area.X + 1, area.Width - 2, _positions);
         if (Array.TrueForAll(columns, c => c.Title.Length == 0))
         {
             return area;
@@ -26,15 +26,15 @@ internal sealed class TableColumns(params Column[] columns)
         _headingY = area.Y;
         for (var i = 0; i < columns.Length; i++)
         {
-            if (_placed[i] is { Shown: true } place)
+            if (_positions[i] is { IsVisible: true } position)
             {
-                var style = i == sorted ? new Style(theme.Accent).Bold : theme.Heading;
-                var x = columns[i].RightAligned ? place.Right - columns[i].Title.Length : place.X;
-                var end = screen.Text(x, area.Y, columns[i].Title, style, place.Width);
-                if (i == sorted && mark != '\0')
+                var style = i == sortColumn ? new Style(theme.Accent).Bold : theme.Heading;
+                var x = columns[i].RightAligned ? position.Right - columns[i].Title.Length : position.X;
+                var end = screen.DrawText(x, area.Y, columns[i].Title, style, position.Width);
+                if (i == sortColumn && sortIndicator != '\0')
                 {
-                    // Before a number, behind a text: where there is room.
-                    screen.Put(columns[i].RightAligned ? x - 1 : end + 1, area.Y, mark, style);
+                    // Place the indicator on the side of the title that has free space.
+                    screen.Put(columns[i].RightAligned ? x - 1 : end + 1, area.Y, sortIndicator, style);
                 }
             }
         }
@@ -42,77 +42,79 @@ internal sealed class TableColumns(params Column[] columns)
         return area.CutTop(1).Below;
     }
 
-    /// <param name="list">It scrolls so that its selected row is in sight.</param>
-    public IEnumerable<(TableCell Row, T Item)> Rows<T>(Screen screen, Rect area, RowList<T> list, Theme theme)
+    /// <param name="list">The list to display, which is scrolled to keep its selected row visible.</param>
+    public IEnumerable<(TableCell Row, T Item)> GetVisibleRows<T>(Screen screen, Rect area, RowList<T> list, Theme theme)
         where T : class
     {
-        list.Place(area);
+        list.SetBounds(area);
         var first = list.RowOffset;
         for (var i = 0; i < area.Height && first + i < list.Rows.Count; i++)
         {
-            yield return (Row(screen, area, area.Y + i, first + i == list.SelectedIndex, theme), list.Rows[first + i]);
+            yield return (BeginRow(screen, area, area.Y + i, first + i == list.SelectedIndex, theme), list.Rows[first + i]);
         }
     }
 
-    /// <summary>The column whose heading is there; null: none.</summary>
-    public int? HeadingAt(int x, int y)
+    /// <summary>Returns the index of the column whose heading is at the given position, or null if there is none.</summary>
+    public int? GetHeadingAt(int x, int y)
     {
-        var index = y == _headingY ? Array.FindIndex(_placed, p => p.Shown && x >= p.X - 1 && x <= p.Right) : -1;
+        var index = y == _headingY ? Array.FindIndex(_positions, p => p.IsVisible && x >= p.X - 1 && x <= p.Right) : -1;
         return index < 0 ? null : index;
     }
 
-    /// <summary>The row on line <paramref name="y"/>; its cells differ by their <see cref="TableCell.Place"/> alone.</summary>
-    public TableCell Row(Screen screen, Rect area, int y, bool isSelected, Theme theme)
+    /// <summary>
+    /// Returns a template cell for the row at line <paramref name="y"/>. Callers set <see cref="TableCell.Position"/> for each column.
+    /// </summary>
+    public TableCell BeginRow(Screen screen, Rect area, int y, bool isSelected, Theme theme)
     {
-        var plain = new Style(
+        var textStyle = new Style(
             theme.Text, isSelected ? theme.Selection : Rgb.Default, isSelected ? theme.SelectionAttributes : TextStyle.None);
         if (isSelected)
         {
-            screen.Fill(new Rect(area.X, y, area.Width, 1), plain.Background, plain.Attributes);
+            screen.Fill(new Rect(area.X, y, area.Width, 1), textStyle.Background, textStyle.Attributes);
         }
 
-        return new TableCell(screen, default, y, plain, isSelected ? plain.Bold : plain, theme, _buffer);
+        return new TableCell(screen, default, y, textStyle, isSelected ? textStyle.Bold : textStyle, theme, _buffer);
     }
 }
 
-/// <summary>A cell of a table. Nothing is drawn where its column has no room.</summary>
-/// <param name="Plain">Style of text, on the background of the selection if the row is selected.</param>
-/// <param name="Name">Style of the row's name, which is highlighted in a selected row.</param>
-internal readonly record struct TableCell(Screen Screen, ColumnPosition Place, int Y, Style Plain, Style Name, Theme Theme, char[] Buffer)
+/// <summary>A table cell. Drawing has no effect if the cell's column is hidden.</summary>
+/// <param name="DefaultStyle">The default text style, which includes the selection background if the row is selected.</param>
+/// <param name="NameStyle">The style for the row's name, which is bold if the row is selected.</param>
+internal readonly record struct TableCell(Screen Screen, ColumnPosition Position, int Y, Style DefaultStyle, Style NameStyle, Theme Theme, char[] Buffer)
 {
-    public Style Muted => In(Theme.Muted);
+    public Style MutedStyle => GetStyle(Theme.Muted);
 
-    public Style In(uint colour) => Plain with { Foreground = colour };
+    public Style GetStyle(uint color) => DefaultStyle with { Foreground = color };
 
-    /// <summary>With its date, if it needs one and there is room.</summary>
-    public ReadOnlySpan<char> When(long ms, Clock clock) => Place.Width >= 15 ? clock.Exact(ms, Buffer) : clock.TimeOfDay(ms, Buffer);
+    /// <summary>Formats a timestamp, including the date if it is needed and the column is wide enough.</summary>
+    public ReadOnlySpan<char> FormatTime(long timeMs, Clock clock) => Position.Width >= 15 ? clock.FormatLongTime(timeMs, Buffer) : clock.FormatTimeOfDay(timeMs, Buffer);
 
-    /// <summary>From the left; what is too long ends in an ellipsis.</summary>
-    public void Text(ReadOnlySpan<char> text, Style style) => Screen.Field(Place.X, Y, text, Place.Width, style);
+    /// <summary>Draws left-aligned text, truncating it with an ellipsis if necessary.</summary>
+    public void DrawText(ReadOnlySpan<char> text, Style style) => Screen.DrawField(Position.X, Y, text, Position.Width, style);
 
-    public void Number(ReadOnlySpan<char> text, Style style)
+    public void DrawNumber(ReadOnlySpan<char> text, Style style)
     {
-        if (Place.Shown)
+        if (Position.IsVisible)
         {
-            Screen.TextRight(Place.Right, Y, text, style);
+            Screen.DrawTextRight(Position.Right, Y, text, style);
         }
     }
 
-    public void Number(int value, Style style)
+    public void DrawNumber(int value, Style style)
     {
         value.TryFormat(Buffer, out var length, default, CultureInfo.InvariantCulture);
-        Number(Buffer.AsSpan(0, length), style);
+        DrawNumber(Buffer.AsSpan(0, length), style);
     }
 
-    public void State(AvailabilityState state) => Word(Theme.StateGlyph(state), state.Word(), Theme.StateColour(state));
+    public void DrawState(AvailabilityState state) => DrawLabel(Theme.GetStateGlyph(state), state.Word(), Theme.GetStateColor(state));
 
-    /// <summary>A sign and a word in the same colour.</summary>
-    public void Word(char sign, ReadOnlySpan<char> text, uint colour)
+    /// <summary>Draws a glyph followed by a label in the same color.</summary>
+    public void DrawLabel(char glyph, ReadOnlySpan<char> text, uint color)
     {
-        if (Place.Shown)
+        if (Position.IsVisible)
         {
-            Screen.Put(Place.X, Y, sign, In(colour));
-            Screen.Text(Place.X + 2, Y, text, In(colour), Place.Width - 2);
+            Screen.Put(Position.X, Y, glyph, GetStyle(color));
+            Screen.DrawText(Position.X + 2, Y, text, GetStyle(color), Position.Width - 2);
         }
     }
 }

@@ -2,17 +2,17 @@ using System.Text;
 
 namespace Hocon.Parsing;
 
-/// <summary>Joins adjacent values: lists to a longer list, objects to a merged object, everything else to text.</summary>
+/// <summary>Concatenates adjacent values. Lists are appended, objects are merged, and scalars are joined into a string.</summary>
 internal static class HoconConcatenation
 {
-    // Copying this many takes as long as copying a field.
+    // Copying this many characters costs about as much as copying one field.
     private const int CharactersPerStep = 64;
 
-    /// <summary>Joins parts; one without a value is a blank, or a substitution of nothing.</summary>
-    /// <param name="parts">As written, blanks between them included.</param>
-    /// <param name="spend">Takes the number of values that are copied, and ends what copies too many.</param>
-    /// <returns>Null when no part has a value.</returns>
-    public static HoconValue? Join(IReadOnlyList<(HoconNode Part, HoconValue? Value)> parts, HoconOrigin origin, Action<long> spend)
+    /// <summary>Concatenates the parts. A part without a value is whitespace or an undefined optional substitution.</summary>
+    /// <param name="parts">The parts in source order, including the whitespace between them.</param>
+    /// <param name="chargeWork">Called with the number of copied values. Throws if the work limit is exceeded.</param>
+    /// <returns>The concatenated value, or null if no part has a value.</returns>
+    public static HoconValue? Join(IReadOnlyList<(HoconNode Part, HoconValue? Value)> parts, HoconOrigin origin, Action<long> chargeWork)
     {
         var values = parts.Select(p => p.Value).OfType<HoconValue>().ToList();
         var first = values.FirstOrDefault();
@@ -25,33 +25,33 @@ internal static class HoconConcatenation
         return first switch
         {
             null => null,
-            HoconObject => HoconObject.Merge([.. values.Cast<HoconObject>()], spend),
-            HoconArray => List([.. values.Cast<HoconArray>()], origin, spend),
-            _ => Text(parts, origin, spend),
+            HoconObject => HoconObject.Merge([.. values.Cast<HoconObject>()], chargeWork),
+            HoconArray => JoinLists([.. values.Cast<HoconArray>()], origin, chargeWork),
+            _ => JoinText(parts, origin, chargeWork),
         };
     }
 
-    private static HoconArray List(IReadOnlyList<HoconArray> lists, HoconOrigin origin, Action<long> spend)
+    private static HoconArray JoinLists(IReadOnlyList<HoconArray> lists, HoconOrigin origin, Action<long> chargeWork)
     {
-        spend(lists.Sum(l => (long)l.Items.Count));
-        return HoconObject.Checked(new HoconArray([.. lists.SelectMany(l => l.Items)], origin));
+        chargeWork(lists.Sum(l => (long)l.Items.Count));
+        return HoconObject.EnsureWithinLimits(new HoconArray([.. lists.SelectMany(l => l.Items)], origin));
     }
 
-    private static HoconScalar Text(IReadOnlyList<(HoconNode Part, HoconValue? Value)> parts, HoconOrigin origin, Action<long> spend)
+    private static HoconScalar JoinText(IReadOnlyList<(HoconNode Part, HoconValue? Value)> parts, HoconOrigin origin, Action<long> chargeWork)
     {
         var text = new StringBuilder();
         foreach (var (part, value) in parts)
         {
-            // A null that comes by substitution is nothing; one that is written here is the word.
-            var isNothing = part is SubstitutionNode && value is HoconScalar { IsNull: true };
-            text.Append(part is BlankNode blank ? blank.Text : isNothing ? "" : (value as HoconScalar)?.Text);
-            if (text.Length > HoconLimits.Weight)
+            // A substituted null becomes an empty string, whereas a literal null becomes the text "null".
+            var isSubstitutedNull = part is SubstitutionNode && value is HoconScalar { IsNull: true };
+            text.Append(part is WhitespaceNode blank ? blank.Text : isSubstitutedNull ? "" : (value as HoconScalar)?.Text);
+            if (text.Length > HoconLimits.MaxResultSize)
             {
                 throw new HoconException(origin, "the text grows without end; are substitutions doubling it?");
             }
         }
 
-        spend(text.Length / CharactersPerStep);
-        return HoconObject.Checked(new HoconScalar(text.ToString(), quoted: true, origin));
+        chargeWork(text.Length / CharactersPerStep);
+        return HoconObject.EnsureWithinLimits(new HoconScalar(text.ToString(), quoted: true, origin));
     }
 }

@@ -1,10 +1,12 @@
 namespace Hocon.Parsing;
 
-/// <summary>Text to nodes. Recursive descent; its depth is bounded by <see cref="HoconLimits.Depth"/>.</summary>
+/// <summary>
+/// A recursive descent parser that converts text to nodes. The recursion depth is bounded by <see cref="HoconLimits.MaxDepth"/>.
+/// </summary>
 internal sealed class HoconParser
 {
-    // Longer ones are not repeated in messages.
-    private const int LongKey = 200;
+    // Longer keys are omitted from error messages.
+    private const int MaxDisplayedKeyLength = 200;
 
     private readonly HoconScanner _scanner;
     private readonly IncludeScope _includes;
@@ -19,146 +21,148 @@ internal sealed class HoconParser
         _includes = includes;
     }
 
-    /// <summary>Reads a whole text into an object, which may hold settings already.</summary>
-    /// <param name="prefix">Path of <paramref name="into"/> from the root.</param>
-    /// <param name="depth">How deep <paramref name="into"/> is, lists included.</param>
-    public static void ParseInto(ObjectNode into, HoconSource source, IReadOnlyList<string> prefix, int depth, IncludeScope includes)
+    /// <summary>Parses a source into an object that may already contain settings.</summary>
+    /// <param name="prefix">The path of <paramref name="target"/> from the root.</param>
+    /// <param name="depth">The nesting depth of <paramref name="target"/>, including lists.</param>
+    public static void ParseInto(ObjectNode target, HoconSource source, IReadOnlyList<string> prefix, int depth, IncludeScope includes)
     {
         using (includes.Enter(source.Name))
         {
-            new HoconParser(source, prefix, depth, includes).ParseRoot(into);
+            new HoconParser(source, prefix, depth, includes).ParseRoot(target);
         }
     }
 
-    private void ParseRoot(ObjectNode into)
+    private void ParseRoot(ObjectNode target)
     {
-        _scanner.SkipToNext();
+        _scanner.SkipTrivia();
         if (_scanner.Peek() == '[')
         {
             throw new HoconException(_scanner.Origin, "a configuration is made of `key = value` lines, not of a list");
         }
 
-        var braced = _scanner.Peek() == '{' && !_scanner.AtEnd;
-        if (braced)
+        var hasBraces = _scanner.Peek() == '{' && !_scanner.IsAtEnd;
+        if (hasBraces)
         {
-            ParseBraced(into, _prefix, _depth);
+            ParseBraced(target, _prefix, _depth);
         }
         else
         {
-            ParseFields(into, _prefix, _depth);
+            ParseFields(target, _prefix, _depth);
         }
 
-        _scanner.SkipToNext();
-        if (!_scanner.AtEnd)
+        _scanner.SkipTrivia();
+        if (!_scanner.IsAtEnd)
         {
             throw new HoconException(_scanner.Origin, _scanner.Peek() == '}'
                 ? "this } closes nothing; remove it, or add the missing {"
-                : $"{HoconScanner.Show(_scanner.Peek())} follows the closing }} of the whole text");
+                : $"{HoconScanner.FormatChar(_scanner.Peek())} follows the closing }} of the whole text");
         }
     }
 
-    private void ParseBraced(ObjectNode into, IReadOnlyList<string>? path, int depth)
+    private void ParseBraced(ObjectNode target, IReadOnlyList<string>? path, int depth)
     {
-        var open = _scanner.Origin;
-        CheckDepth(depth, open);
+        var openOrigin = _scanner.Origin;
+        CheckDepth(depth, openOrigin);
         _scanner.Skip();
-        ParseFields(into, path, depth);
-        if (!_scanner.TryTake('}'))
+        ParseFields(target, path, depth);
+        if (!_scanner.TryConsume('}'))
         {
-            throw new HoconException(open, "this { is never closed; add the missing }");
+            throw new HoconException(openOrigin, "this { is never closed; add the missing }");
         }
     }
 
-    /// <summary>Fields up to a closing brace or the end. A null path: inside a list, where no path leads.</summary>
-    private void ParseFields(ObjectNode into, IReadOnlyList<string>? path, int depth)
+    /// <summary>
+    /// Parses fields up to a closing brace or the end of the input. The path is null inside a list, because list items are not addressable.
+    /// </summary>
+    private void ParseFields(ObjectNode target, IReadOnlyList<string>? path, int depth)
     {
-        _scanner.SkipToNext();
-        while (!_scanner.AtEnd && _scanner.Peek() != '}')
+        _scanner.SkipTrivia();
+        while (!_scanner.IsAtEnd && _scanner.Peek() != '}')
         {
-            ParseField(into, path, depth);
+            ParseField(target, path, depth);
             ParseSeparator('}', "key = value");
         }
     }
 
-    /// <summary>A comma, a new line, or the closing character ahead.</summary>
-    private void ParseSeparator(char closing, string what)
+    /// <summary>Consumes a comma or a newline. No separator is required before the closing character.</summary>
+    private void ParseSeparator(char closing, string elementName)
     {
-        var newLine = _scanner.SkipToNext();
-        if (_scanner.TryTake(','))
+        var sawNewLine = _scanner.SkipTrivia();
+        if (_scanner.TryConsume(','))
         {
-            _scanner.SkipToNext();
+            _scanner.SkipTrivia();
             if (_scanner.Peek() == ',')
             {
                 throw new HoconException(_scanner.Origin, "two commas in a row; remove one");
             }
         }
-        else if (!newLine && !_scanner.AtEnd && _scanner.Peek() != closing)
+        else if (!sawNewLine && !_scanner.IsAtEnd && _scanner.Peek() != closing)
         {
             throw new HoconException(
                 _scanner.Origin,
-                $"{HoconScanner.Show(_scanner.Peek())} is not expected here; put a text with special characters in quotes, and each {what} "
+                $"{HoconScanner.FormatChar(_scanner.Peek())} is not expected here; put a text with special characters in quotes, and each {elementName} "
                     + "on its own line");
         }
     }
 
-    private void ParseField(ObjectNode into, IReadOnlyList<string>? path, int depth)
+    private void ParseField(ObjectNode target, IReadOnlyList<string>? path, int depth)
     {
         if (IsInclude())
         {
-            ParseInclude(into, path, depth);
+            ParseInclude(target, path, depth);
             return;
         }
 
         var origin = _scanner.Origin;
         var keys = HoconPathParser.Parse(_scanner);
         CheckDepth(depth + keys.Count, origin);
-        _scanner.SkipToNext();
-        var appends = _scanner.Peek() == '+' && _scanner.Peek(1) == '=';
-        if (appends)
+        _scanner.SkipTrivia();
+        var isAppend = _scanner.Peek() == '+' && _scanner.Peek(1) == '=';
+        if (isAppend)
         {
             _scanner.Skip(2);
         }
-        else if (!_scanner.TryTake('=') && !_scanner.TryTake(':') && _scanner.Peek() != '{')
+        else if (!_scanner.TryConsume('=') && !_scanner.TryConsume(':') && _scanner.Peek() != '{')
         {
             var key = HoconPath.Render(keys);
-            throw new HoconException(origin, key.Length > LongKey
+            throw new HoconException(origin, key.Length > MaxDisplayedKeyLength
                 ? $"this key of {key.Length} characters has no value; write KEY = …"
                 : $"the key {key} has no value; write {key} = …");
         }
 
-        _scanner.SkipToNext();
+        _scanner.SkipTrivia();
         for (var i = 0; i < keys.Count - 1; i++)
         {
-            into = into.Child(keys[i], origin);
+            target = target.GetOrAddChild(keys[i], origin);
         }
 
         IReadOnlyList<string>? childPath = path is null ? null : [.. path, .. keys];
         var value = ParseValue(childPath, depth + keys.Count, origin);
-        into.Set(keys[^1], appends ? new AppendNode(value, origin) : value);
+        target.Set(keys[^1], isAppend ? new AppendNode(value, origin) : value);
     }
 
-    private HoconNode ParseValue(IReadOnlyList<string>? path, int depth, HoconOrigin owner)
+    private HoconNode ParseValue(IReadOnlyList<string>? path, int depth, HoconOrigin ownerOrigin)
     {
         var parts = new List<HoconNode>();
-        var blanks = _scanner.TakeBlanks();
-        while (!_scanner.AtEnd && !_scanner.AtComment && _scanner.Peek() is not ('\n' or ',' or '}' or ']'))
+        var whitespace = _scanner.ReadWhitespace();
+        while (!_scanner.IsAtEnd && !_scanner.IsAtComment && _scanner.Peek() is not ('\n' or ',' or '}' or ']'))
         {
             if (parts.Count == 0)
             {
-                _scanner.RefuseOtherQuotes();
+                _scanner.ThrowIfUnsupportedQuote();
             }
-            else if (blanks.Length > 0)
+            else if (whitespace.Length > 0)
             {
-                parts.Add(new BlankNode(blanks, _scanner.Origin));
+                parts.Add(new WhitespaceNode(whitespace, _scanner.Origin));
             }
 
             parts.Add(ParsePart(path, depth));
-            blanks = _scanner.TakeBlanks();
+            whitespace = _scanner.ReadWhitespace();
         }
 
         return parts.Count switch
         {
-            0 => throw new HoconException(owner, "a value is missing here; write \"\" for an empty text, null for none"),
+            0 => throw new HoconException(ownerOrigin, "a value is missing here; write \"\" for an empty text, null for none"),
             1 => parts[0],
             _ => new ConcatenationNode(parts, parts[0].Origin),
         };
@@ -176,72 +180,72 @@ internal sealed class HoconParser
             case '[':
                 return ParseArray(depth + 1);
             case '"':
-                return new ValueNode(new HoconScalar(_scanner.TakeQuoted(), quoted: true, origin));
+                return new ValueNode(new HoconScalar(_scanner.ReadQuoted(), quoted: true, origin));
             case '$' when _scanner.Peek(1) == '{':
                 return ParseSubstitution();
         }
 
-        var word = _scanner.TakeWord();
+        var word = _scanner.ReadUnquoted();
         return word.Length > 0
             ? new ValueNode(new HoconScalar(word, quoted: false, origin))
             : throw new HoconException(
                 origin,
-                $"{HoconScanner.Show(_scanner.Peek())} is not allowed in a bare value; put the value in quotes, or end the line before it");
+                $"{HoconScanner.FormatChar(_scanner.Peek())} is not allowed in a bare value; put the value in quotes, or end the line before it");
     }
 
     private ArrayNode ParseArray(int depth)
     {
-        var open = _scanner.Origin;
-        CheckDepth(depth, open);
+        var openOrigin = _scanner.Origin;
+        CheckDepth(depth, openOrigin);
         _scanner.Skip();
-        _scanner.SkipToNext();
+        _scanner.SkipTrivia();
         var items = new List<HoconNode>();
-        while (!_scanner.AtEnd && _scanner.Peek() != ']')
+        while (!_scanner.IsAtEnd && _scanner.Peek() != ']')
         {
             items.Add(ParseValue(null, depth, _scanner.Origin));
             ParseSeparator(']', "item");
         }
 
-        return _scanner.TryTake(']')
-            ? new ArrayNode(items, open)
-            : throw new HoconException(open, "this [ is never closed; add the missing ]");
+        return _scanner.TryConsume(']')
+            ? new ArrayNode(items, openOrigin)
+            : throw new HoconException(openOrigin, "this [ is never closed; add the missing ]");
     }
 
     private SubstitutionNode ParseSubstitution()
     {
-        var open = _scanner.Origin;
+        var openOrigin = _scanner.Origin;
         _scanner.Skip(2);
-        var optional = _scanner.TryTake('?');
+        var optional = _scanner.TryConsume('?');
         var path = HoconPathParser.Parse(_scanner);
-        return _scanner.TryTake('}')
-            ? new SubstitutionNode(path, _prefix, optional, open)
-            : throw new HoconException(open, "this ${ is not closed; write ${path} or ${?path}");
+        return _scanner.TryConsume('}')
+            ? new SubstitutionNode(path, _prefix, optional, openOrigin)
+            : throw new HoconException(openOrigin, "this ${ is not closed; write ${path} or ${?path}");
     }
 
     private bool IsInclude()
     {
-        const string Word = "include";
-        if (!_scanner.Follows(Word))
+        const string Keyword = "include";
+        if (!_scanner.IsNext(Keyword))
         {
             return false;
         }
 
-        var ahead = Word.Length;
-        while (HoconScanner.IsBlank(_scanner.Peek(ahead)))
+        var offset = Keyword.Length;
+        while (HoconScanner.IsInlineWhitespace(_scanner.Peek(offset)))
         {
-            ahead++;
+            offset++;
         }
 
-        return _scanner.Peek(ahead) == '"' || (ahead > Word.Length && char.IsAsciiLetter(_scanner.Peek(ahead)));
+        return _scanner.Peek(offset) == '"' || (offset > Keyword.Length && char.IsAsciiLetter(_scanner.Peek(offset)));
     }
 
-    private void ParseInclude(ObjectNode into, IReadOnlyList<string>? path, int depth)
+    private void ParseInclude(ObjectNode target, IReadOnlyList<string>? path, int depth)
     {
         var origin = _scanner.Origin;
         _scanner.Skip("include".Length);
-        _scanner.TakeBlanks();
-        var required = TakeOpening("required(");
-        var file = TakeOpening("file(");
+        _scanner.ReadWhitespace();
+        var required = TryConsumePrefix("required(");
+        var hasFilePrefix = TryConsumePrefix("file(");
         if (_scanner.Peek() != '"')
         {
             throw new HoconException(
@@ -249,39 +253,39 @@ internal sealed class HoconParser
                 "write include \"file\", include file(\"file\") or include required(\"file\"); put quotes around a key named include");
         }
 
-        var requested = _scanner.TakeQuoted();
-        for (var open = (required ? 1 : 0) + (file ? 1 : 0); open > 0; open--)
+        var requested = _scanner.ReadQuoted();
+        for (var openParentheses = (required ? 1 : 0) + (hasFilePrefix ? 1 : 0); openParentheses > 0; openParentheses--)
         {
-            _scanner.TakeBlanks();
-            if (!_scanner.TryTake(')'))
+            _scanner.ReadWhitespace();
+            if (!_scanner.TryConsume(')'))
             {
                 throw new HoconException(origin, "the ( of this include is not closed; add the missing )");
             }
         }
 
-        if (_includes.Find(requested, required, origin) is { } found)
+        if (_includes.Resolve(requested, required, origin) is { } included)
         {
-            ParseInto(into, found, path ?? [], depth, _includes);
+            ParseInto(target, included, path ?? [], depth, _includes);
         }
     }
 
-    private bool TakeOpening(string word)
+    private bool TryConsumePrefix(string expectedPrefix)
     {
-        if (!_scanner.Follows(word))
+        if (!_scanner.IsNext(expectedPrefix))
         {
             return false;
         }
 
-        _scanner.Skip(word.Length);
-        _scanner.TakeBlanks();
+        _scanner.Skip(expectedPrefix.Length);
+        _scanner.ReadWhitespace();
         return true;
     }
 
     private static void CheckDepth(int depth, HoconOrigin origin)
     {
-        if (depth > HoconLimits.Depth)
+        if (depth > HoconLimits.MaxDepth)
         {
-            throw new HoconException(origin, $"nested more than {HoconLimits.Depth} deep");
+            throw new HoconException(origin, $"nested more than {HoconLimits.MaxDepth} deep");
         }
     }
 }

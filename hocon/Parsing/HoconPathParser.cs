@@ -2,52 +2,52 @@ using System.Text;
 
 namespace Hocon.Parsing;
 
-/// <summary>Path expressions: words and quoted texts, dots between keys, blanks inside a key kept.</summary>
+/// <summary>Parses path expressions, which are quoted or unquoted keys separated by dots. Whitespace inside a key is preserved.</summary>
 internal static class HoconPathParser
 {
-    /// <summary>Reads up to what can't belong to a path; blanks behind it are consumed.</summary>
+    /// <summary>Reads up to the first character that cannot be part of a path, consuming trailing whitespace.</summary>
     public static IReadOnlyList<string> Parse(HoconScanner scanner)
     {
-        scanner.TakeBlanks();
+        scanner.ReadWhitespace();
         var origin = scanner.Origin;
         var keys = new List<string>();
         do
         {
-            scanner.TakeBlanks();
+            scanner.ReadWhitespace();
             keys.Add(ParseKey(scanner));
-            if (keys.Count > HoconLimits.Depth)
+            if (keys.Count > HoconLimits.MaxDepth)
             {
-                throw new HoconException(origin, $"a path has at most {HoconLimits.Depth} keys");
+                throw new HoconException(origin, $"a path has at most {HoconLimits.MaxDepth} keys");
             }
         }
-        while (scanner.TryTake('.'));
+        while (scanner.TryConsume('.'));
 
         return keys;
     }
 
     private static string ParseKey(HoconScanner scanner)
     {
-        scanner.RefuseOtherQuotes();
+        scanner.ThrowIfUnsupportedQuote();
         StringBuilder? key = null;
-        var blanks = "";
+        var whitespace = "";
         while (true)
         {
             string part;
-            if (!scanner.AtEnd && scanner.Peek() == '"')
+            if (!scanner.IsAtEnd && scanner.Peek() == '"')
             {
-                part = scanner.TakeQuoted();
+                part = scanner.ReadQuoted();
             }
             else
             {
-                part = scanner.TakeWord(stopAtDot: true);
+                part = scanner.ReadUnquoted(stopAtDot: true);
                 if (part.Length == 0)
                 {
                     break;
                 }
             }
 
-            key = key is null ? new StringBuilder(part) : key.Append(blanks).Append(part);
-            blanks = scanner.TakeBlanks();
+            key = key is null ? new StringBuilder(part) : key.Append(whitespace).Append(part);
+            whitespace = scanner.ReadWhitespace();
         }
 
         if (key is not null)
@@ -55,9 +55,9 @@ internal static class HoconPathParser
             return key.ToString();
         }
 
-        throw new HoconException(scanner.Origin, scanner.AtEnd
+        throw new HoconException(scanner.Origin, scanner.IsAtEnd
             ? "a key is missing before the end"
-            : $"a key is missing before {HoconScanner.Show(scanner.Peek())}; put quotes around a key with other characters "
+            : $"a key is missing before {HoconScanner.FormatChar(scanner.Peek())}; put quotes around a key with other characters "
                 + "than letters, digits, - and _");
     }
 }

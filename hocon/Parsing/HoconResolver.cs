@@ -1,23 +1,23 @@
 namespace Hocon.Parsing;
 
 /// <summary>
-/// Turns nodes into values: resolves substitutions, joins adjacent values, lets later settings win.
-/// A substitution that leads back to a value being resolved sees only what was set before that value
-/// (the specification's self-reference), so every walk ends; a limit stops repetition that still grows too large.
+/// Converts nodes to values by resolving substitutions, concatenating adjacent values and applying overrides. A self-referential
+/// substitution sees only earlier assignments, as the specification requires, so resolution always terminates. A work limit stops excessive
+/// expansion.
 /// </summary>
 internal sealed class HoconResolver(ObjectNode root, Func<string, string?> environment)
 {
-    // Copying a field takes as long as these many steps, and a step as long as copying these many characters.
+    // Copying one field costs about this many steps.
     private const int StepsPerField = 4;
 
     private int _depth;
-    private int _open;
+    private int _activeLayerCount;
 
-    // The outermost value whose resolution has hidden a layer from those that were resolved since.
-    private int _hidden = int.MaxValue;
+    // The nesting level of the outermost active layer that was hidden from a nested lookup, or int.MaxValue if there is none.
+    private int _outermostHiddenLevel = int.MaxValue;
 
-    /// <summary>Nodes visited and values copied so far.</summary>
-    public long Work { get; private set; }
+    /// <summary>The number of nodes visited and values copied so far.</summary>
+    public long StepCount { get; private set; }
 
     public HoconObject Resolve() => ResolveObject(root);
 
@@ -30,47 +30,50 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
             {
                 fields.Add(new(field.Key, value));
             }
-            else if (field.Layers[0].State is { OpenAt: > 0 } && field.Layers[0] is not SubstitutionNode { Optional: true })
+            else if (field.Layers[0].State is { ActiveLevel: > 0 } && field.Layers[0] is not SubstitutionNode { IsOptional: true })
             {
                 throw new HoconException(field.Layers[0].Origin, $"the value of {HoconPath.RenderKey(field.Key)} refers to itself");
             }
         }
 
-        return HoconObject.Checked(new HoconObject(fields, node.Origin));
+        return HoconObject.EnsureWithinLimits(new HoconObject(fields, node.Origin));
     }
 
     private HoconValue? ResolveField(FieldNode field)
     {
-        if (field.ResolvedValue is { } known)
+        if (field.ResolvedValue is { } cached)
         {
-            return known.Value;
+            return cached.Value;
         }
 
-        var outside = _hidden;
-        _hidden = int.MaxValue;
-        var value = Fold(field);
-        field.ResolvedValue = Remember(value, outside);
+        var outerHiddenLevel = _outermostHiddenLevel;
+        _outermostHiddenLevel = int.MaxValue;
+        var value = MergeLayers(field);
+        field.ResolvedValue = CreateCacheEntry(value, outerHiddenLevel);
         return value;
     }
 
     /// <summary>
-    /// A value that was resolved from all layers is the same for every reader, except for those of its own self-references.
+    /// Returns a cache entry for the value, or null if the value depends on a layer that an enclosing self-reference has hidden.
     /// </summary>
-    private ResolvedValue? Remember(HoconValue? value, int outside)
+    private ResolvedValue? CreateCacheEntry(HoconValue? value, int outerHiddenLevel)
     {
-        var isSame = _hidden > _open;
-        _hidden = isSame ? outside : Math.Min(outside, _hidden);
-        return isSame ? new ResolvedValue(value) : null;
+        var isCacheable = _outermostHiddenLevel > _activeLayerCount;
+        _outermostHiddenLevel = isCacheable ? outerHiddenLevel : Math.Min(outerHiddenLevel, _outermostHiddenLevel);
+        return isCacheable ? new ResolvedValue(value) : null;
     }
 
-    /// <summary>The newest layer wins; objects merge with those under them, <c>+=</c> adds to the list under it.</summary>
-    private HoconValue? Fold(FieldNode field)
+    /// <summary>
+    /// Combines the layers of a field. The newest layer takes precedence, objects merge with earlier objects, and <c>+=</c> appends to the
+    /// earlier list.
+    /// </summary>
+    private HoconValue? MergeLayers(FieldNode field)
     {
         List<HoconObject>? objects = null;
         List<AppendNode>? appends = null;
-        for (var i = Visible(field) - 1; i >= 0; i--)
+        for (var i = GetVisibleLayerCount(field) - 1; i >= 0; i--)
         {
-            Spend(1, field.Layers[i].Origin);
+            ChargeWork(1, field.Layers[i].Origin);
             if (field.Layers[i] is AppendNode append)
             {
                 if (objects is not null)
@@ -98,7 +101,7 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
                 return objects is null ? value : Merge(objects);
             }
 
-            // The same object again adds nothing.
+            // Merging an object with itself has no effect, so skip consecutive duplicates.
             if (objects is null || !ReferenceEquals(objects[^1], o))
             {
                 (objects ??= []).Add(o);
@@ -108,26 +111,26 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
         return appends is not null ? Append(null, appends) : objects is null ? null : Merge(objects);
     }
 
-    /// <param name="objects">Newest first.</param>
+    /// <param name="objects">The objects to merge, newest first.</param>
     private HoconObject Merge(List<HoconObject> objects)
     {
         objects.Reverse();
-        return HoconObject.Merge(objects, fields => Spend(fields * StepsPerField, objects[^1].Origin));
+        return HoconObject.Merge(objects, fields => ChargeWork(fields * StepsPerField, objects[^1].Origin));
     }
 
-    /// <summary>How many layers are older than one that is being resolved.</summary>
-    private int Visible(FieldNode field)
+    /// <summary>Returns the number of layers that precede the oldest layer being resolved.</summary>
+    private int GetVisibleLayerCount(FieldNode field)
     {
-        var first = field.FirstOpen;
+        var first = field.FirstActiveIndex;
         if (first < field.Layers.Count)
         {
-            _hidden = Math.Min(_hidden, field.Layers[first].State!.OpenAt);
+            _outermostHiddenLevel = Math.Min(_outermostHiddenLevel, field.Layers[first].State!.ActiveLevel);
         }
 
         return first;
     }
 
-    /// <summary>One layer's own value; null when it is an optional substitution of nothing.</summary>
+    /// <summary>Returns the value of a single layer, or null for an undefined optional substitution.</summary>
     private HoconValue? ResolveLayer(HoconNode node)
     {
         switch (node)
@@ -135,7 +138,7 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
             case ValueNode value:
                 return value.Value;
             case ObjectNode o:
-                using (Deeper(node.Origin))
+                using (EnterScope(node.Origin))
                 {
                     return ResolveObject(o);
                 }
@@ -144,10 +147,10 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
                 var state = node.State!;
                 if (state.ResolvedValue is null)
                 {
-                    var outside = _hidden;
-                    _hidden = int.MaxValue;
-                    var value = ResolveOpen(state, node);
-                    state.ResolvedValue = Remember(value, outside);
+                    var outerHiddenLevel = _outermostHiddenLevel;
+                    _outermostHiddenLevel = int.MaxValue;
+                    var value = ResolveActiveLayer(state, node);
+                    state.ResolvedValue = CreateCacheEntry(value, outerHiddenLevel);
                     return value;
                 }
 
@@ -155,32 +158,32 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
         }
     }
 
-    /// <summary>Resolves a layer, or the part of it that has a value, while those who ask for the layer see older ones only.</summary>
-    private HoconValue? ResolveOpen(LayerState layer, HoconNode part)
+    /// <summary>Resolves a layer or its appended item. During resolution, lookups of the same field see only earlier layers.</summary>
+    private HoconValue? ResolveActiveLayer(LayerState layer, HoconNode part)
     {
-        var before = layer.Field.OpenIndex;
-        layer.Field.OpenIndex = layer.Index;
-        layer.OpenAt = ++_open;
+        var previousIndex = layer.Field.ActiveIndex;
+        layer.Field.ActiveIndex = layer.Index;
+        layer.ActiveLevel = ++_activeLayerCount;
         try
         {
             return ResolveNode(part);
         }
         finally
         {
-            _open--;
-            layer.OpenAt = 0;
-            layer.Field.OpenIndex = before;
+            _activeLayerCount--;
+            layer.ActiveLevel = 0;
+            layer.Field.ActiveIndex = previousIndex;
         }
     }
 
     private HoconValue? ResolveNode(HoconNode node)
     {
-        using var deeper = Deeper(node.Origin);
+        using var depthScope = EnterScope(node.Origin);
         return node switch
         {
             ValueNode value => value.Value,
             ObjectNode o => ResolveObject(o),
-            ArrayNode array => HoconObject.Checked(new HoconArray([.. array.Items.Select(ResolveNode).OfType<HoconValue>()], array.Origin)),
+            ArrayNode array => HoconObject.EnsureWithinLimits(new HoconArray([.. array.Items.Select(ResolveNode).OfType<HoconValue>()], array.Origin)),
             SubstitutionNode substitution => Substitute(substitution),
             ConcatenationNode parts => Concatenate(parts),
             _ => throw new HoconException(node.Origin, "+= needs a key"),
@@ -189,31 +192,31 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
 
     private HoconValue? Concatenate(ConcatenationNode node)
     {
-        var parts = node.Parts.Select(p => (p, p is BlankNode ? null : ResolveNode(p))).ToList();
-        return HoconConcatenation.Join(parts, node.Origin, copied => Spend(copied, node.Origin));
+        var parts = node.Parts.Select(p => (p, p is WhitespaceNode ? null : ResolveNode(p))).ToList();
+        return HoconConcatenation.Join(parts, node.Origin, copied => ChargeWork(copied, node.Origin));
     }
 
-    /// <param name="under">What the key was set to before.</param>
-    /// <param name="appends">Newest first.</param>
-    private HoconArray Append(HoconValue? under, List<AppendNode> appends)
+    /// <param name="previousValue">The previous value of the key.</param>
+    /// <param name="appends">The append operations, newest first.</param>
+    private HoconArray Append(HoconValue? previousValue, List<AppendNode> appends)
     {
         appends.Reverse();
-        var items = under switch
+        var items = previousValue switch
         {
             null or HoconScalar { IsNull: true } => [],
             HoconArray list => list.Items.ToList(),
-            _ => throw new HoconException(appends[0].Origin, $"+= adds to a list, but at {under.Origin} the key was set to {under.Kind}"),
+            _ => throw new HoconException(appends[0].Origin, $"+= adds to a list, but at {previousValue.Origin} the key was set to {previousValue.Kind}"),
         };
-        Spend(items.Count, appends[0].Origin);
+        ChargeWork(items.Count, appends[0].Origin);
         foreach (var append in appends)
         {
-            if (ResolveOpen(append.State!, append.Item) is { } item)
+            if (ResolveActiveLayer(append.State!, append.Item) is { } item)
             {
                 items.Add(item);
             }
         }
 
-        return HoconObject.Checked(new HoconArray(items, appends[^1].Origin));
+        return HoconObject.EnsureWithinLimits(new HoconArray(items, appends[^1].Origin));
     }
 
     private HoconValue? Substitute(SubstitutionNode node)
@@ -228,10 +231,10 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
         var name = string.Join('.', node.Path);
         if (environment(name) is { } text)
         {
-            return HoconObject.Checked(new HoconScalar(text, quoted: true, new HoconOrigin($"environment variable {name}", 0, 0)));
+            return HoconObject.EnsureWithinLimits(new HoconScalar(text, quoted: true, new HoconOrigin($"environment variable {name}", 0, 0)));
         }
 
-        return node.Optional
+        return node.IsOptional
             ? null
             : throw new HoconException(
                 node.Origin,
@@ -239,32 +242,32 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
                     + $"${{?{HoconPath.Render(node.Path)}}} if it may be missing");
     }
 
-    /// <summary>Walks a path without resolving more than it passes through, so that siblings may refer to each other.</summary>
+    /// <summary>Resolves only the fields along the path, so that sibling fields can refer to each other.</summary>
     private HoconValue? Lookup(IReadOnlyList<string> path, HoconOrigin origin)
     {
-        using var deeper = Deeper(origin);
+        using var depthScope = EnterScope(origin);
         var field = root.Find(path[0]);
         foreach (var key in path.Skip(1))
         {
-            field = field is null ? null : Child(field, key);
+            field = field is null ? null : FindChild(field, key);
         }
 
         return field is null ? null : ResolveField(field);
     }
 
-    /// <summary>One key of a field's object; null if it is missing.</summary>
-    private FieldNode? Child(FieldNode field, string key)
+    /// <summary>Returns the field with the given key in a field's object value, or null if the key does not exist.</summary>
+    private FieldNode? FindChild(FieldNode field, string key)
     {
-        var found = new List<FieldNode>();
-        for (var i = Visible(field) - 1; i >= 0; i--)
+        var matches = new List<FieldNode>();
+        for (var i = GetVisibleLayerCount(field) - 1; i >= 0; i--)
         {
             var layer = field.Layers[i];
-            Spend(1, layer.Origin);
+            ChargeWork(1, layer.Origin);
             if (layer is ObjectNode o)
             {
                 if (o.Find(key) is { } child)
                 {
-                    found.Add(child);
+                    matches.Add(child);
                 }
 
                 continue;
@@ -275,9 +278,9 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
             {
                 if (resolved.TryGet(key, out var child))
                 {
-                    var known = new FieldNode(key);
-                    known.Add(new ValueNode(child));
-                    found.Add(known);
+                    var resolvedField = new FieldNode(key);
+                    resolvedField.Add(new ValueNode(child));
+                    matches.Add(resolvedField);
                 }
             }
             else if (value is not null || layer is AppendNode)
@@ -286,36 +289,36 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
             }
         }
 
-        if (found.Count <= 1)
+        if (matches.Count <= 1)
         {
-            return found.Count == 0 ? null : found[0];
+            return matches.Count == 0 ? null : matches[0];
         }
 
-        Spend(found.Sum(f => (long)f.Layers.Count), found[0].Layers[0].Origin);
-        return FieldNode.Join(found);
+        ChargeWork(matches.Sum(f => (long)f.Layers.Count), matches[0].Layers[0].Origin);
+        return FieldNode.Join(matches);
     }
 
-    private Rise Deeper(HoconOrigin origin)
+    private DepthScope EnterScope(HoconOrigin origin)
     {
-        if (++_depth > HoconLimits.ResolveDepth)
+        if (++_depth > HoconLimits.MaxResolveDepth)
         {
             throw new HoconException(origin, "substitutions lead through too many others; shorten the chain");
         }
 
-        Spend(1, origin);
-        return new Rise(this);
+        ChargeWork(1, origin);
+        return new DepthScope(this);
     }
 
-    private void Spend(long work, HoconOrigin origin)
+    private void ChargeWork(long steps, HoconOrigin origin)
     {
-        Work += work;
-        if (Work > HoconLimits.Work)
+        StepCount += steps;
+        if (StepCount > HoconLimits.MaxResolveSteps)
         {
             throw new HoconException(origin, "the substitutions of this configuration multiply without end; simplify them");
         }
     }
 
-    private readonly struct Rise(HoconResolver resolver) : IDisposable
+    private readonly struct DepthScope(HoconResolver resolver) : IDisposable
     {
         public void Dispose() => resolver._depth--;
     }

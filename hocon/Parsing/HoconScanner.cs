@@ -5,76 +5,79 @@ using System.Text.RegularExpressions;
 namespace Hocon.Parsing;
 
 /// <summary>
-/// Walks a text character by character, knows the line and column, and reads the smallest pieces: blanks, comments, quoted and bare words.
+/// Scans text character by character, tracks the line and column, and reads whitespace, comments, and quoted and unquoted strings.
 /// </summary>
 internal sealed partial class HoconScanner
 {
-    public const char End = '\0';
+    public const char EndOfInput = '\0';
 
-    private const string Forbidden = "$\"{}[]:=,+#`^?!@*&\\";
+    private const string ReservedCharacters = "$\"{}[]:=,+#`^?!@*&\\";
 
-    /// <summary>Quotes of typesetters, which come with text that is pasted from a web page or a mail.</summary>
+    /// <summary>Typographic quotes, which often appear in text pasted from web pages or email.</summary>
     private const string CurlyQuotes = "\u201c\u201d\u201e\u201f\u00ab\u00bb\u2039\u203a";
 
     private readonly string _text;
     private readonly string _source;
-    private int _at;
+    private int _position;
     private int _line = 1;
     private int _lineStart;
 
     public HoconScanner(string text, string source)
     {
-        // Settings are read at each start of each program, and the first use of a regular expression takes longer than reading them.
-        _text = text.Contains('\r', StringComparison.Ordinal) ? OldLineEnd().Replace(text, "\n") : text;
+        // Avoid the regex if possible. Settings are read on every startup, and the first use of a regex takes longer than parsing them.
+        _text = text.Contains('\r', StringComparison.Ordinal) ? BareCarriageReturnRegex().Replace(text, "\n") : text;
         _source = source;
-        if (text.Length > HoconLimits.TextLength)
+        if (text.Length > HoconLimits.MaxTextLength)
         {
             throw new HoconException(
-                new HoconOrigin(source, 0, 0), $"longer than {HoconLimits.TextLength} characters: is this a configuration?");
+                new HoconOrigin(source, 0, 0), $"longer than {HoconLimits.MaxTextLength} characters: is this a configuration?");
         }
 
-        _at = text.StartsWith('\ufeff') ? 1 : 0;
-        _lineStart = _at;
+        _position = text.StartsWith('\ufeff') ? 1 : 0;
+        _lineStart = _position;
     }
 
-    public HoconOrigin Origin => new(_source, _line, _at - _lineStart + 1);
+    public HoconOrigin Origin => new(_source, _line, _position - _lineStart + 1);
 
-    public bool AtEnd => _at >= _text.Length;
+    public bool IsAtEnd => _position >= _text.Length;
 
-    public bool AtComment => Peek() == '#' || (Peek() == '/' && Peek(1) == '/');
+    public bool IsAtComment => Peek() == '#' || (Peek() == '/' && Peek(1) == '/');
 
-    public static string Show(char c) => char.IsControl(c) || char.IsSurrogate(c)
+    public static string FormatChar(char c) => char.IsControl(c) || char.IsSurrogate(c)
         ? string.Create(CultureInfo.InvariantCulture, $"U+{(int)c:X4}")
         : $"'{c}'";
 
-    public static bool IsBlank(char c) => c != '\n' && (char.IsWhiteSpace(c) || c is >= '\u001c' and <= '\u001f' or '\ufeff');
+    public static bool IsInlineWhitespace(char c) => c != '\n' && (char.IsWhiteSpace(c) || c is >= '\u001c' and <= '\u001f' or '\ufeff');
 
-    /// <summary>The character ahead; <see cref="End"/> after the text (<see cref="AtEnd"/> tells it from a NUL in the text).</summary>
-    public char Peek(int ahead = 0) => _at + ahead < _text.Length ? _text[_at + ahead] : End;
+    /// <summary>
+    /// Returns the character at the given offset, or <see cref="EndOfInput"/> past the end of the input. Use <see cref="IsAtEnd"/> to distinguish
+    /// the end from a NUL character.
+    /// </summary>
+    public char Peek(int offset = 0) => _position + offset < _text.Length ? _text[_position + offset] : EndOfInput;
 
-    public bool Follows(string word) => string.CompareOrdinal(_text, _at, word, 0, word.Length) == 0;
+    public bool IsNext(string word) => string.CompareOrdinal(_text, _position, word, 0, word.Length) == 0;
 
     public void Skip(int count = 1)
     {
-        for (; count > 0 && !AtEnd; count--)
+        for (; count > 0 && !IsAtEnd; count--)
         {
-            if (_text[_at] is TextFile.Unreadable or '\0')
+            if (_text[_position] is TextFile.Unreadable or '\0')
             {
                 throw new HoconException(
                     Origin, "this letter is not in UTF-8; save the file as UTF-8, or convert it: iconv -f WINDOWS-1252 -t UTF-8 OLD >NEW");
             }
 
-            if (_text[_at++] == '\n')
+            if (_text[_position++] == '\n')
             {
                 _line++;
-                _lineStart = _at;
+                _lineStart = _position;
             }
         }
     }
 
-    public bool TryTake(char c)
+    public bool TryConsume(char c)
     {
-        if (AtEnd || Peek() != c)
+        if (IsAtEnd || Peek() != c)
         {
             return false;
         }
@@ -83,30 +86,30 @@ internal sealed partial class HoconScanner
         return true;
     }
 
-    public string TakeBlanks()
+    public string ReadWhitespace()
     {
-        var from = _at;
-        while (!AtEnd && IsBlank(Peek()))
+        var start = _position;
+        while (!IsAtEnd && IsInlineWhitespace(Peek()))
         {
             Skip();
         }
 
-        return _at == from + 1 && _text[from] == ' ' ? " " : _text[from.._at];
+        return _position == start + 1 && _text[start] == ' ' ? " " : _text[start.._position];
     }
 
-    /// <summary>Blanks, line ends and comments. True when a line ended.</summary>
-    public bool SkipToNext()
+    /// <summary>Skips whitespace, newlines and comments. Returns true if a newline was skipped.</summary>
+    public bool SkipTrivia()
     {
         var line = _line;
-        while (!AtEnd)
+        while (!IsAtEnd)
         {
-            if (AtComment)
+            if (IsAtComment)
             {
-                // The content of a comment is harmless in any encoding.
-                var end = _text.IndexOf('\n', _at);
-                _at = end < 0 ? _text.Length : end;
+                // Comments are skipped without validation, so they can be in any encoding.
+                var end = _text.IndexOf('\n', _position);
+                _position = end < 0 ? _text.Length : end;
             }
-            else if (Peek() == '\n' || IsBlank(Peek()))
+            else if (Peek() == '\n' || IsInlineWhitespace(Peek()))
             {
                 Skip();
             }
@@ -120,17 +123,18 @@ internal sealed partial class HoconScanner
     }
 
     /// <summary>
-    /// A bare word: up to a blank, a line end, a comment or a character that must be quoted. Empty when it would start with one.
+    /// Reads an unquoted string up to whitespace, a newline, a comment or a reserved character. Returns an empty string if the next
+    /// character is one of these.
     /// </summary>
-    public string TakeWord(bool stopAtDot = false)
+    public string ReadUnquoted(bool stopAtDot = false)
     {
-        var from = _at;
-        while (!AtEnd && !AtComment)
+        var start = _position;
+        while (!IsAtEnd && !IsAtComment)
         {
             var c = Peek();
-            var exponentSign = c == '+' && _at > from && _text[_at - 1] is 'e' or 'E' && IsNumberStart(_text[from])
+            var isExponentSign = c == '+' && _position > start && _text[_position - 1] is 'e' or 'E' && IsNumberStart(_text[start])
                 && char.IsAsciiDigit(Peek(1));
-            if (c == '\n' || IsBlank(c) || (stopAtDot && c == '.') || (Forbidden.Contains(c, StringComparison.Ordinal) && !exponentSign))
+            if (c == '\n' || IsInlineWhitespace(c) || (stopAtDot && c == '.') || (ReservedCharacters.Contains(c, StringComparison.Ordinal) && !isExponentSign))
             {
                 break;
             }
@@ -138,25 +142,25 @@ internal sealed partial class HoconScanner
             Skip();
         }
 
-        return _text[from.._at];
+        return _text[start.._position];
     }
 
-    /// <summary>A text in single or triple quotes; the scanner is at the first quote.</summary>
-    public string TakeQuoted()
+    /// <summary>Reads a quoted or triple-quoted string. The scanner must be positioned at the opening quote.</summary>
+    public string ReadQuoted()
     {
         var origin = Origin;
-        if (Follows("\"\"\""))
+        if (IsNext("\"\"\""))
         {
             Skip(3);
-            return TakeTripleQuoted(origin);
+            return ReadTripleQuoted(origin);
         }
 
         Skip();
-        var to = new StringBuilder();
+        var builder = new StringBuilder();
         while (true)
         {
             var c = Peek();
-            if (AtEnd || c == '\n')
+            if (IsAtEnd || c == '\n')
             {
                 throw new HoconException(
                     origin, "the quote is not closed on its line; end it with \" (or use \"\"\" for text of several lines)");
@@ -165,81 +169,84 @@ internal sealed partial class HoconScanner
             if (c == '"')
             {
                 Skip();
-                return to.ToString();
+                return builder.ToString();
             }
 
             if (c == '\\')
             {
-                to.Append(TakeEscape());
+                builder.Append(ReadEscape());
                 continue;
             }
 
             if (c < ' ' && c != '\t' && c != '\r')
             {
-                throw new HoconException(Origin, $"the control character {Show(c)} must be written as \\u{(int)c:x4} inside quotes");
+                throw new HoconException(Origin, $"the control character {FormatChar(c)} must be written as \\u{(int)c:x4} inside quotes");
             }
 
-            to.Append(c);
+            builder.Append(c);
             Skip();
         }
     }
 
-    /// <summary>Refuses a value or key that starts with quotes that HOCON doesn't know: they would be part of the text.</summary>
-    public void RefuseOtherQuotes()
+    /// <summary>
+    /// Throws if a key or value starts with a quote character that HOCON does not support, because the quote would become part of the
+    /// string.
+    /// </summary>
+    public void ThrowIfUnsupportedQuote()
     {
-        // An apostrophe may start a word; a pair of them around a text was meant as quotes.
-        if (!AtEnd
+        // A word can start with an apostrophe, so only a matching pair is treated as an attempt to quote.
+        if (!IsAtEnd
             && (CurlyQuotes.Contains(Peek(), StringComparison.Ordinal)
-                || (Peek() is '\'' or (>= '\u2018' and <= '\u201b') && InApostrophes().IsMatch(_text, _at))))
+                || (Peek() is '\'' or (>= '\u2018' and <= '\u201b') && SingleQuotedRegex().IsMatch(_text, _position))))
         {
             throw new HoconException(
                 Origin,
-                $"{Show(Peek())} does not quote, it would be part of the text; put the text between straight double quotes: \"text\"");
+                $"{FormatChar(Peek())} does not quote, it would be part of the text; put the text between straight double quotes: \"text\"");
         }
     }
 
-    /// <summary>A line end of its own on old Macs, of which some programs still make use.</summary>
+    /// <summary>Matches the classic Mac OS line ending, which some programs still produce.</summary>
     [GeneratedRegex(@"\r(?!\n)")]
-    private static partial Regex OldLineEnd();
+    private static partial Regex BareCarriageReturnRegex();
 
     [GeneratedRegex(@"\G(?:'[^'\n]*'|[\u2018-\u201b][^\u2018-\u201b\n]*[\u2018\u2019])[ \t\r]*(?:\z|[\n,}\]#=:{]|//)")]
-    private static partial Regex InApostrophes();
+    private static partial Regex SingleQuotedRegex();
 
     private static bool IsNumberStart(char c) => c == '-' || char.IsAsciiDigit(c);
 
-    private string TakeTripleQuoted(HoconOrigin origin)
+    private string ReadTripleQuoted(HoconOrigin origin)
     {
-        var end = _text.IndexOf("\"\"\"", _at, StringComparison.Ordinal);
+        var end = _text.IndexOf("\"\"\"", _position, StringComparison.Ordinal);
         if (end < 0)
         {
             throw new HoconException(origin, "the text in \"\"\" is never closed; end it with \"\"\"");
         }
 
-        // Quotes beyond the last three belong to the text.
+        // In a run of more than three quotes, the extra quotes are part of the string.
         while (end + 3 < _text.Length && _text[end + 3] == '"')
         {
             end++;
         }
 
-        var text = _text[_at..end];
-        Skip(end + 3 - _at);
+        var text = _text[_position..end];
+        Skip(end + 3 - _position);
         return text;
     }
 
-    private char TakeEscape()
+    private char ReadEscape()
     {
         var origin = Origin;
         var c = Peek(1);
         if (c == 'u')
         {
-            if (_at + 6 > _text.Length
-                || !ushort.TryParse(_text.AsSpan(_at + 2, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var unit))
+            if (_position + 6 > _text.Length
+                || !ushort.TryParse(_text.AsSpan(_position + 2, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var codeUnit))
             {
                 throw new HoconException(origin, "\\u takes exactly four hexadecimal digits, as in \\u00e9");
             }
 
             Skip(6);
-            return (char)unit;
+            return (char)codeUnit;
         }
 
         Skip(2);

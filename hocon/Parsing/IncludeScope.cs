@@ -1,56 +1,56 @@
 namespace Hocon.Parsing;
 
-/// <summary>Finds included texts and refuses circles and floods of them.</summary>
+/// <summary>Resolves includes, rejecting cycles and enforcing the include limits.</summary>
 internal sealed class IncludeScope(HoconIncludeResolver? resolver)
 {
-    private readonly List<string> _open = [];
-    private int _count;
-    private long _characters;
+    private readonly List<string> _includeStack = [];
+    private int _includeCount;
+    private long _totalLength;
 
-    /// <summary>Marks a text as being read until the result is disposed.</summary>
+    /// <summary>Marks a source as being parsed until the returned object is disposed.</summary>
     public IDisposable Enter(string name)
     {
-        _open.Add(name);
-        return new Leave(_open);
+        _includeStack.Add(name);
+        return new StackEntry(_includeStack);
     }
 
-    /// <summary>The included text; null when there is none and it is not required.</summary>
-    public HoconSource? Find(string requested, bool required, HoconOrigin origin)
+    /// <summary>Returns the included source, or null if an optional include does not exist.</summary>
+    public HoconSource? Resolve(string requested, bool required, HoconOrigin origin)
     {
         if (resolver is null)
         {
             throw new HoconException(origin, "include is not possible here; write the settings in place");
         }
 
-        if (_open.Count > HoconLimits.IncludeDepth || ++_count > HoconLimits.Includes)
+        if (_includeStack.Count > HoconLimits.MaxIncludeDepth || ++_includeCount > HoconLimits.MaxIncludes)
         {
-            throw new HoconException(origin, $"too many includes (at most {HoconLimits.IncludeDepth} deep, {HoconLimits.Includes} in all)");
+            throw new HoconException(origin, $"too many includes (at most {HoconLimits.MaxIncludeDepth} deep, {HoconLimits.MaxIncludes} in all)");
         }
 
-        var found = resolver(origin.Source, requested);
-        if (found is null)
+        var source = resolver(origin.Source, requested);
+        if (source is null)
         {
             return required
                 ? throw new HoconException(origin, $"the required include {HoconRenderer.Quote(requested)} does not exist")
                 : null;
         }
 
-        _characters += found.Text.Length;
-        if (_characters > HoconLimits.IncludedLength)
+        _totalLength += source.Text.Length;
+        if (_totalLength > HoconLimits.MaxIncludedLength)
         {
             throw new HoconException(
                 origin,
-                $"the included files have more than {HoconLimits.IncludedLength} characters, "
+                $"the included files have more than {HoconLimits.MaxIncludedLength} characters, "
                     + "counted as often as they are included; include less");
         }
 
-        return _open.Contains(found.Name, StringComparer.Ordinal)
-            ? throw new HoconException(origin, $"include goes in a circle: {string.Join(" -> ", _open.Append(found.Name))}")
-            : found;
+        return _includeStack.Contains(source.Name, StringComparer.Ordinal)
+            ? throw new HoconException(origin, $"include goes in a circle: {string.Join(" -> ", _includeStack.Append(source.Name))}")
+            : source;
     }
 
-    private sealed class Leave(List<string> open) : IDisposable
+    private sealed class StackEntry(List<string> includeStack) : IDisposable
     {
-        public void Dispose() => open.RemoveAt(open.Count - 1);
+        public void Dispose() => includeStack.RemoveAt(includeStack.Count - 1);
     }
 }

@@ -1,15 +1,15 @@
 namespace Hocon.Parsing;
 
-/// <summary>A value as written: substitutions not yet looked up, later settings of a key not yet weighed against earlier ones.</summary>
+/// <summary>An unresolved syntax node, before substitutions and overrides have been applied.</summary>
 internal abstract class HoconNode(HoconOrigin origin)
 {
     public HoconOrigin Origin { get; } = origin;
 
-    /// <summary>State of the field's layer while its value is resolved.</summary>
+    /// <summary>The resolution state of the field layer that this node represents.</summary>
     public LayerState? State { get; set; }
 }
 
-/// <summary>A resolved value; null where an optional substitution found nothing.</summary>
+/// <summary>A cached resolution result. The value is null for an undefined optional substitution.</summary>
 internal sealed record ResolvedValue(HoconValue? Value);
 
 internal sealed class LayerState(FieldNode field, int index)
@@ -18,41 +18,42 @@ internal sealed class LayerState(FieldNode field, int index)
 
     public int Index { get; } = index;
 
-    /// <summary>Counts from 1, outermost first, while the value is being resolved; else 0.</summary>
-    public int OpenAt { get; set; }
+    /// <summary>The 1-based nesting level while the layer is being resolved, or 0 otherwise.</summary>
+    public int ActiveLevel { get; set; }
 
-    /// <summary>The value, once it is known not to depend on who asks.</summary>
+    /// <summary>The cached value, which is set only if the result does not depend on the resolution context.</summary>
     public ResolvedValue? ResolvedValue { get; set; }
 }
 
-/// <summary>A value that needs no looking up.</summary>
+/// <summary>A literal value that requires no resolution.</summary>
 internal sealed class ValueNode(HoconValue value) : HoconNode(value.Origin)
 {
     public HoconValue Value { get; } = value;
 }
 
-/// <summary>White space between the parts of a concatenation: kept between texts, dropped between lists or objects.</summary>
-internal sealed class BlankNode(string text, HoconOrigin origin) : HoconNode(origin)
+/// <summary>
+/// Whitespace between the parts of a concatenation. It is preserved between strings and ignored between lists or objects.
+/// </summary>
+internal sealed class WhitespaceNode(string text, HoconOrigin origin) : HoconNode(origin)
 {
     public string Text { get; } = text;
 }
 
-/// <summary><c>[ … ]</c></summary>
 internal sealed class ArrayNode(IReadOnlyList<HoconNode> items, HoconOrigin origin) : HoconNode(origin)
 {
     public IReadOnlyList<HoconNode> Items { get; } = items;
 }
 
-/// <summary><c>${path}</c> or <c>${?path}</c></summary>
+/// <summary>A substitution of the form <c>${path}</c> or <c>${?path}</c>.</summary>
 internal sealed class SubstitutionNode(
     IReadOnlyList<string> path, IReadOnlyList<string> prefix, bool optional, HoconOrigin origin) : HoconNode(origin)
 {
     public IReadOnlyList<string> Path { get; } = path;
 
-    /// <summary>Path of the place that included the text: a substitution is tried under it first.</summary>
+    /// <summary>The path at which the source was included. The substitution is first resolved relative to this path.</summary>
     public IReadOnlyList<string> Prefix { get; } = prefix;
 
-    public bool Optional { get; } = optional;
+    public bool IsOptional { get; } = optional;
 }
 
 internal sealed class ConcatenationNode(IReadOnlyList<HoconNode> parts, HoconOrigin origin) : HoconNode(origin)
@@ -60,27 +61,27 @@ internal sealed class ConcatenationNode(IReadOnlyList<HoconNode> parts, HoconOri
     public IReadOnlyList<HoconNode> Parts { get; } = parts;
 }
 
-/// <summary><c>key += item</c></summary>
+/// <summary>An append operation of the form <c>key += item</c>.</summary>
 internal sealed class AppendNode(HoconNode item, HoconOrigin origin) : HoconNode(origin)
 {
     public HoconNode Item { get; } = item;
 }
 
-/// <summary><c>{ … }</c>; being filled while its text is parsed.</summary>
+/// <summary>A mutable object node that is populated during parsing.</summary>
 internal sealed class ObjectNode(HoconOrigin origin) : HoconNode(origin)
 {
     private readonly Dictionary<string, FieldNode> _byKey = new(StringComparer.Ordinal);
 
-    /// <summary>In the order of first mention.</summary>
+    /// <summary>The fields, ordered by the first occurrence of each key.</summary>
     public List<FieldNode> Fields { get; } = [];
 
-    /// <summary>A resolved object to be set upon.</summary>
-    public static ObjectNode Of(HoconObject value)
+    /// <summary>Converts a resolved object to a node so that further settings can override it.</summary>
+    public static ObjectNode FromValue(HoconObject value)
     {
         var node = new ObjectNode(value.Origin);
         foreach (var (key, child) in value.Fields)
         {
-            node.Set(key, child is HoconObject o ? Of(o) : new ValueNode(child));
+            node.Set(key, child is HoconObject o ? FromValue(o) : new ValueNode(child));
         }
 
         return node;
@@ -88,13 +89,16 @@ internal sealed class ObjectNode(HoconOrigin origin) : HoconNode(origin)
 
     public FieldNode? Find(string key) => _byKey.GetValueOrDefault(key);
 
-    /// <summary>Sets a key; an object on top of an object merges at once, anything else waits for resolution.</summary>
+    /// <summary>
+    /// Assigns a value to a key. An object assigned over an object is merged immediately; any other value is added as a layer and resolved
+    /// later.
+    /// </summary>
     public void Set(string key, HoconNode value)
     {
-        var field = Field(key);
-        if (value is ObjectNode added && field.Last is ObjectNode under)
+        var field = GetOrAddField(key);
+        if (value is ObjectNode added && field.LastLayer is ObjectNode existing)
         {
-            under.Absorb(added);
+            existing.MergeFrom(added);
         }
         else
         {
@@ -102,11 +106,11 @@ internal sealed class ObjectNode(HoconOrigin origin) : HoconNode(origin)
         }
     }
 
-    /// <summary>The object under a key that following settings go into.</summary>
-    public ObjectNode Child(string key, HoconOrigin origin)
+    /// <summary>Returns the object that receives subsequent settings under the key, creating it if necessary.</summary>
+    public ObjectNode GetOrAddChild(string key, HoconOrigin origin)
     {
-        var field = Field(key);
-        if (field.Last is ObjectNode child)
+        var field = GetOrAddField(key);
+        if (field.LastLayer is ObjectNode child)
         {
             return child;
         }
@@ -116,7 +120,7 @@ internal sealed class ObjectNode(HoconOrigin origin) : HoconNode(origin)
         return child;
     }
 
-    private FieldNode Field(string key)
+    private FieldNode GetOrAddField(string key)
     {
         if (!_byKey.TryGetValue(key, out var field))
         {
@@ -128,7 +132,7 @@ internal sealed class ObjectNode(HoconOrigin origin) : HoconNode(origin)
         return field;
     }
 
-    private void Absorb(ObjectNode other)
+    private void MergeFrom(ObjectNode other)
     {
         foreach (var field in other.Fields)
         {
@@ -140,7 +144,7 @@ internal sealed class ObjectNode(HoconOrigin origin) : HoconNode(origin)
     }
 }
 
-/// <summary>A key and everything it was set to, oldest first.</summary>
+/// <summary>A key and all values assigned to it (its layers), oldest first.</summary>
 internal sealed class FieldNode(string key)
 {
     private readonly List<HoconNode> _layers = [];
@@ -150,20 +154,20 @@ internal sealed class FieldNode(string key)
 
     public IReadOnlyList<HoconNode> Layers => _layers;
 
-    public HoconNode? Last => _layers.Count == 0 ? null : _layers[^1];
+    public HoconNode? LastLayer => _layers.Count == 0 ? null : _layers[^1];
 
-    /// <summary>The oldest layer that is being resolved; the number of layers when there is none.</summary>
-    public int FirstOpen => _isJoined ? _layers.FindIndex(l => l.State is { OpenAt: > 0 }) is var i and >= 0 ? i : _layers.Count
-        : Math.Min(OpenIndex, _layers.Count);
+    /// <summary>The index of the oldest layer that is being resolved, or the layer count if there is none.</summary>
+    public int FirstActiveIndex => _isJoined ? _layers.FindIndex(l => l.State is { ActiveLevel: > 0 }) is var i and >= 0 ? i : _layers.Count
+        : Math.Min(ActiveIndex, _layers.Count);
 
-    /// <summary>The layer that is being resolved; of several the innermost, which is the oldest.</summary>
-    public int OpenIndex { get; set; } = int.MaxValue;
+    /// <summary>The index of the layer that is being resolved. If several are, this is the innermost, which is also the oldest.</summary>
+    public int ActiveIndex { get; set; } = int.MaxValue;
 
-    /// <summary>The value, once it is known not to depend on who asks.</summary>
+    /// <summary>The cached value, which is set only if the result does not depend on the resolution context.</summary>
     public ResolvedValue? ResolvedValue { get; set; }
 
-    /// <summary>One key of several objects that are merged.</summary>
-    /// <param name="fields">Newest first.</param>
+    /// <summary>Combines the fields that have the same key in several merged objects.</summary>
+    /// <param name="fields">The fields to combine, newest first.</param>
     public static FieldNode Join(IReadOnlyList<FieldNode> fields)
     {
         var joined = new FieldNode(fields[0].Key) { _isJoined = true };

@@ -3,36 +3,39 @@ using ClusterMonitor.NodeAgent.Collectors.Linux;
 
 namespace ClusterMonitor.Benchmarks;
 
-/// <summary>Processor time that each collector takes a second, as the mean of an hour: most read their source less often.</summary>
-/// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
+/// <summary>
+/// Measures the CPU time per second of each collector, averaged over one hour because most collectors read their source less than once per
+/// second.
+/// </summary>
+/// <param name="root">The mount point of the host's root filesystem, without a trailing slash.</param>
 internal sealed class CollectorBenchmark(string root)
 {
-    private const int Hour = 3600;
+    private const int SecondsPerHour = 3600;
 
-    /// <summary>Prints a line for each, and their sum.</summary>
+    /// <summary>Prints one line per collector, followed by the total.</summary>
     public void Run()
     {
-        var all = 0.0;
-        foreach (var collector in CollectorCatalog.All(new LinuxMachine(root, TimeProvider.System)))
+        var totalMicroseconds = 0.0;
+        foreach (var collector in CollectorCatalog.CreateAll(new LinuxMachine(root, TimeProvider.System)))
         {
             using (collector)
             {
-                Read(collector, 0, Hour / 10); // the runtime compiles, and buffers grow
-                var before = Environment.CpuUsage.TotalTime;
-                Read(collector, Hour / 10, Hour);
-                var each = (Environment.CpuUsage.TotalTime - before).TotalMicroseconds / Hour;
-                all += each;
-                var columns = collector.Descriptors.Length;
-                Console.WriteLine(FormattableString.Invariant($"{collector.Name,-16} {columns,5} columns {each,8:0.0} us"));
+                Read(collector, 0, SecondsPerHour / 10); // Warm up the JIT and buffers.
+                var cpuBefore = Environment.CpuUsage.TotalTime;
+                Read(collector, SecondsPerHour / 10, SecondsPerHour);
+                var microsecondsPerTick = (Environment.CpuUsage.TotalTime - cpuBefore).TotalMicroseconds / SecondsPerHour;
+                totalMicroseconds += microsecondsPerTick;
+                var seriesCount = collector.Descriptors.Length;
+                Console.WriteLine(FormattableString.Invariant($"{collector.Name,-16} {seriesCount,5} columns {microsecondsPerTick,8:0.0} us"));
             }
         }
 
-        Console.WriteLine(FormattableString.Invariant($"{"all",-30} {all,8:0.0} us"));
+        Console.WriteLine(FormattableString.Invariant($"{"all",-30} {totalMicroseconds,8:0.0} us"));
     }
 
-    private static void Read(ICollector collector, int from, int count)
+    private static void Read(ICollector collector, int firstTick, int count)
     {
-        for (var tick = from; tick < from + count; tick++)
+        for (var tick = firstTick; tick < firstTick + count; tick++)
         {
             try
             {
@@ -40,7 +43,7 @@ internal sealed class CollectorBenchmark(string root)
             }
             catch (IOException)
             {
-                return; // this machine doesn't have its source
+                return; // The source is unavailable on this host.
             }
         }
     }

@@ -9,100 +9,101 @@ using Microsoft.Data.Sqlite;
 namespace ClusterMonitor.Benchmarks;
 
 /// <summary>
-/// What history takes on disk and costs to take in, to keep and to read: nodes made of a recording send what they measured on both lanes,
-/// hour after hour, to a seed without a network; it persists, acks, shows, compacts and rolls up as always, and is asked as dashboards ask.
+/// Measures the storage size of history and the cost of ingesting, compacting and querying it. Nodes derived from a recording send live
+/// samples and blocks to an in-process seed, which runs the production persistence, compaction and rollup code and is queried the way a
+/// dashboard queries it.
 /// </summary>
 internal sealed class HistoryBenchmark(SeriesSource source, string folder, int nodes, int seconds)
 {
-    private const int PerBlock = 10;
-    private const int Prepared = 300;
-    private const int Rounds = 200;
+    private const int SamplesPerBlock = 10;
+    private const int BatchSeconds = 300;
+    private const int Iterations = 200;
     private const long HourMs = 3_600_000;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     private readonly string _database = Path.Combine(folder, "journal.db");
     private readonly long _startMs = source.Times[0] / HourMs * HourMs;
-    private readonly NodeSeries[] _series = [.. Enumerable.Range(0, nodes).Select(n => source.Node(n, seconds))];
-    private TimeSpan _ingest;
-    private TimeSpan _compaction;
-    private TimeSpan _before;
-    private int _lastHour;
-    private double _freshBytes;
-    private double _freshSamples;
+    private readonly NodeSeries[] _series = [.. Enumerable.Range(0, nodes).Select(n => source.CreateNodeSeries(n, seconds))];
+    private TimeSpan _ingestCpu;
+    private TimeSpan _compactionCpu;
+    private TimeSpan _cpuBeforeLastHour;
+    private int _lastHourSeconds;
+    private double _uncompactedBytes;
+    private double _uncompactedSamples;
 
-    private double Samples => (double)nodes * seconds * source.Numbers;
+    private double TotalSamples => (double)nodes * seconds * source.ValuesPerSecond;
 
     private long EndMs => _startMs + (seconds * 1000L);
 
     public async Task Run()
     {
-        Say(
-            $"{nodes} nodes, {seconds} s, {source.Numbers} numbers a second: {Samples / 1e6:0.0} M samples of a recording of "
+        Log(
+            $"{nodes} nodes, {seconds} s, {source.ValuesPerSecond} numbers a second: {TotalSamples / 1e6:0.0} M samples of a recording of "
                 + $"{source.Times.Length} s");
-        var seed = SeedStandIn.Start(_database, new HandClock(_startMs), text => Say(text));
-        await seed.Join(Enumerable.Range(0, nodes).Select(Id), source.Schema);
-        var empty = Size();
-        for (var second = 0; second < seconds; second += Prepared)
+        var seed = InProcessSeed.Start(_database, new ManualWallClock(_startMs), text => Log(text));
+        await seed.Join(Enumerable.Range(0, nodes).Select(GetNodeId), source.Schema);
+        var emptySize = GetDatabaseSize();
+        for (var second = 0; second < seconds; second += BatchSeconds)
         {
             if (second % 3600 == 0)
             {
-                (_before, _lastHour) = (_ingest + _compaction, seconds - second);
+                (_cpuBeforeLastHour, _lastHourSeconds) = (_ingestCpu + _compactionCpu, seconds - second);
             }
 
-            await Send(seed, second, Math.Min(Prepared, seconds - second));
-            if ((second + Prepared) % 3600 == 0 || second + Prepared >= seconds)
+            await Send(seed, second, Math.Min(BatchSeconds, seconds - second));
+            if ((second + BatchSeconds) % 3600 == 0 || second + BatchSeconds >= seconds)
             {
-                _freshBytes = _freshBytes == 0 ? Size() - empty : _freshBytes;
-                _freshSamples = _freshSamples == 0 ? (double)nodes * Math.Min(seconds, second + Prepared) * source.Numbers : _freshSamples;
-                if (second + Prepared >= seconds)
+                _uncompactedBytes = _uncompactedBytes == 0 ? GetDatabaseSize() - emptySize : _uncompactedBytes;
+                _uncompactedSamples = _uncompactedSamples == 0 ? (double)nodes * Math.Min(seconds, second + BatchSeconds) * source.ValuesPerSecond : _uncompactedSamples;
+                if (second + BatchSeconds >= seconds)
                 {
-                    await Ask(seed, "the last hour at 1 s, of which nothing is archived yet", HourMs, 1000, isLast: true);
+                    await MeasureQuery(seed, "the last hour at 1 s, of which nothing is archived yet", HourMs, 1000, useLatestRange: true);
                 }
 
                 await Compact(seed);
             }
         }
 
-        Say($"taken in: {Cost(_ingest)}: live view, rates, durable commit, ack");
-        Say($"compacted: {Cost(_compaction)}: hours, rollups, journal cleared");
-        Say($"both: {Cost(_ingest + _compaction)}");
-        Say(
+        Log($"taken in: {FormatCost(_ingestCpu)}: live view, rates, durable commit, ack");
+        Log($"compacted: {FormatCost(_compactionCpu)}: hours, rollups, journal cleared");
+        Log($"both: {FormatCost(_ingestCpu + _compactionCpu)}");
+        Log(
             "both, of the last hour alone, when all code is compiled: "
-                + $"{Cost(_ingest + _compaction - _before, (double)nodes * _lastHour * source.Numbers)}");
-        Say($"fresh: {_freshBytes / _freshSamples:0.000} B a sample, all of the database and its log");
-        Say(
-            $"at rest, as the seed leaves it: {Size() / Samples:0.000} B a sample, all of the database and its log ({Bytes(0):0.000} and "
-                + $"{Bytes(1):0.000} samples, {Bytes(2):0.000} minutes, {Bytes(3):0.000} hours, {Free():0.000} free)");
-        await Queries(seed);
+                + $"{FormatCost(_ingestCpu + _compactionCpu - _cpuBeforeLastHour, (double)nodes * _lastHourSeconds * source.ValuesPerSecond)}");
+        Log($"fresh: {_uncompactedBytes / _uncompactedSamples:0.000} B a sample, all of the database and its log");
+        Log(
+            $"at rest, as the seed leaves it: {GetDatabaseSize() / TotalSamples:0.000} B a sample, all of the database and its log ({GetTierBytesPerSample(0):0.000} and "
+                + $"{GetTierBytesPerSample(1):0.000} samples, {GetTierBytesPerSample(2):0.000} minutes, {GetTierBytesPerSample(3):0.000} hours, {GetFreeBytesPerSample():0.000} free)");
+        await MeasureQueries(seed);
         await seed.Stop();
     }
 
-    private async Task Send(SeedStandIn seed, int from, int count)
+    private async Task Send(InProcessSeed seed, int from, int count)
     {
-        var lots = Enumerable
-            .Range(0, count / PerBlock)
-            .Select(round => Enumerable.Range(0, nodes).AsParallel().AsOrdered().Select(n => Lot(n, from + (round * PerBlock))).ToArray())
+        var batches = Enumerable
+            .Range(0, count / SamplesPerBlock)
+            .Select(round => Enumerable.Range(0, nodes).AsParallel().AsOrdered().Select(n => CreateBatch(n, from + (round * SamplesPerBlock))).ToArray())
             .ToArray();
         GC.Collect();
         var cpu = Environment.CpuUsage.TotalTime;
-        for (var round = 0; round < lots.Length; round++)
+        for (var round = 0; round < batches.Length; round++)
         {
-            seed.Clock.NowMs = _startMs + ((from + ((round + 1) * PerBlock)) * 1000L);
-            await seed.Send(lots[round]);
+            seed.Clock.NowMs = _startMs + ((from + ((round + 1) * SamplesPerBlock)) * 1000L);
+            await seed.Send(batches[round]);
         }
 
-        _ingest += Environment.CpuUsage.TotalTime - cpu;
+        _ingestCpu += Environment.CpuUsage.TotalTime - cpu;
     }
 
-    private AgentLot Lot(int node, int from)
+    private AgentBatch CreateBatch(int node, int from)
     {
-        var samples = _series[node].Samples(from, PerBlock, _startMs);
+        var samples = _series[node].GetSamples(from, SamplesPerBlock, _startMs);
         var live = samples.Select(s =>
         {
             var sample = new LiveSample
             {
-                NodeId = Id(node),
+                NodeId = GetNodeId(node),
                 Incarnation = 7,
                 SchemaHash = source.Schema.Hash,
                 TimeMs = s.TimeMs,
@@ -121,119 +122,119 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
         });
         var block = new BlockOffered
         {
-            NodeId = Id(node),
+            NodeId = GetNodeId(node),
             Incarnation = 7,
-            Sequence = (from / PerBlock) + 1,
+            Sequence = (from / SamplesPerBlock) + 1,
             FirstMs = samples[0].TimeMs,
             LastMs = samples[^1].TimeMs,
             Samples = samples.Length,
             SchemaHash = source.Schema.Hash,
             Block = ByteString.CopyFrom(SampleBlock.Encode(source.Schema, samples)),
         };
-        return new AgentLot([.. live], block);
+        return new AgentBatch([.. live], block);
     }
 
-    /// <summary>Lets the hour end, and waits until the archivist has moved all of it.</summary>
-    private async Task Compact(SeedStandIn seed)
+    /// <summary>Advances the clock past the end of the hour and waits until the compactor has archived that hour.</summary>
+    private async Task Compact(InProcessSeed seed)
     {
         var cpu = Environment.CpuUsage.TotalTime;
-        var before = seed.Clock.NowMs;
-        seed.Clock.NowMs = ArchiveTimes.Floor(before + HourMs - 1, HourMs) + (7 * 60_000);
+        var originalTimeMs = seed.Clock.NowMs;
+        seed.Clock.NowMs = ArchiveTimes.Floor(originalTimeMs + HourMs - 1, HourMs) + (7 * 60_000);
 
-        // Each node's first event is its schema. What stands behind the message in a row would have the messages read.
-        // Time goes on meanwhile: whom the archivist asked a moment ago, it asks again ten minutes later.
-        await Until(() =>
+        // The first event of each node is its schema. The query avoids columns stored after the message column, because reading them would
+        // load the messages. The clock keeps advancing because the compactor revisits a node only after ten minutes.
+        await WaitUntilAsync(() =>
         {
             seed.Clock.NowMs += 15_000;
-            return Number("SELECT EXISTS (SELECT 1 FROM journal WHERE deleted = FALSE AND sequence_number > 1)") == 0;
+            return ExecuteScalar("SELECT EXISTS (SELECT 1 FROM journal WHERE deleted = FALSE AND sequence_number > 1)") == 0;
         });
 
-        // The file is as small as it gets when the log was emptied.
-        await Until(() => new FileInfo(_database + "-wal") is not { Exists: true, Length: > 0 });
-        seed.Clock.NowMs = before;
-        _compaction += Environment.CpuUsage.TotalTime - cpu;
+        // The database reaches its minimum size once the write-ahead log is truncated.
+        await WaitUntilAsync(() => new FileInfo(_database + "-wal") is not { Exists: true, Length: > 0 });
+        seed.Clock.NowMs = originalTimeMs;
+        _compactionCpu += Environment.CpuUsage.TotalTime - cpu;
     }
 
-    private static async Task Until(Func<bool> condition)
+    private static async Task WaitUntilAsync(Func<bool> condition)
     {
-        using var limit = new CancellationTokenSource(Patience);
-        using var often = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
+        using var cts = new CancellationTokenSource(Timeout);
+        using var pollTimer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
         while (!condition())
         {
-            await often.WaitForNextTickAsync(limit.Token);
+            await pollTimer.WaitForNextTickAsync(cts.Token);
         }
     }
 
-    private async Task Queries(SeedStandIn seed)
+    private async Task MeasureQueries(InProcessSeed seed)
     {
-        var dice = new Random(7);
+        var random = new Random(7);
         seed.Clock.NowMs = EndMs;
-        await Ask(seed, "an hour at 1 s", HourMs, 1000, isLast: false);
-        await Ask(seed, "all of it at 1 min", seconds * 1000L, 60_000, isLast: true);
-        await Ask(seed, "all of it at 1 h", seconds * 1000L, HourMs, isLast: true);
-        string[] all = [.. Enumerable.Range(0, nodes).Select(Id)];
-        await Time(
+        await MeasureQuery(seed, "an hour at 1 s", HourMs, 1000, useLatestRange: false);
+        await MeasureQuery(seed, "all of it at 1 min", seconds * 1000L, 60_000, useLatestRange: true);
+        await MeasureQuery(seed, "all of it at 1 h", seconds * 1000L, HourMs, useLatestRange: true);
+        string[] all = [.. Enumerable.Range(0, nodes).Select(GetNodeId)];
+        await Measure(
             $"{nodes} nodes at an instant",
-            Rounds / 10,
-            async () => await seed.History.AtAsync(all, _startMs + 30_000 + dice.NextInt64((seconds * 1000L) - 30_000)));
+            Iterations / 10,
+            async () => await seed.History.ReadAtAsync(all, _startMs + 30_000 + random.NextInt64((seconds * 1000L) - 30_000)));
     }
 
-    private Task Ask(SeedStandIn seed, string what, long span, long step, bool isLast)
+    private Task MeasureQuery(InProcessSeed seed, string description, long rangeMs, long stepMs, bool useLatestRange)
     {
-        var dice = new Random(7);
-        return Time($"one metric of one node, {what}", Rounds, async () =>
+        var random = new Random(7);
+        return Measure($"one metric of one node, {description}", Iterations, async () =>
         {
-            var metric = source.Schema.Descriptors[dice.Next(source.Schema.Count)].Name;
-            var from = EndMs - span - (isLast ? 0 : dice.NextInt64(Math.Max(1, EndMs - span - _startMs)));
+            var metric = source.Schema.Descriptors[random.Next(source.Schema.Count)].Name;
+            var from = EndMs - rangeMs - (useLatestRange ? 0 : random.NextInt64(Math.Max(1, EndMs - rangeMs - _startMs)));
             var query = new HistoryQuery
             {
-                Node = Id(dice.Next(nodes)),
+                Node = GetNodeId(random.Next(nodes)),
                 FromMs = from,
-                ToMs = from + span,
-                StepMs = step,
+                ToMs = from + rangeMs,
+                StepMs = stepMs,
                 Selectors = { new MetricSelector { Metric = metric } },
             };
-            return await seed.Nodes.Ask<object>(query, Patience) as HistoryAnswer ?? throw new InvalidOperationException("no answer");
+            return await seed.Nodes.Ask<object>(query, Timeout) as HistoryAnswer ?? throw new InvalidOperationException("no answer");
         });
     }
 
-    private static async Task Time(string what, int rounds, Func<Task<object>> ask)
+    private static async Task Measure(string description, int iterations, Func<Task<object>> operation)
     {
-        var times = new List<double>();
+        var latenciesMs = new List<double>();
         var cpu = TimeSpan.Zero;
-        // The first half compiles what it runs on.
-        for (var round = -rounds; round < rounds; round++)
+        // The first half of the iterations warms up the JIT.
+        for (var round = -iterations; round < iterations; round++)
         {
             cpu = round == 0 ? Environment.CpuUsage.TotalTime : cpu;
-            var began = Stopwatch.GetTimestamp();
-            await ask();
+            var startTimestamp = Stopwatch.GetTimestamp();
+            await operation();
             if (round >= 0)
             {
-                times.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+                latenciesMs.Add(Stopwatch.GetElapsedTime(startTimestamp).TotalMilliseconds);
             }
         }
 
-        times.Sort();
-        Say(
-            $"{what}: median {times[times.Count / 2]:0.0} ms, p95 {times[times.Count * 95 / 100]:0.0} ms, most {times[^1]:0.0} ms; "
-                + $"{(Environment.CpuUsage.TotalTime - cpu).TotalMilliseconds / rounds:0.0} ms of processor each");
+        latenciesMs.Sort();
+        Log(
+            $"{description}: median {latenciesMs[latenciesMs.Count / 2]:0.0} ms, p95 {latenciesMs[latenciesMs.Count * 95 / 100]:0.0} ms, most {latenciesMs[^1]:0.0} ms; "
+                + $"{(Environment.CpuUsage.TotalTime - cpu).TotalMilliseconds / iterations:0.0} ms of processor each");
     }
 
-    private string Cost(TimeSpan cpu) => Cost(cpu, Samples);
+    private string FormatCost(TimeSpan cpu) => FormatCost(cpu, TotalSamples);
 
-    private static string Cost(TimeSpan cpu, double samples) =>
+    private static string FormatCost(TimeSpan cpu, double samples) =>
         string.Create(
             CultureInfo.InvariantCulture,
             $"{cpu.TotalSeconds:0.0} s of processor, {cpu.TotalMicroseconds / samples:0.000} us a sample, "
                 + $"{samples / cpu.TotalSeconds / 1e6:0.00} M samples per second of processor");
 
-    private double Size() => Directory.GetFiles(folder).Sum(f => new FileInfo(f).Length);
+    private double GetDatabaseSize() => Directory.GetFiles(folder).Sum(f => new FileInfo(f).Length);
 
-    private double Bytes(int tier) => Number($"SELECT COALESCE(SUM(LENGTH(data)), 0) FROM history_row WHERE tier = {tier}") / Samples;
+    private double GetTierBytesPerSample(int tier) => ExecuteScalar($"SELECT COALESCE(SUM(LENGTH(data)), 0) FROM history_row WHERE tier = {tier}") / TotalSamples;
 
-    private double Free() => Number("PRAGMA freelist_count") * Number("PRAGMA page_size") / Samples;
+    private double GetFreeBytesPerSample() => ExecuteScalar("PRAGMA freelist_count") * ExecuteScalar("PRAGMA page_size") / TotalSamples;
 
-    private double Number(string sql)
+    private double ExecuteScalar(string sql)
     {
         using var connection = new SqliteConnection($"Data Source={_database}");
         connection.Open();
@@ -242,9 +243,9 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
         return (long)command.ExecuteScalar()!;
     }
 
-    private static string Id(int node) => $"{node:x8}000000000000000000000000";
+    private static string GetNodeId(int node) => $"{node:x8}000000000000000000000000";
 
-    private static void Say(FormattableString text) => Say(FormattableString.Invariant(text));
+    private static void Log(FormattableString text) => Log(FormattableString.Invariant(text));
 
-    private static void Say(string text) => Console.WriteLine(text);
+    private static void Log(string text) => Console.WriteLine(text);
 }

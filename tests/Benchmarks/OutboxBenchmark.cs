@@ -6,25 +6,25 @@ using ClusterMonitor.NodeAgent;
 namespace ClusterMonitor.Benchmarks;
 
 /// <summary>
-/// How far back an agent's outbox reaches after a time without a seed, and what a sample costs then. Each minute a container ends and
-/// another one starts, so that the columns change.
+/// Measures how much history the outbox retains while the seed is unavailable, and the cost of adding a sample. One container is replaced
+/// every minute so that the schema changes.
 /// </summary>
-/// <param name="metrics">Columns of the machine, one value of each a second.</param>
+/// <param name="metrics">The number of series, each sampled once per second.</param>
 internal sealed class OutboxBenchmark(int metrics)
 {
-    private const int Hour = 3600;
+    private const int SecondsPerHour = 3600;
 
-    /// <summary>Prints a line for each hour.</summary>
-    /// <param name="hours">Time without a seed.</param>
+    /// <summary>Prints one line per simulated hour.</summary>
+    /// <param name="hours">The duration of the seed outage, in hours.</param>
     public void Run(int hours)
     {
-        using var source = new LifelikeSource(1, metrics);
-        var outbox = new Outbox(OutboxLimits.ForADay) { Note = Console.WriteLine };
+        using var source = new SyntheticSampleSource(1, metrics);
+        var outbox = new Outbox(OutboxLimits.OneDayRetention) { Log = Console.WriteLine };
         var schema = MetricSchema.Empty;
         for (var hour = 0; hour < hours; hour++)
         {
-            var (all, longest) = (TimeSpan.Zero, TimeSpan.Zero);
-            for (var second = 1; second <= Hour; second++)
+            var (totalElapsed, maxElapsed) = (TimeSpan.Zero, TimeSpan.Zero);
+            for (var second = 1; second <= SecondsPerHour; second++)
             {
                 var collected = source.Collect();
                 if (second % 60 == 1)
@@ -34,20 +34,20 @@ internal sealed class OutboxBenchmark(int metrics)
                     schema = new MetricSchema([.. collected.Schema.Descriptors, traffic]);
                 }
 
-                var sample = new Sample(((hour * Hour) + second) * 1000L, [.. collected.Values, second * 1000L], collected.Processes);
+                var sample = new Sample(((hour * SecondsPerHour) + second) * 1000L, [.. collected.Values, second * 1000L], collected.Processes);
                 var start = Stopwatch.GetTimestamp();
                 outbox.Add(schema, sample);
-                var took = Stopwatch.GetElapsedTime(start);
-                all += took;
-                longest = took > longest ? took : longest;
+                var elapsed = Stopwatch.GetElapsedTime(start);
+                totalElapsed += elapsed;
+                maxElapsed = elapsed > maxElapsed ? elapsed : maxElapsed;
             }
 
-            var (counters, oldest) = (outbox.Counters, outbox.Save().Blocks[0].FirstMs);
+            var (counters, oldestMs) = (outbox.Counters, outbox.CreateSnapshot().Blocks[0].FirstMs);
             Console.WriteLine(FormattableString.Invariant(
-                $"after {hour + 1} h: {((hour + 1) * Hour * 1000L - oldest) / 3.6e6:0.0} h kept in {counters.Bytes / 1048576.0:0.0} MiB, ")
+                $"after {hour + 1} h: {((hour + 1) * SecondsPerHour * 1000L - oldestMs) / 3.6e6:0.0} h kept in {counters.Bytes / 1048576.0:0.0} MiB, ")
                 + FormattableString.Invariant(
-                    $"{counters.ShedSamples} samples lost; {all.TotalMilliseconds / Hour:0.0} ms a sample, ")
-                + FormattableString.Invariant($"most {longest.TotalMilliseconds:0} ms"));
+                    $"{counters.DroppedSamples} samples lost; {totalElapsed.TotalMilliseconds / SecondsPerHour:0.0} ms a sample, ")
+                + FormattableString.Invariant($"most {maxElapsed.TotalMilliseconds:0} ms"));
         }
     }
 }

@@ -1,29 +1,25 @@
 using System.Diagnostics;
 using ClusterMonitor.Benchmarks;
 
-// dotnet run -c Release --project tests/Benchmarks [name part]: figures of the alerts, the best of some rounds each.
-// On a busy machine the rate means little; the processor time of all threads per operation says more.
-//
-// Other words after `tests/Benchmarks`:
-//   history REC.csv [nodes=50] [seconds=all]         bytes at rest, cost, latencies (bench/history.sh)
-//   series REC.csv nodes seconds influx|openmetrics  the same samples as text (bench/rivals.py)
-//   past JOURNAL.DB [days=30] [last-hour]            gives the nodes of a stopped seed a past (bench/past.py, bench/fleet-at.py)
-//   ask JOURNAL.DB                                   what reading the last hour of a node costs, of such a past
-//   outbox [metrics=120] [hours=24]                  how long an agent without a seed keeps its samples
-//   collectors [root]                                the processor time that each collector of an agent takes
-//   fleet DATA PORT NODES                            a seed with made-up nodes (bench/dashboard.py)
+// Usage: dotnet run -c Release --project tests/Benchmarks [filter]. Runs the alert benchmarks and reports the best of several rounds. On a
+// busy host, CPU time per operation is more reliable than throughput. Other commands: `history REC.csv [nodes=50] [seconds=all]` measures
+// storage size, cost and latency (bench/history.sh). `series REC.csv nodes seconds influx|openmetrics` exports the same samples as text
+// (bench/rivals.py). `past JOURNAL.DB [days=30] [last-hour]` generates history for a stopped seed (bench/past.py, bench/fleet-at.py). `ask
+// JOURNAL.DB` measures a last-hour query on generated history. `outbox [metrics=120] [hours=24]` measures outbox retention during a seed
+// outage. `collectors [root]` measures CPU time per collector. `fleet DATA PORT NODES` runs a seed with synthetic nodes
+// (bench/dashboard.py).
 const int Rounds = 5;
 var invariant = System.Globalization.CultureInfo.InvariantCulture;
 switch (args)
 {
     case ["past", var database, ..]:
-        new PastMaker(database).Run(args.Length > 2 ? int.Parse(args[2], invariant) : 30, args.Contains("last-hour"));
+        new HistoryGenerator(database).Run(args.Length > 2 ? int.Parse(args[2], invariant) : 30, args.Contains("last-hour"));
         return;
     case ["ask", var database]:
-        await new AskBenchmark(database).Run();
+        await new HistoryQueryBenchmark(database).Run();
         return;
     case ["fleet", var data, var port, var size]:
-        await MadeUpFleet.Run(data, port, int.Parse(size, invariant));
+        await SyntheticFleet.Run(data, port, int.Parse(size, invariant));
         return;
     case ["collectors", ..]:
         new CollectorBenchmark(args.Length > 1 ? args[1] : "").Run();
@@ -35,7 +31,7 @@ switch (args)
     case ["series", var recorded, var count, var length, var format]:
         using (var output = new StreamWriter(Console.OpenStandardOutput(), bufferSize: 1 << 20))
         {
-            SeriesText.Write(SeriesSource.Load(recorded), int.Parse(count, invariant), int.Parse(length, invariant), format, output);
+            SeriesExporter.Write(SeriesSource.Load(recorded), int.Parse(count, invariant), int.Parse(length, invariant), format, output);
         }
 
         return;
@@ -59,8 +55,8 @@ if (args is ["history", var recording, ..])
     return;
 }
 
-var wanted = args.FirstOrDefault() ?? "";
-foreach (var (name, operations, run) in AlertBenchmarks.All.Where(b => b.Name.Contains(wanted, StringComparison.OrdinalIgnoreCase)))
+var nameFilter = args.FirstOrDefault() ?? "";
+foreach (var (name, operations, run) in AlertBenchmarks.All.Where(b => b.Name.Contains(nameFilter, StringComparison.OrdinalIgnoreCase)))
 {
     var (bestRate, bestCost) = (0.0, double.MaxValue);
     for (var round = 0; round < Rounds; round++)

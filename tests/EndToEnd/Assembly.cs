@@ -1,2 +1,2 @@
-// Each test runs several processes that mostly wait: a few at a time, whatever the number of cores.
+// Each test runs several mostly idle processes, so parallelism is fixed regardless of the processor count.
 [assembly: CollectionBehavior(MaxParallelThreads = 3)]

@@ -2,24 +2,23 @@ using System.IO.Enumeration;
 
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>What people lose with a disk, and get back from a backup.</summary>
 public sealed class BackupTests
 {
-    /// <summary>Files of a data folder that a restored seed does without. Any other must be in the backup.</summary>
-    private static readonly string[] NotNeeded =
+    /// <summary>Files in the data directory that a restored seed does not need. All other files must be in the backup.</summary>
+    private static readonly string[] ExcludedFiles =
     [
-        "seed/journal.db*", // the backup holds its tables
-        "seed/address", "dashboard/address", // where the seed listened
+        "seed/journal.db*", // Backed up as tables.
+        "seed/address", "dashboard/address", // Last listen address.
         "seed/lock", "agents/*/lock", "seed/*.lock",
     ];
 
     [Fact]
-    public async Task A_seed_goes_on_from_its_backup_with_all_that_people_set_up()
+    public async Task Restores_a_working_seed_with_its_config_secrets_and_users_from_a_backup()
     {
         await using var fleet = new MonitoredFleet();
-        var web = MonitoredFleet.FreePort();
-        string[] written = ["rules.conf", "checks.conf", "seed.conf", "secrets/mail", "secrets/tls/page.pem"];
-        string[] texts =
+        var webPort = MonitoredFleet.GetFreePort();
+        string[] configFiles = ["rules.conf", "checks.conf", "seed.conf", "secrets/mail", "secrets/tls/page.pem"];
+        string[] contents =
         [
             $$"""
             receivers.ops {
@@ -28,74 +27,74 @@ public sealed class BackupTests
             }
             """,
             $$"""shop { tcp = "127.0.0.1:{{fleet.Port}}", every = 1s }""",
-            $$"""monitor.seed.web { port = {{web}}, public { enabled = on, groups { Shop { Orders { check = shop } } } } }""",
+            $$"""monitor.seed.web { port = {{webPort}}, public { enabled = on, groups { Shop { Orders { check = shop } } } } }""",
             "open sesame",
             "pem",
         ];
-        for (var i = 0; i < written.Length; i++)
+        for (var i = 0; i < configFiles.Length; i++)
         {
-            Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(fleet.Data, written[i]))!);
-            await File.WriteAllTextAsync(Path.Combine(fleet.Data, written[i]), texts[i]);
+            Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(fleet.Data, configFiles[i]))!);
+            await File.WriteAllTextAsync(Path.Combine(fleet.Data, configFiles[i]), contents[i]);
         }
 
         string[] settings = ["--config", Path.Combine(fleet.Data, "seed.conf")];
         var seed = await fleet.StartSeedAsync(settings);
         fleet.StartAgent("web-1");
-        await fleet.UntilAsync("there is history", s => s.CpuOf("seed") is >= 0 && s.CpuOf("web-1") is >= 0);
-        await MustAsync(fleet, fleet.Data, "token", "create");
-        await MustAsync(fleet, fleet.Data, ["web", "invite", "ann", .. settings]);
-        await MustAsync(fleet, fleet.Data, ["web", "token", "script", .. settings]);
-        await MustAsync(fleet, fleet.Data, ["web", "incident", "open", "Orders are slow", "--text", "We look into it.", .. settings]);
+        await fleet.WaitForAsync("there is history", s => s.GetCpu("seed") is >= 0 && s.GetCpu("web-1") is >= 0);
+        await AssertSucceedsAsync(fleet, fleet.Data, "token", "create");
+        await AssertSucceedsAsync(fleet, fleet.Data, ["web", "invite", "ann", .. settings]);
+        await AssertSucceedsAsync(fleet, fleet.Data, ["web", "token", "script", .. settings]);
+        await AssertSucceedsAsync(fleet, fleet.Data, ["web", "incident", "open", "Orders are slow", "--text", "We look into it.", .. settings]);
 
         var file = Path.Combine(fleet.Folder, "backup");
-        await MustAsync(fleet, fleet.Data, "backup", file);
+        await AssertSucceedsAsync(fleet, fleet.Data, "backup", file);
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, new FileInfo(file).UnixFileMode);
-        await RefusedAsync(fleet, fleet.Data, "exists", "backup", file);
-        await RefusedAsync(fleet, fleet.Data, "stop it", "restore", file);
+        await AssertFailsAsync(fleet, fleet.Data, "exists", "backup", file);
+        await AssertFailsAsync(fleet, fleet.Data, "stop it", "restore", file);
 
-        // What stops writes its last files, such as the past of services.
+        // Stopping the seed flushes remaining files, such as check history.
         await seed.StopAsync();
         var second = Path.Combine(fleet.Folder, "second");
-        await MustAsync(fleet, fleet.Data, "backup", second);
-        var other = Path.Combine(fleet.Folder, "other");
-        await MustAsync(fleet, other, "restore", second);
-        Assert.Equal(FilesOf(fleet.Data), FilesOf(other));
-        foreach (var kept in written.Append("ca/ca.key").Append("agents/seed/node-id"))
+        await AssertSucceedsAsync(fleet, fleet.Data, "backup", second);
+        var restoredData = Path.Combine(fleet.Folder, "other");
+        await AssertSucceedsAsync(fleet, restoredData, "restore", second);
+        Assert.Equal(ListFiles(fleet.Data), ListFiles(restoredData));
+        foreach (var relativePath in configFiles.Append("ca/ca.key").Append("agents/seed/node-id"))
         {
             Assert.Equal(
-                await File.ReadAllBytesAsync(Path.Combine(fleet.Data, kept)), await File.ReadAllBytesAsync(Path.Combine(other, kept)));
+                await File.ReadAllBytesAsync(Path.Combine(fleet.Data, relativePath)), await File.ReadAllBytesAsync(Path.Combine(restoredData, relativePath)));
         }
 
-        await MustAsync(fleet, other, "check");
-        var again = fleet.Start(
+        await AssertSucceedsAsync(fleet, restoredData, "check");
+        var restoredSeed = fleet.Start(
             Programs.Seed,
-            ["--headless", "--port", $"{fleet.Port}", "--data", other, "--name", "seed", "--config", Path.Combine(other, "seed.conf")]);
-        await fleet.UntilAsync("both machines are back", s => s.StateOf("seed") == "up" && s.StateOf("web-1") == "up");
+            ["--headless", "--port", $"{fleet.Port}", "--data", restoredData, "--name", "seed", "--config", Path.Combine(restoredData, "seed.conf")]);
+        await fleet.WaitForAsync("both machines are back", s => s.GetState("seed") == "up" && s.GetState("web-1") == "up");
         await Wait.ForAsync(
-            "the service is watched", () => fleet.TuiAsync("checks", "shop"), e => e.Out.Contains("up"), () => again.Transcript);
-        Assert.Contains("ann", await MustAsync(fleet, other, "web", "list"), StringComparison.Ordinal);
+            "the service is watched", () => fleet.RunTuiAsync("checks", "shop"), e => e.Out.Contains("up"), () => restoredSeed.Transcript);
+        Assert.Contains("ann", await AssertSucceedsAsync(fleet, restoredData, "web", "list"), StringComparison.Ordinal);
 
-        var damaged = Path.Combine(fleet.Folder, "damaged");
-        await File.WriteAllBytesAsync(damaged, (await File.ReadAllBytesAsync(file))[..8192]);
-        await RefusedAsync(fleet, Path.Combine(fleet.Folder, "third"), "damaged", "restore", damaged);
+        var corruptBackup = Path.Combine(fleet.Folder, "damaged");
+        await File.WriteAllBytesAsync(corruptBackup, (await File.ReadAllBytesAsync(file))[..8192]);
+        await AssertFailsAsync(fleet, Path.Combine(fleet.Folder, "third"), "damaged", "restore", corruptBackup);
     }
 
-    private static IEnumerable<string> FilesOf(string data) => Directory.EnumerateFiles(data, "*", SearchOption.AllDirectories)
+    private static IEnumerable<string> ListFiles(string data) => Directory.EnumerateFiles(data, "*", SearchOption.AllDirectories)
         .Select(f => Path.GetRelativePath(data, f))
-        .Where(f => !NotNeeded.Any(n => FileSystemName.MatchesSimpleExpression(n, f)))
+        .Where(f => !ExcludedFiles.Any(n => FileSystemName.MatchesSimpleExpression(n, f)))
         .Order(StringComparer.Ordinal);
 
-    private static async Task<string> MustAsync(MonitoredFleet fleet, string data, params string[] verb)
+    private static async Task<string> AssertSucceedsAsync(MonitoredFleet fleet, string data, params string[] args)
     {
-        var ended = await RunningProgram.RunAsync(Programs.Seed, fleet.Folder, [.. verb, "--data", data]);
-        Assert.DoesNotContain("Not in the backup", ended.Error, StringComparison.Ordinal);
-        return ended.Answer();
+        var result = await RunningProgram.RunAsync(Programs.Seed, fleet.Folder, [.. args, "--data", data]);
+        Assert.DoesNotContain("Not in the backup", result.Error, StringComparison.Ordinal);
+        return result.GetOutputOrThrow();
     }
 
-    private static async Task RefusedAsync(MonitoredFleet fleet, string data, string because, params string[] verb)
+    private static async Task AssertFailsAsync(MonitoredFleet fleet, string data, string expectedError, params string[] args)
     {
-        var ended = await RunningProgram.RunAsync(Programs.Seed, fleet.Folder, [.. verb, "--data", data]);
-        Assert.Equal(1, ended.ExitCode);
-        Assert.Contains(because, ended.Error, StringComparison.Ordinal);
+        var result = await RunningProgram.RunAsync(Programs.Seed, fleet.Folder, [.. args, "--data", data]);
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains(expectedError, result.Error, StringComparison.Ordinal);
     }
 }

@@ -1,71 +1,71 @@
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>All pages, by each way in which a seed serves them.</summary>
+/// <summary>Tests every page of the web UI over HTTP, over TLS and behind a reverse proxy.</summary>
 public sealed class BrowserTests : ChromiumTestBase
 {
-    /// <summary>It takes most of the time, and finds the same by each way.</summary>
-    private bool _audits;
+    /// <summary>The audit dominates the run time and does not depend on the transport, so only one test enables it.</summary>
+    private bool _runAccessibilityAudit;
 
     [FactWith("chromium")]
-    public Task Whoever_was_invited_sees_the_fleet_live_and_silences_an_alert() => UseAllPagesAsync($"port = {MonitoredFleet.FreePort()}");
+    public Task Invited_operator_can_view_live_data_and_silence_an_alert() => VisitAllPagesAsync($"port = {MonitoredFleet.GetFreePort()}");
 
     [FactWith("chromium")]
-    public async Task All_pages_work_over_the_seeds_own_tls()
+    public async Task Serves_all_pages_over_TLS()
     {
-        var (certificate, key) = await CertifyAsync(Fleet.Folder);
-        await UseAllPagesAsync($"port = {MonitoredFleet.FreePort()}, certificate = \"{certificate}\", key = \"{key}\"");
+        var (certificate, key) = await CreateCertificateAsync(Fleet.Folder);
+        await VisitAllPagesAsync($"port = {MonitoredFleet.GetFreePort()}, certificate = \"{certificate}\", key = \"{key}\"");
     }
 
     [FactWith("chromium nginx")]
-    public async Task All_pages_work_behind_the_nginx_of_the_manual_below_a_path_and_on_another_port()
+    public async Task Serves_all_pages_behind_the_documented_nginx_config_with_a_path_prefix()
     {
-        var (port, seed) = (MonitoredFleet.FreePort(), MonitoredFleet.FreePort());
-        _audits = true;
-        await using var nginx = await ManualNginx.StartAsync(Fleet.Folder, port, seed, await CertifyAsync(Fleet.Folder));
-        await UseAllPagesAsync($"port = {seed}, address = \"https://localhost:{port}/monitor/\"");
+        var (port, seedPort) = (MonitoredFleet.GetFreePort(), MonitoredFleet.GetFreePort());
+        _runAccessibilityAudit = true;
+        await using var nginx = await NginxProxy.StartAsync(Fleet.Folder, port, seedPort, await CreateCertificateAsync(Fleet.Folder));
+        await VisitAllPagesAsync($"port = {seedPort}, address = \"https://localhost:{port}/monitor/\"");
     }
 
-    /// <summary>A laptop whose clock is a year behind, and whose connection a firewall forgets.</summary>
+    /// <summary>Simulates a client whose clock is one year behind and whose connection is silently dropped by a firewall.</summary>
     [FactWith("chromium")]
-    public async Task A_page_says_that_its_line_is_silent_and_lives_again()
+    public async Task Shows_the_disconnected_state_and_reconnects_when_the_connection_is_silently_dropped()
     {
-        var seed = MonitoredFleet.FreePort();
-        using var line = new BadLine(seed);
-        var (certificate, key) = await CertifyAsync(Fleet.Folder);
-        await StartAsync($"port = {seed}, certificate = \"{certificate}\", key = \"{key}\", address = \"https://localhost:{line.Port}/\"");
-        await SignInAsync("viewer", first: "{ const now = Date.now; Date.now = () => now() - 365 * 86_400_000; }");
-        await UntilAsync("document.querySelector('td.state .up')");
+        var seedPort = MonitoredFleet.GetFreePort();
+        using var proxy = new FaultInjectingProxy(seedPort);
+        var (certificate, key) = await CreateCertificateAsync(Fleet.Folder);
+        await StartAsync($"port = {seedPort}, certificate = \"{certificate}\", key = \"{key}\", address = \"https://localhost:{proxy.Port}/\"");
+        await SignInAsync("viewer", initScript: "{ const now = Date.now; Date.now = () => now() - 365 * 86_400_000; }");
+        await WaitForExpressionAsync("document.querySelector('td.state .up')");
 
-        line.Cut();
-        await UntilAsync("document.body.classList.contains('away')");
-        await UntilNextSecondAsync();
+        proxy.BlackholeConnections();
+        await WaitForExpressionAsync("document.body.classList.contains('away')");
+        await WaitForLiveUpdateAsync();
     }
 
-    private async Task UseAllPagesAsync(string web)
+    private async Task VisitAllPagesAsync(string webConfig)
     {
-        await StartAsync(web);
+        await StartAsync(webConfig);
         var agent = Fleet.StartAgent("b", "--label", "rack=a5");
-        await Fleet.UntilStateAsync("b", "up");
+        await Fleet.WaitForStateAsync("b", "up");
         await SignInAsync("operator");
-        await UntilAsync("document.querySelectorAll('td.state .up').length >= 2 && document.querySelector('td.rack').textContent === 'a5'");
-        await UntilNextSecondAsync();
+        await WaitForExpressionAsync("document.querySelectorAll('td.state .up').length >= 2 && document.querySelector('td.rack').textContent === 'a5'");
+        await WaitForLiveUpdateAsync();
 
-        await CheckAsync();
+        await VerifyPageAsync();
 
-        // Where a long name is cut off, pointing at it tells the rest.
-        await UntilAsync("[...document.querySelectorAll('td.name a')].every(link => link.title === link.textContent)");
+        // Long names may be truncated, so the tooltip must contain the full name.
+        await WaitForExpressionAsync("[...document.querySelectorAll('td.name a')].every(link => link.title === link.textContent)");
 
-        // To the node by the keyboard alone.
+        // Navigate to the node using only the keyboard.
         await Page.TypeAsync("#filter", "rack=a5");
         await Page.Keyboard.PressAsync("ArrowDown");
         await Page.Keyboard.PressAsync("Enter");
-        await UntilAsync("""
+        await WaitForExpressionAsync("""
             document.querySelector('#name')?.textContent === 'b' && document.querySelector('#state .up') &&
               /%/.test(document.querySelector('#charts output').textContent)
             """);
-        await CheckAsync();
+        await VerifyPageAsync();
 
-        // A day of its charts begins where the viewer is, half an hour beside the hours of the seed.
+        // Day ticks start at midnight in the browser's time zone, even with a half-hour offset.
         await Page.EmulateTimezoneAsync("Asia/Kolkata");
         Assert.Equal("Thu Dec 17 2026 00:00, Fri Dec 18 2026 00:00", await Page.EvaluateExpressionAsync<string>("""
             import(new URL('history.js', location.href)).then(({ ticksOf }) => {
@@ -74,7 +74,7 @@ public sealed class BrowserTests : ChromiumTestBase
             })
             """));
 
-        // In the night in which clocks go back, the hour that comes twice is named once; in spring one is left out.
+        // The repeated hour at the end of daylight saving time is labeled once, and the skipped hour at its start is omitted.
         await Page.EmulateTimezoneAsync("Europe/Berlin");
         Assert.Equal("01:00 02:00 03:00, 01:00 03:00 04:00", await Page.EvaluateExpressionAsync<string>("""
             import(new URL('history.js', location.href)).then(({ ticksOf }) =>
@@ -84,57 +84,57 @@ public sealed class BrowserTests : ChromiumTestBase
         await Page.EmulateTimezoneAsync("");
 
         await agent.KillAsync();
-        await GoAsync("alerts");
-        await UntilAsync("[...document.querySelectorAll('.cause')].some(cause => cause.textContent.includes('node-unreachable'))");
-        await CheckAsync();
+        await NavigateAsync("alerts");
+        await WaitForExpressionAsync("[...document.querySelectorAll('.cause')].some(cause => cause.textContent.includes('node-unreachable'))");
+        await VerifyPageAsync();
         await Page.EvaluateExpressionAsync("""
             [...document.querySelectorAll('.cause')].find(cause => cause.textContent.includes('node-unreachable'))
               .querySelectorAll('summary')[1].click()
             """);
         await Page.TypeAsync(".ask[open] input[type=text]", "moving the rack");
         await Page.ClickAsync(".ask[open] button");
-        await UntilAsync("/ann: moving the rack/.test(document.querySelector('#silenced').textContent)");
+        await WaitForExpressionAsync("/ann: moving the rack/.test(document.querySelector('#silenced').textContent)");
 
-        await GoAsync("events");
-        await UntilAsync("""
+        await NavigateAsync("events");
+        await WaitForExpressionAsync("""
             [...document.querySelectorAll('tbody tr')].some(event =>
               event.textContent.startsWith('b', 5) && event.textContent.includes('unreachable'))
             """);
-        await UntilAsync(
+        await WaitForExpressionAsync(
             "[...document.querySelectorAll('tbody tr')].some(event => /ann.*silenced.*moving the rack/.test(event.textContent))");
-        await CheckAsync();
-        await UntilAsync("document.querySelector('#answer').textContent === '1 node was away, 1 service was down'");
+        await VerifyPageAsync();
+        await WaitForExpressionAsync("document.querySelector('#answer').textContent === '1 node was away, 1 service was down'");
 
-        // What happened to a service leads to what each place sees of it.
+        // A check event links to the per-location results.
         await Page.EvaluateExpressionAsync("[...document.querySelectorAll('td.name a')].find(link => link.textContent === 'shop').click()");
-        await UntilAsync("""
+        await WaitForExpressionAsync("""
             document.querySelector('#answer')?.textContent === 'The only service is down' &&
               /bad.*connection refused/.test(document.querySelector('#places').textContent)
             """);
-        await CheckAsync();
+        await VerifyPageAsync();
 
-        // Which node had the most, these beside each other, and the seed's own as it was: each an address.
-        await GoAsync("top?range=300&metric=system.memory.utilization");
-        await UntilAsync(
+        // The top nodes view and the comparison view keep their state in the URL.
+        await NavigateAsync("top?range=300&metric=system.memory.utilization");
+        await WaitForExpressionAsync(
             "document.querySelectorAll('tbody tr').length === 2 && /memory/.test(document.querySelector('#answer').textContent)");
-        await CheckAsync();
+        await VerifyPageAsync();
         await Page.ClickAsync("#compare");
-        await UntilAsync("""
+        await WaitForExpressionAsync("""
             document.querySelectorAll('.compared h3').length === 8 &&
               [...document.querySelectorAll('.compared output')].some(answer => /%/.test(answer.textContent))
             """);
-        await CheckAsync();
+        await VerifyPageAsync();
         await Page.ClickAsync("#chosen button");
-        await UntilAsync("document.querySelectorAll('.compared h3').length === 4 && location.search.split('node=').length === 2");
+        await WaitForExpressionAsync("document.querySelectorAll('.compared h3').length === 4 && location.search.split('node=').length === 2");
 
-        await UntilAsync("fetch('status').then(answer => answer.text()).then(text => text.includes('Website is down'))");
-        await GoAsync("status");
-        await CheckAsync();
-        await GoAsync($"report?period={DateTimeOffset.UtcNow:yyyy-MM}");
-        await UntilAsync("document.querySelector('h1').textContent.startsWith('Report about')");
-        await CheckAsync();
-        Assert.Empty(Complaints);
+        await WaitForExpressionAsync("fetch('status').then(answer => answer.text()).then(text => text.includes('Website is down'))");
+        await NavigateAsync("status");
+        await VerifyPageAsync();
+        await NavigateAsync($"report?period={DateTimeOffset.UtcNow:yyyy-MM}");
+        await WaitForExpressionAsync("document.querySelector('h1').textContent.startsWith('Report about')");
+        await VerifyPageAsync();
+        Assert.Empty(BrowserErrors);
     }
 
-    private Task CheckAsync() => _audits ? AuditAsync() : FitsAsync(360);
+    private Task VerifyPageAsync() => _runAccessibilityAudit ? AssertAccessibleAsync() : AssertNoOverflowAsync(360);
 }

@@ -7,18 +7,18 @@ using PuppeteerSharp.Media;
 
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>The pages of a seed whose only service is down, in Debian's chromium.</summary>
+/// <summary>Base class for web UI tests that use Debian's Chromium against a seed with one failing check.</summary>
 public abstract class ChromiumTestBase : IAsyncLifetime
 {
-    private string _settings = "";
+    private string _configPath = "";
     private IBrowser? _browser;
 
     private protected MonitoredFleet Fleet { get; } = new();
 
-    /// <summary>What the browser complained of: errors of scripts, and what the content policy refused.</summary>
-    protected ConcurrentQueue<string> Complaints { get; } = new();
+    /// <summary>Script errors and console errors, including Content Security Policy violations.</summary>
+    protected ConcurrentQueue<string> BrowserErrors { get; } = new();
 
-    /// <summary>The page that was signed in last.</summary>
+    /// <summary>The most recently signed-in page.</summary>
     protected IPage Page { get; private set; } = null!;
 
     public virtual Task InitializeAsync() => Task.CompletedTask;
@@ -30,82 +30,82 @@ public abstract class ChromiumTestBase : IAsyncLifetime
     }
 
     /// <summary>Starts the seed and the browser.</summary>
-    /// <param name="web">Settings of the pages.</param>
-    protected async Task StartAsync(string web)
+    /// <param name="webConfig">The contents of the <c>monitor.seed.web</c> config section.</param>
+    protected async Task StartAsync(string webConfig)
     {
-        _settings = Path.Combine(Fleet.Folder, "seed.conf");
+        _configPath = Path.Combine(Fleet.Folder, "seed.conf");
         await File.WriteAllTextAsync(
-            _settings, $$"""monitor.seed.web { {{web}}, public { enabled = on, groups { Shop { Website = "rack=a5" } } } }""");
-        var seed = await Fleet.StartSeedAsync("--config", _settings);
-        await seed.UntilSaysAsync("Pages for browsers at");
+            _configPath, $$"""monitor.seed.web { {{webConfig}}, public { enabled = on, groups { Shop { Website = "rack=a5" } } } }""");
+        var seed = await Fleet.StartSeedAsync("--config", _configPath);
+        await seed.WaitForOutputAsync("Pages for browsers at");
 
-        // Its address is longer than any screen is wide.
-        var address = $"http://127.0.0.1:{MonitoredFleet.FreePort()}/{new string('x', 250)}";
+        // The URL is wider than any viewport, which exercises text wrapping.
+        var address = $"http://127.0.0.1:{MonitoredFleet.GetFreePort()}/{new string('x', 250)}";
         await File.WriteAllTextAsync(Path.Combine(Fleet.Data, "checks.conf"), $$"""shop { http = "{{address}}", every = 1s }""");
         _browser = await Puppeteer.LaunchAsync(new LaunchOptions
         {
-            ExecutablePath = FactWithAttribute.PathOf("chromium"),
+            ExecutablePath = FactWithAttribute.FindExecutable("chromium"),
             Args = ["--no-sandbox", "--ignore-certificate-errors"],
             UserDataDir = Path.Combine(Fleet.Folder, "browser"),
-            Timeout = (int)Wait.Patience.TotalMilliseconds,
+            Timeout = (int)Wait.DefaultTimeout.TotalMilliseconds,
         });
     }
 
-    /// <summary>Opens a page by an invitation.</summary>
-    /// <param name="role"><c>viewer</c> or <c>operator</c>.</param>
-    /// <param name="first">A script that runs before those of the pages.</param>
-    protected async Task SignInAsync(string role, string first = "")
+    /// <summary>Creates an invitation and uses it to sign in on a new page.</summary>
+    /// <param name="role">Either <c>viewer</c> or <c>operator</c>.</param>
+    /// <param name="initScript">A script to run before the page's own scripts.</param>
+    protected async Task SignInAsync(string role, string initScript = "")
     {
-        var link = await Fleet.SeedAsync("web", "invite", "ann", "--role", role, "--config", _settings);
-        Page = await OpenAsync(first);
-        await Page.GoToAsync(link.Trim());
+        var inviteLink = await Fleet.RunSeedCommandAsync("web", "invite", "ann", "--role", role, "--config", _configPath);
+        Page = await OpenPageAsync(initScript);
+        await Page.GoToAsync(inviteLink.Trim());
         await Page.ClickAsync("button");
-        await UntilAsync("document.querySelector('#answer')");
+        await WaitForExpressionAsync("document.querySelector('#answer')");
     }
 
-    protected async Task<IPage> OpenAsync(string first = "")
+    protected async Task<IPage> OpenPageAsync(string initScript = "")
     {
         var page = await _browser!.NewPageAsync();
-        page.DefaultTimeout = (int)Wait.Patience.TotalMilliseconds;
-        page.PageError += (_, e) => Complaints.Enqueue(e.Message);
+        page.DefaultTimeout = (int)Wait.DefaultTimeout.TotalMilliseconds;
+        page.PageError += (_, e) => BrowserErrors.Enqueue(e.Message);
         page.Console += (_, e) =>
         {
             if (e.Message.Type == ConsoleType.Error)
             {
-                Complaints.Enqueue(e.Message.Text);
+                BrowserErrors.Enqueue(e.Message.Text);
             }
         };
-        await page.EvaluateExpressionOnNewDocumentAsync(first);
+        await page.EvaluateExpressionOnNewDocumentAsync(initScript);
         return page;
     }
 
-    /// <summary>Opens another page of the seed, by its path.</summary>
-    protected Task GoAsync(string path) => Page.GoToAsync(new Uri(new Uri(Page.Url), path).ToString());
+    /// <summary>Navigates to a path relative to the current page.</summary>
+    protected Task NavigateAsync(string path) => Page.GoToAsync(new Uri(new Uri(Page.Url), path).ToString());
 
-    protected async Task UntilAsync(string holds, IPage? on = null)
+    protected async Task WaitForExpressionAsync(string expression, IPage? targetPage = null)
     {
-        var page = on ?? Page;
+        var page = targetPage ?? Page;
         try
         {
-            await page.WaitForExpressionAsync(holds);
+            await page.WaitForExpressionAsync(expression);
         }
         catch (WaitTaskTimeoutException)
         {
             var text = await page.EvaluateExpressionAsync<string>("document.body.innerText");
-            Assert.Fail($"{holds} does not become true.\n{string.Join('\n', Complaints)}\n{text}");
+            Assert.Fail($"{expression} does not become true.\n{string.Join('\n', BrowserErrors)}\n{text}");
         }
     }
 
-    /// <summary>Waits for another second: the page is live.</summary>
-    protected async Task UntilNextSecondAsync()
+    /// <summary>Waits until the page is connected and the displayed time advances.</summary>
+    protected async Task WaitForLiveUpdateAsync()
     {
-        var second = await Page.EvaluateExpressionAsync<string>("document.querySelector('#now time').textContent");
-        await UntilAsync(
-            $"!document.body.classList.contains('away') && document.querySelector('#now time').textContent !== '{second}'");
+        var previousTime = await Page.EvaluateExpressionAsync<string>("document.querySelector('#now time').textContent");
+        await WaitForExpressionAsync(
+            $"!document.body.classList.contains('away') && document.querySelector('#now time').textContent !== '{previousTime}'");
     }
 
-    /// <summary>Nothing is cut off in windows of these widths.</summary>
-    protected async Task FitsAsync(params int[] widths)
+    /// <summary>Asserts that the page does not overflow horizontally at each viewport width, in pixels.</summary>
+    protected async Task AssertNoOverflowAsync(params int[] widths)
     {
         foreach (var width in widths)
         {
@@ -116,33 +116,34 @@ public abstract class ChromiumTestBase : IAsyncLifetime
         await Page.SetViewportAsync(new ViewPortOptions { Width = 1280, Height = 800 });
     }
 
-    /// <summary>Makes a certificate for localhost.</summary>
-    protected static async Task<(string Certificate, string Key)> CertifyAsync(string folder)
+    /// <summary>Creates a self-signed certificate for localhost and returns the paths of the PEM files.</summary>
+    protected static async Task<(string Certificate, string Key)> CreateCertificateAsync(string folder)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256);
-        using var site = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
+        using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
         var files = (Certificate: Path.Combine(folder, "site.pem"), Key: Path.Combine(folder, "site.key"));
-        await File.WriteAllTextAsync(files.Certificate, site.ExportCertificatePem());
+        await File.WriteAllTextAsync(files.Certificate, certificate.ExportCertificatePem());
         await File.WriteAllTextAsync(files.Key, key.ExportPkcs8PrivateKeyPem());
         return files;
     }
 
     /// <summary>
-    /// Everybody can use it: axe finds nothing, light and dark, and nothing is cut off on a phone of 360 px or with a zoom of 200 %.
+    /// Asserts that axe reports no violations in the light and dark color schemes, and that the page does not overflow on a 360 px phone or
+    /// at 200% zoom.
     /// </summary>
-    protected async Task AuditAsync()
+    protected async Task AssertAccessibleAsync()
     {
         await Page.EvaluateExpressionAsync(new BundledAxeScriptProvider().GetScript());
-        foreach (var colours in new[] { "light", "dark" })
+        foreach (var colorScheme in new[] { "light", "dark" })
         {
             await Page.EmulateMediaFeaturesAsync(
-                [new MediaFeatureValue { MediaFeature = MediaFeature.PrefersColorScheme, Value = colours }]);
+                [new MediaFeatureValue { MediaFeature = MediaFeature.PrefersColorScheme, Value = colorScheme }]);
             Assert.Equal("", await Page.EvaluateExpressionAsync<string>("""
                 axe.run().then(found => found.violations.map(rule => `${rule.id}: ${rule.nodes.map(node => node.html)}`).join('\n'))
                 """));
         }
 
-        await FitsAsync(360, 640);
+        await AssertNoOverflowAsync(360, 640);
     }
 }

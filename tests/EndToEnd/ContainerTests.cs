@@ -2,82 +2,82 @@ using System.Text.Json;
 
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>A real engine, whose containers are restarted and replaced while the fleet watches.</summary>
+/// <summary>Tests container monitoring with a real container engine while containers are restarted and replaced.</summary>
 public sealed class ContainerTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("clustermonitor-engine-").FullName;
-    private string[] _engine = [];
+    private string[] _engineCommand = [];
 
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
     {
-        if (_engine.Length > 0)
+        if (_engineCommand.Length > 0)
         {
-            await RunAsync(Path.Combine(Clone.Root, ".ci/container-engine"), "stop", _folder);
+            await RunAsync(Path.Combine(RepositoryPaths.Root, ".ci/container-engine"), "stop", _folder);
         }
 
         Directory.Delete(_folder, recursive: true);
     }
 
     [FactWith("root own-mounts podman runc busybox")]
-    public async Task A_busy_container_is_found_by_its_name_its_restart_is_one_alert_and_its_history_outlives_it()
+    public async Task Tracks_a_container_by_name_across_replacement_and_raises_one_alert_for_its_restarts()
     {
-        _engine = (await RunAsync(Path.Combine(Clone.Root, ".ci/container-engine"), "start", _folder)).Trim().Split(' ');
+        _engineCommand = (await RunAsync(Path.Combine(RepositoryPaths.Root, ".ci/container-engine"), "start", _folder)).Trim().Split(' ');
         await using var fleet = new MonitoredFleet();
         var name = $"busy-{fleet.Port}";
         await StartContainerAsync(name);
         await fleet.StartSeedAsync();
 
         var busy = await Wait.ForAsync(
-            "the container uses a processor", () => FindAsync(fleet, name), c => c?.GetProperty("cpu").GetDouble() > 0.1);
-        Assert.Equal(("seed", "podman", "running"), (Text(busy, "node"), Text(busy, "engine"), Text(busy, "state")));
-        await Wait.ForAsync<double?>("it is ranked", () => RankedAsync(fleet, name), last => last > 0.1);
+            "the container uses a processor", () => FindContainerAsync(fleet, name), c => c?.GetProperty("cpu").GetDouble() > 0.1);
+        Assert.Equal(("seed", "podman", "running"), (GetString(busy, "node"), GetString(busy, "engine"), GetString(busy, "state")));
+        await Wait.ForAsync<double?>("it is ranked", () => GetMeanCpuAsync(fleet, name), meanCpu => meanCpu > 0.1);
 
-        await EngineAsync("restart", "--time", "0", name);
-        await Wait.ForAsync("the restart is an alert", () => AlertsAsync(fleet, name), alerts => alerts is ["container-restarts"]);
-        await EngineAsync("restart", "--time", "0", name);
+        await RunEngineAsync("restart", "--time", "0", name);
+        await Wait.ForAsync("the restart is an alert", () => GetAlertRulesAsync(fleet, name), alerts => alerts is ["container-restarts"]);
+        await RunEngineAsync("restart", "--time", "0", name);
 
-        await EngineAsync("rm", "--force", "--time", "0", name);
-        await Wait.ForAsync<double?>("it is gone", () => RankedAsync(fleet, name, since: "3s"), last => last is null);
+        await RunEngineAsync("rm", "--force", "--time", "0", name);
+        await Wait.ForAsync<double?>("it is gone", () => GetMeanCpuAsync(fleet, name, since: "3s"), meanCpu => meanCpu is null);
         await StartContainerAsync(name);
-        await Wait.ForAsync<double?>("its history goes on", () => RankedAsync(fleet, name, since: "3s"), last => last > 0.1);
-        Assert.Equal(["container-restarts"], await AlertsAsync(fleet, name));
+        await Wait.ForAsync<double?>("its history goes on", () => GetMeanCpuAsync(fleet, name, since: "3s"), meanCpu => meanCpu > 0.1);
+        Assert.Equal(["container-restarts"], await GetAlertRulesAsync(fleet, name));
     }
 
-    private static string Text(JsonElement? of, string key) => of!.Value.GetProperty(key).GetString()!;
+    private static string GetString(JsonElement? element, string key) => element!.Value.GetProperty(key).GetString()!;
 
     private static async Task<string> RunAsync(string program, params string[] arguments) =>
-        (await RunningProgram.RunAsync(program, Path.GetTempPath(), arguments)).Answer();
+        (await RunningProgram.RunAsync(program, Path.GetTempPath(), arguments)).GetOutputOrThrow();
 
-    private static async Task<JsonElement?> FindAsync(MonitoredFleet fleet, string name)
+    private static async Task<JsonElement?> FindContainerAsync(MonitoredFleet fleet, string name)
     {
-        var list = JsonDocument.Parse(await Wait.AnswerAsync(() => fleet.TuiAsync("containers", "--json"))).RootElement;
+        var list = JsonDocument.Parse(await Wait.ForSuccessAsync(() => fleet.RunTuiAsync("containers", "--json"))).RootElement;
         return list.GetProperty("workloads").EnumerateArray()
-            .Where(c => Text(c, "name") == name)
+            .Where(c => GetString(c, "name") == name)
             .Select(c => (JsonElement?)c)
             .FirstOrDefault();
     }
 
-    /// <summary>The mean use of CPU in the ranking of all containers; null: it is not there.</summary>
-    private static async Task<double?> RankedAsync(MonitoredFleet fleet, string name, string since = "1m")
+    /// <summary>Returns the container's mean CPU usage from <c>Tui top</c>, or null if the container is not listed.</summary>
+    private static async Task<double?> GetMeanCpuAsync(MonitoredFleet fleet, string name, string since = "1m")
     {
-        var answer = await fleet.TuiAsync("top", "container.cpu.time", "--since", since, "--count", "1000", "--json");
-        return answer.ExitCode != 0 ? null : JsonDocument.Parse(answer.Answer()).RootElement.GetProperty("entries").EnumerateArray()
-            .Where(e => Text(e.GetProperty("attributes"), "container") == name)
+        var result = await fleet.RunTuiAsync("top", "container.cpu.time", "--since", since, "--count", "1000", "--json");
+        return result.ExitCode != 0 ? null : JsonDocument.Parse(result.GetOutputOrThrow()).RootElement.GetProperty("entries").EnumerateArray()
+            .Where(e => GetString(e.GetProperty("attributes"), "container") == name)
             .Select(e => (double?)e.GetProperty("mean").GetDouble())
             .FirstOrDefault();
     }
 
-    private static async Task<string[]> AlertsAsync(MonitoredFleet fleet, string name) =>
-        [.. (await Wait.AnswerAsync(() => fleet.TuiAsync("alerts", "--json"))).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+    private static async Task<string[]> GetAlertRulesAsync(MonitoredFleet fleet, string name) =>
+        [.. (await Wait.ForSuccessAsync(() => fleet.RunTuiAsync("alerts", "--json"))).Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => JsonDocument.Parse(line).RootElement)
             .Where(a => a.GetProperty("attributes").TryGetProperty("container", out var container) && container.GetString() == name)
-            .Select(a => Text(a, "rule"))];
+            .Select(a => GetString(a, "rule"))];
 
-    private Task StartContainerAsync(string name) => EngineAsync(
+    private Task StartContainerAsync(string name) => RunEngineAsync(
         "run", "--detach", "--network", "none", "--ulimit", "nofile=1024:1024", "--ulimit", "nproc=1000:1000", "--name", name, "tiny:1",
         "/bin/sh", "-c", "while :; do :; done");
 
-    private Task EngineAsync(params string[] arguments) => RunAsync(_engine[0], [.. _engine[1..], .. arguments]);
+    private Task RunEngineAsync(params string[] arguments) => RunAsync(_engineCommand[0], [.. _engineCommand[1..], .. arguments]);
 }

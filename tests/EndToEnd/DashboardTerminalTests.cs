@@ -1,70 +1,68 @@
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>
-/// The dashboard where people have it: in tmux, in GNU screen, and through sshd on a line of 20 KB/s, with keys as they are typed.
-/// </summary>
+/// <summary>Tests the dashboard with real keystrokes in tmux, in GNU screen, and over an SSH connection limited to 20 KB/s.</summary>
 public sealed class DashboardTerminalTests : IAsyncLifetime
 {
     private readonly MonitoredFleet _fleet = new();
 
-    private string Dashboard => string.Join(' ', Programs.Command(Programs.Tui).Append("--data").Append(_fleet.Data).Select(a => $"'{a}'"));
+    private string DashboardCommand => string.Join(' ', Programs.GetCommand(Programs.Tui).Append("--data").Append(_fleet.Data).Select(a => $"'{a}'"));
 
     public async Task InitializeAsync()
     {
         await _fleet.StartSeedAsync();
-        await _fleet.UntilStateAsync("seed", "up");
+        await _fleet.WaitForStateAsync("seed", "up");
     }
 
     public async Task DisposeAsync() => await _fleet.DisposeAsync();
 
     [FactWith("tmux screen sshd ssh ssh-keygen")]
-    public async Task In_tmux_in_screen_and_over_ssh_it_draws_obeys_and_leaves_the_shell_in_order()
+    public async Task Renders_handles_keys_and_restores_the_terminal_in_tmux_screen_and_SSH()
     {
         await using var terminal = await TmuxTerminal.StartAsync(_fleet.Folder, 100, 30, $"XDG_STATE_HOME={_fleet.Folder}");
-        await VisitAsync(terminal, Dashboard);
+        await VerifyDashboardAsync(terminal, DashboardCommand);
 
-        await terminal.EnterAsync("mkdir -m 700 screens; export SCREENDIR=$PWD/screens");
-        await terminal.EnterAsync("screen -U -c /dev/null bash --norc --noprofile");
-        await terminal.EnterAsync("clear; echo in $STY");
-        await terminal.UntilAsync("in ");
-        await VisitAsync(terminal, Dashboard);
-        await terminal.EnterAsync("exit");
+        await terminal.SendLineAsync("mkdir -m 700 screens; export SCREENDIR=$PWD/screens");
+        await terminal.SendLineAsync("screen -U -c /dev/null bash --norc --noprofile");
+        await terminal.SendLineAsync("clear; echo in $STY");
+        await terminal.WaitForTextAsync("in ");
+        await VerifyDashboardAsync(terminal, DashboardCommand);
+        await terminal.SendLineAsync("exit");
 
-        var port = MonitoredFleet.FreePort();
+        var port = MonitoredFleet.GetFreePort();
         await using var server = await StartSshServerAsync(port);
-        using var line = new BadLine(port, bytesPerSecond: 20_000);
-        await VisitAsync(
+        using var proxy = new FaultInjectingProxy(port, bytesPerSecond: 20_000);
+        await VerifyDashboardAsync(
             terminal,
             $"ssh -tt -q -F /dev/null -i user -o IdentitiesOnly=yes -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null "
-                + $"-p {line.Port} {Environment.UserName}@127.0.0.1 "
-                + $"XDG_STATE_HOME={_fleet.Folder} LANG=C.UTF-8 {Dashboard.Replace("'", "")}");
+                + $"-p {proxy.Port} {Environment.UserName}@127.0.0.1 "
+                + $"XDG_STATE_HOME={_fleet.Folder} LANG=C.UTF-8 {DashboardCommand.Replace("'", "")}");
     }
 
-    private static async Task VisitAsync(TmuxTerminal terminal, string command)
+    private static async Task VerifyDashboardAsync(TmuxTerminal terminal, string command)
     {
-        await terminal.EnterAsync($"clear; {command}; stty | grep -c -- -icanon; echo left $?");
-        await terminal.UntilAsync("1/1");
-        await terminal.PressAsync("Enter");
-        await terminal.UntilAsync("availability");
-        await terminal.EnterAsync(":events");
-        await terminal.UntilAsync("REASON");
-        await terminal.PressAsync("q");
+        await terminal.SendLineAsync($"clear; {command}; stty | grep -c -- -icanon; echo left $?");
+        await terminal.WaitForTextAsync("1/1");
+        await terminal.SendKeysAsync("Enter");
+        await terminal.WaitForTextAsync("availability");
+        await terminal.SendLineAsync(":events");
+        await terminal.WaitForTextAsync("REASON");
+        await terminal.SendKeysAsync("q");
 
-        // grep finds no terminal without lines, and says so by 1.
-        Assert.DoesNotContain("availability", await terminal.UntilAsync("left 1"), StringComparison.Ordinal);
+        // grep exits with 1 if stty does not report -icanon, which means that canonical mode was restored.
+        Assert.DoesNotContain("availability", await terminal.WaitForTextAsync("left 1"), StringComparison.Ordinal);
     }
 
-    /// <summary>A real sshd for this user alone, with keys that live as long as the test.</summary>
+    /// <summary>Starts an sshd for the current user with temporary host and user keys.</summary>
     private async Task<RunningProgram> StartSshServerAsync(int port)
     {
         foreach (var key in new[] { "host", "user" })
         {
-            (await RunningProgram.RunAsync("ssh-keygen", _fleet.Folder, "-q", "-t", "ed25519", "-N", "", "-f", key)).Answer();
+            (await RunningProgram.RunAsync("ssh-keygen", _fleet.Folder, "-q", "-t", "ed25519", "-N", "", "-f", key)).GetOutputOrThrow();
         }
 
         if (Environment.UserName == "root")
         {
-            Directory.CreateDirectory("/run/sshd"); // where it leaves its rights behind
+            Directory.CreateDirectory("/run/sshd"); // Privilege separation directory.
         }
 
         string[] settings =
@@ -73,10 +71,10 @@ public sealed class DashboardTerminalTests : IAsyncLifetime
             "StrictModes=no", "UsePAM=no", "PidFile=none",
         ];
         var server = RunningProgram.Start(
-            FactWithAttribute.PathOf("sshd")!,
+            FactWithAttribute.FindExecutable("sshd")!,
             _fleet.Folder,
             ["-D", "-e", "-f", "/dev/null", .. settings.SelectMany(s => new[] { "-o", s })]);
-        await server.UntilSaysAsync("Server listening on");
+        await server.WaitForOutputAsync("Server listening on");
         return server;
     }
 }

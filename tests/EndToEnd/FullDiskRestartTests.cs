@@ -29,7 +29,7 @@ public sealed class FullDiskRestartTests
         """;
 
     [FactWith("own-mounts")]
-    public async Task A_seed_that_is_restarted_on_a_full_disk_sends_alerts_and_can_revoke_access()
+    public async Task Sends_alerts_and_revokes_access_after_a_restart_on_a_full_disk()
     {
         await using var fleet = new MonitoredFleet();
         await File.WriteAllTextAsync(
@@ -38,11 +38,11 @@ public sealed class FullDiskRestartTests
             receivers.ops { type = command, command = ["/usr/bin/tee", "{{fleet.Folder}}/notifications"] }
             rules.seed-disk.for = 0s
             """);
-        string[] seed = [.. Programs.Command(Programs.Seed), "--data", Path.Combine(fleet.Folder, "disk/data"), "--port", $"{fleet.Port}"];
+        string[] seed = [.. Programs.GetCommand(Programs.Seed), "--data", Path.Combine(fleet.Folder, "disk/data"), "--port", $"{fleet.Port}"];
 
-        var ended = await RunningProgram.RunAsync("unshare", fleet.Folder, ["--mount", "sh", "-c", Script, "sh", .. seed]);
+        var result = await RunningProgram.RunAsync("unshare", fleet.Folder, ["--mount", "sh", "-c", Script, "sh", .. seed]);
 
-        Assert.Contains("ann is signed out", ended.Answer(), StringComparison.Ordinal);
-        Assert.Contains("no space is left for the database", ended.Error, StringComparison.Ordinal);
+        Assert.Contains("ann is signed out", result.GetOutputOrThrow(), StringComparison.Ordinal);
+        Assert.Contains("no space is left for the database", result.Error, StringComparison.Ordinal);
     }
 }

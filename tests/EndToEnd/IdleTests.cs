@@ -4,55 +4,55 @@ using System.Globalization;
 namespace ClusterMonitor.EndToEnd;
 
 /// <summary>
-/// How often programs wake while nothing happens but a sample a second. The kernel counts that, whatever the machine is and does besides.
-/// The bounds are about twice what is usual.
+/// Measures how often idle processes wake up, using the kernel's voluntary context switch count, which is independent of host speed and
+/// load. The thresholds are about twice the typical values.
 /// </summary>
 public sealed class IdleTests
 {
-    private static readonly TimeSpan Window = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan MeasurementWindow = TimeSpan.FromSeconds(4);
 
     [FactWith("script")]
-    public async Task A_seed_an_agent_and_a_dashboard_that_are_left_alone_sleep()
+    public async Task Idle_seed_agent_and_dashboard_stay_below_their_wakeup_thresholds()
     {
         await using var fleet = new MonitoredFleet();
         var seed = await fleet.StartSeedAsync("--no-agent");
         var agent = fleet.StartAgent("a");
-        await agent.UntilSaysAsync("reporting to seed", () => seed.Transcript);
-        await UntilQuietAsync("the agent", agent.Id, 45);
-        await UntilQuietAsync("the seed", seed.Id, 110);
+        await agent.WaitForOutputAsync("reporting to seed", () => seed.Transcript);
+        await WaitUntilIdleAsync("the agent", agent.Id, 45);
+        await WaitUntilIdleAsync("the seed", seed.Id, 110);
 
         var terminal = fleet.StartOnTerminal(Programs.Tui, "--seed", fleet.Address, "--data", fleet.Data);
-        await terminal.UntilSaysAsync("1/1");
-        await UntilQuietAsync("the dashboard", Assert.Single(fleet.Processes("Tui"), pid => NameOf(pid) != "script"), 55);
+        await terminal.WaitForOutputAsync("1/1");
+        await WaitUntilIdleAsync("the dashboard", Assert.Single(fleet.FindProcessIds("Tui"), pid => GetProcessName(pid) != "script"), 55);
     }
 
     [Fact]
-    public async Task A_seed_loads_no_library_for_what_is_off()
+    public async Task Seed_does_not_load_assemblies_for_disabled_features()
     {
         await using var fleet = new MonitoredFleet();
         var seed = await fleet.StartSeedAsync("--no-agent");
-        var loaded = await File.ReadAllTextAsync($"/proc/{seed.Id}/maps");
-        Assert.Contains("Akka.dll", loaded, StringComparison.Ordinal);
-        Assert.DoesNotContain("RabbitMQ", loaded, StringComparison.Ordinal);
-        Assert.DoesNotContain("MailKit", loaded, StringComparison.Ordinal);
+        var memoryMaps = await File.ReadAllTextAsync($"/proc/{seed.Id}/maps");
+        Assert.Contains("Akka.dll", memoryMaps, StringComparison.Ordinal);
+        Assert.DoesNotContain("RabbitMQ", memoryMaps, StringComparison.Ordinal);
+        Assert.DoesNotContain("MailKit", memoryMaps, StringComparison.Ordinal);
     }
 
-    /// <summary>At first the runtime compiles, and programs get to know each other.</summary>
-    private static Task<double> UntilQuietAsync(string who, int process, int most) =>
-        Wait.ForAsync($"{who} wakes less than {most} times a second", () => WakesAsync(process), wakes => wakes < most);
+    /// <summary>Retries the measurement because JIT compilation and connection setup cause extra wakeups after startup.</summary>
+    private static Task<double> WaitUntilIdleAsync(string description, int processId, int maxWakeupsPerSecond) =>
+        Wait.ForAsync($"{description} wakes less than {maxWakeupsPerSecond} times a second", () => MeasureWakeupRateAsync(processId), wakeups => wakeups < maxWakeupsPerSecond);
 
-    private static async Task<double> WakesAsync(int process)
+    private static async Task<double> MeasureWakeupRateAsync(int processId)
     {
-        var (before, clock) = (Switches(process), Stopwatch.StartNew());
-        await Task.Delay(Window);
-        return Switches(process).Sum(t => t.Value - before.GetValueOrDefault(t.Key)) / clock.Elapsed.TotalSeconds;
+        var (before, stopwatch) = (ReadContextSwitches(processId), Stopwatch.StartNew());
+        await Task.Delay(MeasurementWindow);
+        return ReadContextSwitches(processId).Sum(t => t.Value - before.GetValueOrDefault(t.Key)) / stopwatch.Elapsed.TotalSeconds;
     }
 
-    /// <summary>How often each thread has waited for something since it began.</summary>
-    private static Dictionary<string, long> Switches(int process)
+    /// <summary>Returns the cumulative number of voluntary context switches for each thread.</summary>
+    private static Dictionary<string, long> ReadContextSwitches(int processId)
     {
         var switches = new Dictionary<string, long>();
-        foreach (var thread in Directory.GetDirectories($"/proc/{process}/task"))
+        foreach (var thread in Directory.GetDirectories($"/proc/{processId}/task"))
         {
             try
             {
@@ -62,12 +62,12 @@ public sealed class IdleTests
             }
             catch (IOException)
             {
-                // The thread has ended meanwhile.
+                // The thread exited after the directory was listed.
             }
         }
 
         return switches;
     }
 
-    private static string NameOf(int process) => File.ReadAllText($"/proc/{process}/comm").Trim();
+    private static string GetProcessName(int processId) => File.ReadAllText($"/proc/{processId}/comm").Trim();
 }

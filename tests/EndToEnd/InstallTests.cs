@@ -1,9 +1,9 @@
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>Installations for real, in mounts that are laid over this machine's folders and vanish with the test.</summary>
+/// <summary>Runs real installations in overlay mounts that are discarded when the test ends.</summary>
 public sealed class InstallTests : IDisposable
 {
-    private const string Script = """
+    private const string InstallScript = """
         set -eu
         mount --make-rprivate /
         mount -t tmpfs tmpfs "$1"
@@ -72,7 +72,9 @@ public sealed class InstallTests : IDisposable
         "$2/.ci/own-root" "$1/packages" bash /given/steps
         """;
 
-    /// <summary>The scripts of a package, with a service that is a file: `runs`.</summary>
+    /// <summary>
+    /// Runs the package maintainer scripts against a stub systemctl that represents a running service with the file <c>/run/runs</c>.
+    /// </summary>
     private const string UpgradeScript = """
         set -eu
         for file in debian/prerm debian/postinst clustermonitor-seed.service seed.conf; do
@@ -123,10 +125,10 @@ public sealed class InstallTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [FactWith("own-mounts")]
-    public async Task Installing_twice_and_uninstalling_leaves_configuration_and_state_and_nothing_else()
+    public async Task Uninstall_after_repeated_installs_leaves_only_configuration_and_state()
     {
-        var install = await RunningProgram.RunAsync("unshare", _folder, "-m", "bash", "-c", Script, "install-test", _folder, Clone.Root);
-        var output = install.Answer();
+        var install = await RunningProgram.RunAsync("unshare", _folder, "-m", "bash", "-c", InstallScript, "install-test", _folder, RepositoryPaths.Root);
+        var output = install.GetOutputOrThrow();
         Assert.Contains("first: Seed runs, NodeAgent runs, Tui runs", output, StringComparison.Ordinal);
         Assert.Contains("again: Seed runs, NodeAgent runs, Tui runs", output, StringComparison.Ordinal);
         Assert.Contains("installed; the old version runs until: systemctl restart clustermonitor-seed\n", output, StringComparison.Ordinal);
@@ -138,11 +140,11 @@ public sealed class InstallTests : IDisposable
         Assert.Contains("left: 0 files, 2 own lines, state /var/lib/clustermonitor", output, StringComparison.Ordinal);
     }
 
-    /// <summary>Packages of programs that do nothing, with the scripts that all packages have.</summary>
+    /// <summary>Builds packages from stub executables and the real maintainer scripts.</summary>
     [FactWith("own-mounts dpkg dpkg-deb git xz systemctl")]
-    public async Task Packages_share_user_and_state_and_can_be_purged_at_any_time_and_installed_again()
+    public async Task Packages_share_a_user_and_state_and_can_be_purged_and_reinstalled()
     {
-        var ended = await RunningProgram.RunAsync("bash", _folder, "-c", PackagesScript, "package-test", _folder, Clone.Root);
+        var result = await RunningProgram.RunAsync("bash", _folder, "-c", PackagesScript, "package-test", _folder, RepositoryPaths.Root);
         Assert.Equal(
             """
             640 root:clustermonitor /etc/clustermonitor/agent.conf
@@ -156,14 +158,14 @@ public sealed class InstallTests : IDisposable
             purged at last, user: none
 
             """,
-            string.Concat(ended.Answer().Split('\n').Where(l => l.StartsWith("> ", StringComparison.Ordinal)).Select(l => l[2..] + "\n")));
-        Assert.Contains("The user clustermonitor stays.", ended.Error, StringComparison.Ordinal);
+            string.Concat(result.GetOutputOrThrow().Split('\n').Where(l => l.StartsWith("> ", StringComparison.Ordinal)).Select(l => l[2..] + "\n")));
+        Assert.Contains("The user clustermonitor stays.", result.Error, StringComparison.Ordinal);
     }
 
     [FactWith("own-mounts systemctl")]
-    public async Task An_upgrade_keeps_what_runs_and_a_unit_that_people_edited()
+    public async Task Upgrade_preserves_the_running_state_and_a_locally_modified_unit()
     {
-        var ended = await RunningProgram.RunAsync("bash", _folder, "-c", UpgradeScript, "upgrade-test", _folder, Clone.Root);
+        var result = await RunningProgram.RunAsync("bash", _folder, "-c", UpgradeScript, "upgrade-test", _folder, RepositoryPaths.Root);
         const string program = "/usr/lib/clustermonitor/Seed/Seed";
         Assert.Equal(
             [
@@ -172,6 +174,6 @@ public sealed class InstallTests : IDisposable
                 $"> stopped: {program}",
                 $"> edited: /etc/systemd/system/clustermonitor-seed.service {program}",
             ],
-            ended.Answer().Split('\n').Where(l => l.StartsWith("> ", StringComparison.Ordinal)));
+            result.GetOutputOrThrow().Split('\n').Where(l => l.StartsWith("> ", StringComparison.Ordinal)));
     }
 }

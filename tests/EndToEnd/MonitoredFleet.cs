@@ -6,17 +6,17 @@ using System.Text.Json;
 namespace ClusterMonitor.EndToEnd;
 
 /// <summary>
-/// A seed and its agents as processes on this machine, with a data folder of their own; looked at with the program that people use.
+/// Runs a seed and its agents as local processes in a temporary data directory, and observes them through the <c>Tui</c> command line.
 /// </summary>
 internal sealed class MonitoredFleet : IAsyncDisposable
 {
     private readonly List<RunningProgram> _programs = [];
-    private StatusFeed? _status;
+    private StatusFeed? _statusFeed;
 
     public MonitoredFleet()
     {
         Folder = Directory.CreateTempSubdirectory("clustermonitor-e2e-").FullName;
-        Port = FreePort();
+        Port = GetFreePort();
     }
 
     public string Folder { get; }
@@ -28,9 +28,10 @@ internal sealed class MonitoredFleet : IAsyncDisposable
     public string Address => "127.0.0.1:" + Port.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>
-    /// A port that nobody listens on now, and that the system gives to nobody while its seed is away: Linux hands out those from 32768 on.
+    /// Returns an unused port below the Linux ephemeral range (32768 and up), so that the kernel does not assign it to another socket while
+    /// the seed restarts.
     /// </summary>
-    public static int FreePort()
+    public static int GetFreePort()
     {
         while (true)
         {
@@ -42,82 +43,85 @@ internal sealed class MonitoredFleet : IAsyncDisposable
             }
             catch (SocketException)
             {
-                // Somebody has it.
+                // The port is in use; try another one.
             }
         }
     }
 
-    /// <summary>Starts a seed and waits until it listens: from then on there are certificates for agents.</summary>
-    public async Task<RunningProgram> StartSeedAsync(params string[] more)
+    /// <summary>Starts a seed and waits until it is listening, at which point the agent certificates exist.</summary>
+    public async Task<RunningProgram> StartSeedAsync(params string[] extraArgs)
     {
-        var seed = LaunchSeed(more);
-        await seed.UntilSaysAsync("Listens on");
+        var seed = LaunchSeed(extraArgs);
+        await seed.WaitForOutputAsync("Listens on");
         return seed;
     }
 
-    /// <summary>Starts a seed and does not look whether it works.</summary>
-    public RunningProgram LaunchSeed(params string[] more) => Add(RunningProgram.Start(
+    /// <summary>Starts a seed without waiting for it to become ready.</summary>
+    public RunningProgram LaunchSeed(params string[] extraArgs) => Track(RunningProgram.Start(
         Programs.Seed,
         Folder,
-        ["--headless", "--port", Port.ToString(CultureInfo.InvariantCulture), "--data", Data, "--name", "seed", .. more]));
+        ["--headless", "--port", Port.ToString(CultureInfo.InvariantCulture), "--data", Data, "--name", "seed", .. extraArgs]));
 
-    /// <summary>A program on a terminal: <c>script</c> (of every Debian) makes one.</summary>
-    public RunningProgram StartOnTerminal(string program, params string[] args) => Add(RunningProgram.Start(
+    /// <summary>Starts a program on a pseudo-terminal allocated by <c>script</c>, which every Debian installation includes.</summary>
+    public RunningProgram StartOnTerminal(string program, params string[] args) => Track(RunningProgram.Start(
         "script",
         Folder,
         "-qec",
-        $"exec {string.Join(' ', Programs.Command(program).Concat(args).Select(a => $"'{a}'"))}",
+        $"exec {string.Join(' ', Programs.GetCommand(program).Concat(args).Select(a => $"'{a}'"))}",
         Path.Combine(Folder, "typescript")));
 
-    /// <summary>Processes of this fleet, whoever started them.</summary>
-    public IReadOnlyList<int> Processes(string containing) =>
+    /// <summary>
+    /// Returns the IDs of matching processes whose command line references this fleet's directory, including those that were started
+    /// indirectly.
+    /// </summary>
+    public IReadOnlyList<int> FindProcessIds(string commandLineFilter) =>
         [.. Directory.GetDirectories("/proc")
             .Select(d => int.TryParse(Path.GetFileName(d), CultureInfo.InvariantCulture, out var pid) ? pid : 0)
-            .Where(pid => pid > 0 && CommandLine(pid) is var line && line.Contains(Folder, StringComparison.Ordinal)
-                && line.Contains(containing, StringComparison.Ordinal))];
+            .Where(pid => pid > 0 && ReadCommandLine(pid) is var line && line.Contains(Folder, StringComparison.Ordinal)
+                && line.Contains(commandLineFilter, StringComparison.Ordinal))];
 
-    public RunningProgram StartAgent(string name, params string[] more) => StartAgentWithData(name, Data, more);
+    public RunningProgram StartAgent(string name, params string[] extraArgs) => StartAgentWithData(name, Data, extraArgs);
 
-    public RunningProgram StartAgentWithData(string name, string data, params string[] more) => Add(RunningProgram.Start(
+    public RunningProgram StartAgentWithData(string name, string data, params string[] extraArgs) => Track(RunningProgram.Start(
         Programs.NodeAgent,
         Folder,
-        ["--seed", Address, "--data", data, "--name", name, .. more]));
+        ["--seed", Address, "--data", data, "--name", name, .. extraArgs]));
 
-    /// <summary>Starts any of the programs in the fleet's folder.</summary>
-    public RunningProgram Start(string program, params string[] args) => Add(RunningProgram.Start(program, Folder, args));
+    /// <summary>Starts a program in the fleet's directory and stops it when the fleet is disposed.</summary>
+    public RunningProgram Start(string program, params string[] args) => Track(RunningProgram.Start(program, Folder, args));
 
-    /// <summary>What a verb of <c>Seed</c> answers, which has to succeed.</summary>
-    public Task<string> SeedAsync(params string[] verb) =>
-        Wait.AnswerAsync(() => RunningProgram.RunAsync(Programs.Seed, Folder, [.. verb, "--data", Data]));
+    /// <summary>Runs a <c>Seed</c> command, retrying until it succeeds, and returns its standard output.</summary>
+    public Task<string> RunSeedCommandAsync(params string[] args) =>
+        Wait.ForSuccessAsync(() => RunningProgram.RunAsync(Programs.Seed, Folder, [.. args, "--data", Data]));
 
-    public async Task<string> TokenAsync(string role) =>
-        (await SeedAsync("token", "create", "--role", role)).Split().First(word => word.StartsWith("cm1.", StringComparison.Ordinal));
+    public async Task<string> CreateTokenAsync(string role) =>
+        (await RunSeedCommandAsync("token", "create", "--role", role)).Split().First(word => word.StartsWith("cm1.", StringComparison.Ordinal));
 
-    public Task<Ended> TuiAsync(params string[] args) =>
+    public Task<ProgramResult> RunTuiAsync(params string[] args) =>
         RunningProgram.RunAsync(Programs.Tui, Folder, [.. args, "--seed", Address, "--data", Data]);
 
-    /// <summary>The fleet as <c>Tui status --json</c> tells it.</summary>
-    public async Task<FleetStatus> StatusAsync() => new(await AnswerAsync("status"));
+    /// <summary>Returns the parsed output of <c>Tui status --json</c>.</summary>
+    public async Task<FleetStatus> GetStatusAsync() => new(await QueryJsonAsync("status"));
 
-    /// <summary>Waits until the fleet is as wanted.</summary>
-    public Task<FleetStatus> UntilAsync(string what, Func<FleetStatus, bool> holds)
+    /// <summary>Waits until the fleet status satisfies the predicate.</summary>
+    public Task<FleetStatus> WaitForAsync(string description, Func<FleetStatus, bool> predicate)
     {
-        _status ??= new StatusFeed(RunningProgram.Start(Programs.Tui, Folder, [.. StatusFeed.Verb, "--seed", Address, "--data", Data]));
-        return _status.UntilAsync(what, holds, () => string.Join("\n", _programs.Select(p => p.Transcript)));
+        _statusFeed ??= new StatusFeed(RunningProgram.Start(Programs.Tui, Folder, [.. StatusFeed.Arguments, "--seed", Address, "--data", Data]));
+        return _statusFeed.WaitForAsync(description, predicate, () => string.Join("\n", _programs.Select(p => p.Transcript)));
     }
 
-    public Task<FleetStatus> UntilStateAsync(string node, string state) =>
-        UntilAsync($"{node} is {state}", s => s.StateOf(node) == state);
+    public Task<FleetStatus> WaitForStateAsync(string node, string state) =>
+        WaitForAsync($"{node} is {state}", s => s.GetState(node) == state);
 
-    /// <summary>The transitions of a node as <c>Tui events --json</c> tells them, oldest first.</summary>
-    public async Task<IReadOnlyList<JsonElement>> EventsAsync(string? node = null) =>
-        [.. (await AnswerAsync("events"))
+    /// <summary>Returns the events from <c>Tui events --json</c>, oldest first, optionally filtered by node.</summary>
+    public async Task<IReadOnlyList<JsonElement>> GetEventsAsync(string? node = null) =>
+        [.. (await QueryJsonAsync("events"))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(l => JsonDocument.Parse(l).RootElement)
             .Where(e => node is null || e.GetProperty("node").GetString() == node)];
 
-    public async Task<IReadOnlyList<string>> StatesAsync(string node) =>
-        [.. (await EventsAsync(node)).Select(e => e.GetProperty("to").GetString()!)];
+    public async Task<IReadOnlyList<string>> GetStateHistoryAsync(string node) =>
+        [.. (await GetEventsAsync(node)).Select(e => e.GetProperty("to").GetString()!)];
 
     public async ValueTask DisposeAsync()
     {
@@ -126,22 +130,22 @@ internal sealed class MonitoredFleet : IAsyncDisposable
             await program.DisposeAsync();
         }
 
-        if (_status is not null)
+        if (_statusFeed is not null)
         {
-            await _status.DisposeAsync();
+            await _statusFeed.DisposeAsync();
         }
 
-        foreach (var pid in Processes(""))
+        foreach (var pid in FindProcessIds(""))
         {
-            RunningProgram.KillIfThere(pid);
+            RunningProgram.KillIfRunning(pid);
         }
 
         Directory.Delete(Folder, recursive: true);
     }
 
-    private Task<string> AnswerAsync(string verb) => Wait.AnswerAsync(() => TuiAsync(verb, "--json"));
+    private Task<string> QueryJsonAsync(string command) => Wait.ForSuccessAsync(() => RunTuiAsync(command, "--json"));
 
-    private static string CommandLine(int pid)
+    private static string ReadCommandLine(int pid)
     {
         try
         {
@@ -149,12 +153,12 @@ internal sealed class MonitoredFleet : IAsyncDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It has ended since.
+            // The process has exited.
             return "";
         }
     }
 
-    private RunningProgram Add(RunningProgram program)
+    private RunningProgram Track(RunningProgram program)
     {
         _programs.Add(program);
         return program;

@@ -2,8 +2,8 @@ using System.Text.Json;
 
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>A seed with one agent, made once for all tests of this class.</summary>
-public sealed class SmallFleet : IAsyncLifetime
+/// <summary>A seed with one agent, shared by all tests in a class.</summary>
+public sealed class SingleAgentFleetFixture : IAsyncLifetime
 {
     internal MonitoredFleet Fleet { get; } = new();
 
@@ -11,21 +11,21 @@ public sealed class SmallFleet : IAsyncLifetime
     {
         await Fleet.StartSeedAsync();
         Fleet.StartAgent("web-1", "--label", "rack=a7");
-        await Fleet.UntilAsync("both are measured", s => s.CpuOf("seed") is not null && s.CpuOf("web-1") is not null);
+        await Fleet.WaitForAsync("both are measured", s => s.GetCpu("seed") is not null && s.GetCpu("web-1") is not null);
     }
 
     public async Task DisposeAsync() => await Fleet.DisposeAsync();
 }
 
-/// <summary>The shapes that scripts rely on.</summary>
-public sealed class OutputTests(SmallFleet small) : IClassFixture<SmallFleet>
+/// <summary>Verifies the output formats that scripts depend on.</summary>
+public sealed class OutputTests(SingleAgentFleetFixture fixture) : IClassFixture<SingleAgentFleetFixture>
 {
-    private readonly MonitoredFleet _fleet = small.Fleet;
+    private readonly MonitoredFleet _fleet = fixture.Fleet;
 
     [Fact]
-    public async Task Status_has_every_promised_field()
+    public async Task Status_JSON_contains_all_documented_fields()
     {
-        var status = await _fleet.UntilAsync(
+        var status = await _fleet.WaitForAsync(
             "availability is known",
             s => s.Find("web-1") is { } n && n.GetProperty("availability").GetProperty("1h").ValueKind == JsonValueKind.Number);
         Assert.Equal(["time", "seed", "nodes"], status.Root.EnumerateObject().Select(p => p.Name).Take(3));
@@ -53,26 +53,26 @@ public sealed class OutputTests(SmallFleet small) : IClassFixture<SmallFleet>
     }
 
     [Fact]
-    public async Task Status_without_json_is_a_table_for_people()
+    public async Task Status_prints_a_table_by_default()
     {
-        var ended = await AskAsync("status");
-        Assert.Equal(0, ended.ExitCode);
-        Assert.Contains("web-1", ended.Out, StringComparison.Ordinal);
-        Assert.Contains("up", ended.Out, StringComparison.Ordinal);
-        Assert.Empty(ended.ErrorLines);
+        var result = await QueryAsync("status");
+        Assert.Equal(0, result.ExitCode);
+        Assert.Contains("web-1", result.Out, StringComparison.Ordinal);
+        Assert.Contains("up", result.Out, StringComparison.Ordinal);
+        Assert.Empty(result.ErrorLines);
     }
 
     [Theory]
     [InlineData("system.cpu.utilization", "1")]
     [InlineData("system.memory.utilization", "1")]
     [InlineData("system.network.io", "By")]
-    public async Task History_gives_points_of_time_min_avg_and_max(string metric, string unit)
+    public async Task History_returns_points_with_time_min_avg_and_max(string metric, string unit)
     {
-        var ended = await Wait.ForAsync(
+        var result = await Wait.ForAsync(
             "points of " + metric,
-            () => _fleet.TuiAsync("history", "web-1", metric, "--since", "5m", "--step", "1s", "--json"),
+            () => _fleet.RunTuiAsync("history", "web-1", metric, "--since", "5m", "--step", "1s", "--json"),
             e => e.ExitCode == 0 && JsonDocument.Parse(e.Out).RootElement.GetProperty("points").GetArrayLength() > 1);
-        var root = JsonDocument.Parse(ended.Out).RootElement;
+        var root = JsonDocument.Parse(result.Out).RootElement;
         Assert.Equal("web-1", root.GetProperty("node").GetString());
         Assert.Equal(metric, root.GetProperty("metric").GetString());
         Assert.StartsWith(unit, root.GetProperty("unit").GetString(), StringComparison.Ordinal);
@@ -89,17 +89,17 @@ public sealed class OutputTests(SmallFleet small) : IClassFixture<SmallFleet>
     [Theory]
     [InlineData("nobody", "system.cpu.utilization")]
     [InlineData("web-1", "no.such.metric")]
-    public async Task History_of_what_is_not_there_is_one_clear_line(string node, string metric)
+    public async Task History_reports_a_single_line_error_for_an_unknown_node_or_metric(string node, string metric)
     {
-        var ended = await AskAsync("history", node, metric, "--since", "5m");
-        Assert.NotEqual(0, ended.ExitCode);
-        Assert.Contains(node == "nobody" ? node : metric, Assert.Single(ended.ErrorLines), StringComparison.Ordinal);
+        var result = await QueryAsync("history", node, metric, "--since", "5m");
+        Assert.NotEqual(0, result.ExitCode);
+        Assert.Contains(node == "nobody" ? node : metric, Assert.Single(result.ErrorLines), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Events_are_one_object_a_line_with_the_states_by_name()
+    public async Task Events_are_printed_as_JSON_lines_with_state_names()
     {
-        var events = await _fleet.EventsAsync("web-1");
+        var events = await _fleet.GetEventsAsync("web-1");
         Assert.Equal(["time", "node", "from", "to", "reason"], events[0].EnumerateObject().Select(p => p.Name));
         Assert.Equal("up", events[^1].GetProperty("to").GetString());
     }
@@ -107,32 +107,32 @@ public sealed class OutputTests(SmallFleet small) : IClassFixture<SmallFleet>
     [Theory]
     [InlineData("120x40")]
     [InlineData("80x24")]
-    public async Task A_frame_has_the_size_that_was_asked_for_and_the_nodes(string size)
+    public async Task Frame_fits_the_requested_height_and_lists_the_nodes(string size)
     {
-        var ended = await AskAsync("frame", "--size", size);
-        Assert.Equal(0, ended.ExitCode);
-        var lines = ended.Out.TrimEnd('\n').Split('\n');
+        var result = await QueryAsync("frame", "--size", size);
+        Assert.Equal(0, result.ExitCode);
+        var lines = result.Out.TrimEnd('\n').Split('\n');
         Assert.True(lines.Length <= int.Parse(size.Split('x')[1], System.Globalization.CultureInfo.InvariantCulture));
         Assert.Contains(lines, l => l.Contains("web-1", StringComparison.Ordinal));
-        Assert.DoesNotContain('\u001b', ended.Out);
+        Assert.DoesNotContain('\u001b', result.Out);
     }
 
     [Fact]
-    public async Task A_frame_of_ten_by_five_is_no_crash()
+    public async Task Frame_succeeds_at_a_size_of_10x5()
     {
-        var ended = await AskAsync("frame", "--size", "10x5");
-        Assert.Equal(0, ended.ExitCode);
+        var result = await QueryAsync("frame", "--size", "10x5");
+        Assert.Equal(0, result.ExitCode);
     }
 
     [Fact]
-    public async Task Samples_of_this_machine_need_no_seed()
+    public async Task Sample_command_does_not_require_a_seed()
     {
-        var ended = await RunningProgram.RunAsync(Programs.NodeAgent, _fleet.Folder, "sample", "--count", "1", "--json");
-        Assert.Equal(0, ended.ExitCode);
-        Assert.Contains("system.cpu.utilization", ended.Out, StringComparison.Ordinal);
+        var result = await RunningProgram.RunAsync(Programs.NodeAgent, _fleet.Folder, "sample", "--count", "1", "--json");
+        Assert.Equal(0, result.ExitCode);
+        Assert.Contains("system.cpu.utilization", result.Out, StringComparison.Ordinal);
     }
 
-    /// <summary>What the dashboard says to an answer. A busy seed gives none in time, and is asked again.</summary>
-    private Task<Ended> AskAsync(params string[] args) => Wait.ForAsync(
-        "an answer", () => _fleet.TuiAsync(args), e => !e.Error.Contains("no answer from seed", StringComparison.Ordinal));
+    /// <summary>Runs a <c>Tui</c> command, retrying if a busy seed does not respond in time.</summary>
+    private Task<ProgramResult> QueryAsync(params string[] args) => Wait.ForAsync(
+        "an answer", () => _fleet.RunTuiAsync(args), e => !e.Error.Contains("no answer from seed", StringComparison.Ordinal));
 }

@@ -1,15 +1,14 @@
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>Verbs in a pipe, as scripts and people use them.</summary>
 public sealed class PipeTests
 {
     [FactWith("bash")]
-    public async Task An_hour_of_samples_ends_when_its_reader_has_seen_enough()
+    public async Task Sample_command_exits_cleanly_when_the_pipe_reader_closes()
     {
-        string[] sample = [.. Programs.Command(Programs.NodeAgent), "sample", "--json", "--count", "3600"];
-        var ended = await RunningProgram.RunAsync(
+        string[] sample = [.. Programs.GetCommand(Programs.NodeAgent), "sample", "--json", "--count", "3600"];
+        var result = await RunningProgram.RunAsync(
             "bash", Path.GetTempPath(), ["-c", "\"$@\" | head -1; exit ${PIPESTATUS[0]}", "pipe", .. sample]);
-        Assert.Equal((0, ""), (ended.ExitCode, ended.Error));
-        Assert.Single(ended.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Equal((0, ""), (result.ExitCode, result.Error));
+        Assert.Single(result.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 }

@@ -1,9 +1,9 @@
 namespace ClusterMonitor.EndToEnd;
 
 /// <summary>
-/// Where the programs under test are: built beside these tests, or published: of E2E_PROGRAMS=DIR those are taken that DIR/Seed,
-/// DIR/NodeAgent and DIR/Tui hold, to be run by .NET (Seed.dll) or by themselves (Seed). So the suite can be run with one program published
-/// in another way.
+/// Locates the programs under test. By default, the regular build outputs are used. If <c>E2E_PROGRAMS</c> is set, its Seed, NodeAgent and
+/// Tui subdirectories take precedence where they exist, and may contain either a DLL or an executable. This allows the suite to test a
+/// program that was published with different options.
 /// </summary>
 internal static class Programs
 {
@@ -13,9 +13,9 @@ internal static class Programs
 
     public static string Tui { get; } = Find("Tui");
 
-    /// <summary>The command that starts a program.</summary>
-    public static string[] Command(string program) =>
-        program.EndsWith(".dll", StringComparison.Ordinal) ? [RunningProgram.Dotnet, program] : [program];
+    /// <summary>Returns the command line that starts a program, prefixed with the dotnet host for a DLL.</summary>
+    public static string[] GetCommand(string program) =>
+        program.EndsWith(".dll", StringComparison.Ordinal) ? [RunningProgram.DotnetHostPath, program] : [program];
 
     public static string Find(string name)
     {
@@ -26,19 +26,19 @@ internal static class Programs
                 ?? throw new FileNotFoundException($"{folder} holds no {name}: publish it there first");
         }
 
-        var file = Path.Combine(FolderOf(name), name + ".dll");
+        var file = Path.Combine(GetOutputDirectory(name), name + ".dll");
         return File.Exists(file) ? file : throw new FileNotFoundException($"{file} is not there: build {name} first", file);
     }
 
-    private static string FolderOf(string name)
+    private static string GetOutputDirectory(string name)
     {
-        // …/tests/EndToEnd/bin/Release/net10.0, or …/bin/EndToEnd/release where all outputs are under artifacts/.
-        var own = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
-        if (own.Parent!.Name == "EndToEnd")
+        // The base directory is tests/EndToEnd/bin/Release/net10.0, or bin/EndToEnd/release with the artifacts output layout.
+        var testOutput = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
+        if (testOutput.Parent!.Name == "EndToEnd")
         {
-            return Path.Combine(own.Parent.Parent!.FullName, name, own.Name);
+            return Path.Combine(testOutput.Parent.Parent!.FullName, name, testOutput.Name);
         }
 
-        return Path.Combine(Clone.Root, name, "bin", own.Parent.Name, own.Name);
+        return Path.Combine(RepositoryPaths.Root, name, "bin", testOutput.Parent.Name, testOutput.Name);
     }
 }

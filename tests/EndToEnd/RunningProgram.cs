@@ -5,22 +5,24 @@ using System.Text.Json;
 
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>What a program that ended left behind.</summary>
-internal sealed record Ended(int ExitCode, string Out, string Error)
+/// <summary>The exit code and captured output of a process.</summary>
+internal sealed record ProgramResult(int ExitCode, string Out, string Error)
 {
-    /// <summary>What a program wrote that had to succeed.</summary>
-    public string Answer() => ExitCode == 0 ? Out : throw new InvalidOperationException($"exit code {ExitCode}: {Error}{Out}");
+    /// <summary>Returns the standard output, or throws if the exit code is not zero.</summary>
+    public string GetOutputOrThrow() => ExitCode == 0 ? Out : throw new InvalidOperationException($"exit code {ExitCode}: {Error}{Out}");
 
-    /// <summary>Means by Unix second in an answer of <c>Tui history --json</c>; none while there is none.</summary>
-    public IReadOnlyDictionary<long, double> Means => ExitCode != 0 ? new Dictionary<long, double>() : JsonDocument.Parse(Out).RootElement
+    /// <summary>
+    /// The mean values in the output of <c>Tui history --json</c>, keyed by Unix time in seconds. Empty if the command failed.
+    /// </summary>
+    public IReadOnlyDictionary<long, double> MeansByTimestamp => ExitCode != 0 ? new Dictionary<long, double>() : JsonDocument.Parse(Out).RootElement
         .GetProperty("points").EnumerateArray().ToDictionary(p => p[0].GetInt64() / 1000, p => p[2].GetDouble());
 
-    /// <summary>What it complained of; log lines begin with a time.</summary>
+    /// <summary>The lines of standard error, excluding log lines, which start with a timestamp.</summary>
     public IReadOnlyList<string> ErrorLines =>
         [.. Error.Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(l => !char.IsAsciiDigit(l[0]))];
 }
 
-/// <summary>A program under test, in a process of its own. It never outlives the test.</summary>
+/// <summary>A child process under test. The process is killed when this instance is disposed.</summary>
 internal sealed partial class RunningProgram : IAsyncDisposable
 {
     public const int SigKill = 9;
@@ -29,76 +31,78 @@ internal sealed partial class RunningProgram : IAsyncDisposable
     public const int SigStop = 19;
 
     private readonly Process _process;
-    private readonly StringBuilder _out = new();
-    private readonly StringBuilder _error = new();
+    private readonly StringBuilder _stdout = new();
+    private readonly StringBuilder _stderr = new();
     private readonly string _name;
-    private readonly Task _reading;
+    private readonly Task _readTask;
 
     private RunningProgram(string name, Process process)
     {
         _name = name;
         _process = process;
         _process.Start();
-        _reading = Task.WhenAll(ReadAsync(_process.StandardOutput, _out), ReadAsync(_process.StandardError, _error));
+        _readTask = Task.WhenAll(ReadAsync(_process.StandardOutput, _stdout), ReadAsync(_process.StandardError, _stderr));
     }
 
     public int Id => _process.Id;
 
-    /// <summary>What it has written to stdout so far.</summary>
-    public string Output => Text(_out);
+    /// <summary>The standard output captured so far.</summary>
+    public string Output => GetText(_stdout);
 
-    /// <summary>The last whole line that it has written to stdout; null before the first.</summary>
+    /// <summary>The last complete line of standard output, or null if there is none yet.</summary>
     public string? LastLine =>
         Output is var text && text.LastIndexOf('\n') is > 0 and var end ? text[(text.LastIndexOf('\n', end - 1) + 1)..end] : null;
 
     public bool HasExited => _process.HasExited;
 
-    /// <summary>What runs a .NET program.</summary>
-    public static string Dotnet { get; } = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") is { Length: > 0 } host ? host : "dotnet";
+    public static string DotnetHostPath { get; } = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") is { Length: > 0 } host ? host : "dotnet";
 
-    /// <summary>Starts one of <see cref="Programs"/>, or any command.</summary>
-    public static RunningProgram Start(string program, string folder, params string[] args)
+    /// <summary>Starts one of the <see cref="Programs"/> or an arbitrary executable.</summary>
+    public static RunningProgram Start(string program, string workingDirectory, params string[] args)
     {
-        string[] command = [.. Programs.Command(program), .. args];
-        var info = new ProcessStartInfo(command[0], command[1..])
+        string[] command = [.. Programs.GetCommand(program), .. args];
+        var startInfo = new ProcessStartInfo(command[0], command[1..])
         {
-            WorkingDirectory = folder,
+            WorkingDirectory = workingDirectory,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
 
-        // What the surroundings set for monitors or for this test's own runtime is none of the program's business.
-        foreach (var name in info.Environment.Keys.Where(k => k.StartsWith("MONITOR_", StringComparison.Ordinal)).ToList())
+        // Do not let MONITOR_* settings from the test environment affect the child process.
+        foreach (var name in startInfo.Environment.Keys.Where(k => k.StartsWith("MONITOR_", StringComparison.Ordinal)).ToList())
         {
-            info.Environment.Remove(name);
+            startInfo.Environment.Remove(name);
         }
 
-        info.Environment["DOTNET_TieredPGO"] = "0";
-        info.Environment["DOTNET_TC_CallCountThreshold"] = "1000"; // hexadecimal; saves a third of a short-lived seed's processor time
-        info.Environment["TERM"] = "xterm-256color";
-        info.Environment["XDG_STATE_HOME"] = folder; // what the person at this machine has chosen is none of the tests' business
-        return new RunningProgram(string.Join(' ', command.Take(2).Select(Path.GetFileName)), new Process { StartInfo = info });
+        startInfo.Environment["DOTNET_TieredPGO"] = "0";
+        startInfo.Environment["DOTNET_TC_CallCountThreshold"] = "1000"; // Hexadecimal. Cuts a short-lived seed's CPU time by a third.
+        startInfo.Environment["TERM"] = "xterm-256color";
+        startInfo.Environment["XDG_STATE_HOME"] = workingDirectory; // Isolate from the user's saved state.
+        return new RunningProgram(string.Join(' ', command.Take(2).Select(Path.GetFileName)), new Process { StartInfo = startInfo });
     }
 
-    /// <summary>Runs a program to its end.</summary>
-    public static async Task<Ended> RunAsync(string program, string folder, params string[] args)
+    /// <summary>Starts a program and waits for it to exit.</summary>
+    public static async Task<ProgramResult> RunAsync(string program, string workingDirectory, params string[] args)
     {
-        await using var running = Start(program, folder, args);
-        return await running.EndAsync();
+        await using var running = Start(program, workingDirectory, args);
+        return await running.WaitForExitAsync();
     }
 
     public void Signal(int signal) => Signal(_process.Id, signal);
 
-    /// <summary>As a crash ends it. The disk may keep it for a while: in the middle of a sync it is not gone before that is.</summary>
+    /// <summary>
+    /// Kills the process to simulate a crash and waits for it to exit. A process that is blocked in a disk sync does not exit until the
+    /// sync completes.
+    /// </summary>
     public async Task KillAsync()
     {
         _process.Kill();
-        await EndAsync();
+        await WaitForExitAsync();
     }
 
-    /// <summary>Ends whatever of a fleet is left; what has ended meanwhile needs no more.</summary>
-    public static void KillIfThere(int pid) => _ = Kill(pid, SigKill);
+    /// <summary>Sends SIGKILL and ignores the error if the process has already exited.</summary>
+    public static void KillIfRunning(int pid) => _ = Kill(pid, SigKill);
 
     public static void Signal(int pid, int signal)
     {
@@ -108,46 +112,46 @@ internal sealed partial class RunningProgram : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends these keys to its stdin.</summary>
-    public void Type(string keys)
+    /// <summary>Writes the keys to standard input.</summary>
+    public void SendKeys(string keys)
     {
         _process.StandardInput.Write(keys);
         _process.StandardInput.Flush();
     }
 
-    /// <summary>Asks it to stop, as administrators do.</summary>
-    public Task<Ended> StopAsync()
+    /// <summary>Sends SIGTERM and waits for the process to exit.</summary>
+    public Task<ProgramResult> StopAsync()
     {
         Signal(SigTerm);
-        return EndAsync();
+        return WaitForExitAsync();
     }
 
-    /// <summary>Waits until it has written a text.</summary>
-    public async Task UntilSaysAsync(string text, Func<string>? transcript = null)
+    /// <summary>Waits until the text appears on standard output or standard error. Fails if the process exits without writing it.</summary>
+    public async Task WaitForOutputAsync(string text, Func<string>? transcript = null)
     {
         await Wait.ForAsync($"{_name} says \"{text}\"", () => Transcript, t => t.Contains(text) || HasExited, transcript);
-        await (HasExited ? _reading : Task.CompletedTask);
+        await (HasExited ? _readTask : Task.CompletedTask);
         Assert.Contains(text, Transcript);
     }
 
-    public async Task<Ended> EndAsync()
+    public async Task<ProgramResult> WaitForExitAsync()
     {
-        using var late = new CancellationTokenSource(Wait.Patience);
+        using var cts = new CancellationTokenSource(Wait.DefaultTimeout);
         try
         {
-            await _process.WaitForExitAsync(late.Token);
-            await _reading.WaitAsync(late.Token);
+            await _process.WaitForExitAsync(cts.Token);
+            await _readTask.WaitAsync(cts.Token);
         }
         catch (OperationCanceledException)
         {
-            throw new TimeoutException($"{_name} had not ended after {Wait.Patience.TotalSeconds} s.\n{Transcript}");
+            throw new TimeoutException($"{_name} had not ended after {Wait.DefaultTimeout.TotalSeconds} s.\n{Transcript}");
         }
 
-        return new Ended(_process.ExitCode, Text(_out), Text(_error));
+        return new ProgramResult(_process.ExitCode, GetText(_stdout), GetText(_stderr));
     }
 
-    /// <summary>Everything it has written so far, for the message of a failed test.</summary>
-    public string Transcript => $"--- {_name} stdout\n{Text(_out)}\n--- {_name} stderr\n{Text(_error)}";
+    /// <summary>All output captured so far, formatted for test failure messages.</summary>
+    public string Transcript => $"--- {_name} stdout\n{GetText(_stdout)}\n--- {_name} stderr\n{GetText(_stderr)}";
 
     public async ValueTask DisposeAsync()
     {
@@ -156,24 +160,24 @@ internal sealed partial class RunningProgram : IAsyncDisposable
         _process.Dispose();
     }
 
-    // By characters: a screen has no lines.
-    private static async Task ReadAsync(StreamReader from, StringBuilder into)
+    // Read characters instead of lines, because terminal output is not line-delimited.
+    private static async Task ReadAsync(StreamReader reader, StringBuilder output)
     {
         var buffer = new char[4096];
-        for (int count; (count = await from.ReadAsync(buffer)) > 0;)
+        for (int count; (count = await reader.ReadAsync(buffer)) > 0;)
         {
-            lock (into)
+            lock (output)
             {
-                into.Append(buffer, 0, count);
+                output.Append(buffer, 0, count);
             }
         }
     }
 
-    private static string Text(StringBuilder of)
+    private static string GetText(StringBuilder builder)
     {
-        lock (of)
+        lock (builder)
         {
-            return of.ToString();
+            return builder.ToString();
         }
     }
 

@@ -2,32 +2,31 @@ using System.Text.Json;
 
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>One <c>Tui</c> that goes on telling how the fleet is, instead of a new one for each look.</summary>
+/// <summary>Streams the fleet status from one long-running <c>Tui</c> process to avoid starting a process for each poll.</summary>
 internal sealed class StatusFeed(RunningProgram program) : IAsyncDisposable
 {
-    /// <summary>What <c>Tui</c> is started with for this.</summary>
-    public static readonly string[] Verb = ["status", "--json", "--follow"];
+    public static readonly string[] Arguments = ["status", "--json", "--follow"];
 
-    /// <summary>Waits until the seed says, from now on, that the fleet is as wanted.</summary>
-    public async Task<FleetStatus> UntilAsync(string what, Func<FleetStatus, bool> holds, Func<string> transcript)
+    /// <summary>Waits for a status that was produced after this call and satisfies the predicate.</summary>
+    public async Task<FleetStatus> WaitForAsync(string description, Func<FleetStatus, bool> predicate, Func<string> transcript)
     {
-        var asked = DateTimeOffset.UtcNow;
-        var seen = await Wait.ForAsync(
-            what, () => program.LastLine is { } line ? new FleetStatus(line) : null, s => s?.Time >= asked && holds(s), transcript);
-        return seen!;
+        var startTime = DateTimeOffset.UtcNow;
+        var status = await Wait.ForAsync(
+            description, () => program.LastLine is { } line ? new FleetStatus(line) : null, s => s?.Time >= startTime && predicate(s), transcript);
+        return status!;
     }
 
     public ValueTask DisposeAsync() => program.DisposeAsync();
 }
 
-/// <summary>One answer of <c>Tui status --json</c>.</summary>
+/// <summary>The parsed output of <c>Tui status --json</c>.</summary>
 internal sealed class FleetStatus(string json)
 {
     public JsonElement Root { get; } = JsonDocument.Parse(json).RootElement;
 
     public string? Seed => Root.GetProperty("seed").GetProperty("name").GetString();
 
-    /// <summary>By the seed's clock.</summary>
+    /// <summary>The time of the status according to the seed's clock.</summary>
     public DateTimeOffset Time => Root.GetProperty("time").GetDateTimeOffset();
 
     public IEnumerable<JsonElement> Nodes => Root.GetProperty("nodes").EnumerateArray();
@@ -35,9 +34,9 @@ internal sealed class FleetStatus(string json)
     public JsonElement? Find(string node) =>
         Nodes.Where(n => n.GetProperty("name").GetString() == node).Select(n => (JsonElement?)n).FirstOrDefault();
 
-    public string? StateOf(string node) => Find(node)?.GetProperty("state").GetString();
+    public string? GetState(string node) => Find(node)?.GetProperty("state").GetString();
 
-    public double? CpuOf(string node) =>
+    public double? GetCpu(string node) =>
         Find(node)?.GetProperty("metrics").GetProperty("cpu") is { ValueKind: JsonValueKind.Number } cpu ? cpu.GetDouble() : null;
 
     public override string ToString() => json;

@@ -2,85 +2,87 @@ using System.Text.Json;
 
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>Two seeds and an agent that was told of one of them, by the commands of docs/OPERATIONS.md.</summary>
+/// <summary>Tests two seeds and an agent that is configured with only one of them, using the commands in docs/OPERATIONS.md.</summary>
 public sealed class TwoSeedsTests
 {
     [Fact]
-    public async Task With_one_seed_killed_the_other_goes_on_and_the_first_catches_up_when_it_returns()
+    public async Task Second_seed_continues_when_the_first_is_killed_and_the_first_catches_up_on_restart()
     {
         await using var fleet = new MonitoredFleet();
         var a = await fleet.StartSeedAsync();
-        var agent = fleet.Start(Programs.NodeAgent, await JoinAsync(fleet.Address, "agent", "web"));
-        await fleet.UntilStateAsync("web", "up");
+        var agent = fleet.Start(Programs.NodeAgent, await CreateJoinArgsAsync(fleet.Address, "agent", "web"));
+        await fleet.WaitForStateAsync("web", "up");
 
-        // The second seed, by one pasted line; the agent is told nothing.
-        var addressOfB = $"127.0.0.1:{MonitoredFleet.FreePort()}";
-        string[] join = await JoinAsync(fleet.Address, "seed", "b");
+        // The second seed joins with a single command, and the agent is not reconfigured.
+        var addressOfB = $"127.0.0.1:{MonitoredFleet.GetFreePort()}";
+        string[] join = await CreateJoinArgsAsync(fleet.Address, "seed", "b");
         var b = fleet.Start(Programs.Seed, [.. join, "--host", "127.0.0.1", "--port", addressOfB.Split(':')[1], "--headless"]);
-        await b.UntilSaysAsync("Listens on");
-        string[] atB = ["--seed", addressOfB, "--data", DataOf("b")];
-        await using var seenByB = new StatusFeed(RunningProgram.Start(Programs.Tui, fleet.Folder, [.. StatusFeed.Verb, .. atB]));
-        await seenByB.UntilAsync(
+        await b.WaitForOutputAsync("Listens on");
+        string[] seedBArgs = ["--seed", addressOfB, "--data", GetDataDirectory("b")];
+        await using var seedBFeed = new StatusFeed(RunningProgram.Start(Programs.Tui, fleet.Folder, [.. StatusFeed.Arguments, .. seedBArgs]));
+        await seedBFeed.WaitForAsync(
             "b shows all three machines",
-            s => s.CpuOf("web") is not null && s.CpuOf("seed") is not null && s.CpuOf("b") is not null,
+            s => s.GetCpu("web") is not null && s.GetCpu("seed") is not null && s.GetCpu("b") is not null,
             () => b.Transcript);
-        await fleet.UntilAsync("a shows b's machine", s => s.CpuOf("b") is not null);
+        await fleet.WaitForAsync("a shows b's machine", s => s.GetCpu("b") is not null);
 
-        // What one of them is to check, the other one is not: both say so until it is copied.
+        // A checks.conf mismatch between the seeds is reported until the file is copied.
         var checks = Path.Combine(fleet.Data, "checks.conf");
         await File.WriteAllTextAsync(checks, "web = \"127.0.0.1\"");
-        await Wait.ForAsync("b sees another file", ChecksOfBAsync, told => told.Contains("seed has another checks.conf"));
-        File.Copy(checks, Path.Combine(DataOf("b"), "checks.conf"));
-        await Wait.ForAsync("b has it", ChecksOfBAsync, told => told.StartsWith("SERVICE") && !told.Contains("another"));
+        await Wait.ForAsync("b sees another file", ListChecksOnSeedBAsync, output => output.Contains("seed has another checks.conf"));
+        File.Copy(checks, Path.Combine(GetDataDirectory("b"), "checks.conf"));
+        await Wait.ForAsync("b has it", ListChecksOnSeedBAsync, output => output.StartsWith("SERVICE") && !output.Contains("another"));
 
-        // Newcomers are sent to the first seed.
-        var sent = await RunningProgram.RunAsync(Programs.NodeAgent, fleet.Folder, await JoinAsync(addressOfB, "agent", "late"));
-        Assert.Contains($"this seed gives no certificates, seed does: join by {fleet.Address}", Assert.Single(sent.ErrorLines));
+        // Joining agents are redirected to the first seed.
+        var redirected = await RunningProgram.RunAsync(Programs.NodeAgent, fleet.Folder, await CreateJoinArgsAsync(addressOfB, "agent", "late"));
+        Assert.Contains($"this seed gives no certificates, seed does: join by {fleet.Address}", Assert.Single(redirected.ErrorLines));
 
-        // The first seed dies. What happens now is seen by the other one only.
+        // While the first seed is down, only the second seed receives samples and commands.
         await a.KillAsync();
         var from = DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 1;
-        await seenByB.UntilAsync("the agent goes on for five seconds", s => LastSample(s) > from + 5, () => b.Transcript);
-        var fallen = await Wait.AnswerAsync(() => RunningProgram.RunAsync(
-            Programs.Tui, fleet.Folder, "status", "--json", "--data", DataOf("b"), "--seed", fleet.Address));
-        Assert.Equal("b", new FleetStatus(fallen).Seed);
-        await Wait.AnswerAsync(() => RunningProgram.RunAsync(
-            Programs.Seed, fleet.Folder, "maintenance", "web", "--for", "1h", "--why", "new disk", "--data", DataOf("b")));
+        await seedBFeed.WaitForAsync("the agent goes on for five seconds", s => GetLastSampleTime(s) > from + 5, () => b.Transcript);
+        var failoverStatus = await Wait.ForSuccessAsync(() => RunningProgram.RunAsync(
+            Programs.Tui, fleet.Folder, "status", "--json", "--data", GetDataDirectory("b"), "--seed", fleet.Address));
+        Assert.Equal("b", new FleetStatus(failoverStatus).Seed);
+        await Wait.ForSuccessAsync(() => RunningProgram.RunAsync(
+            Programs.Seed, fleet.Folder, "maintenance", "web", "--for", "1h", "--why", "new disk", "--data", GetDataDirectory("b")));
 
-        // It returns, and has what it missed: samples, and operators' words. (An agent that got no turn for a second has no sample of it.)
-        var missed = await Wait.ForAsync("b has them", () => SecondsAsync(atB), seen => seen.Count > 0);
+        // After a restart, the first seed catches up on missed samples and operator commands. The second seed provides the expected
+        // timestamps because a busy agent may skip a sample.
+        var missed = await Wait.ForAsync("b has them", () => GetOutageTimestampsAsync(seedBArgs), timestamps => timestamps.Count > 0);
         a = await fleet.StartSeedAsync();
         await Wait.ForAsync(
             "a has the seconds that it missed",
-            () => SecondsAsync("--seed", fleet.Address, "--data", fleet.Data),
-            seen => missed.All(seen.Contains),
+            () => GetOutageTimestampsAsync("--seed", fleet.Address, "--data", fleet.Data),
+            timestamps => missed.All(timestamps.Contains),
             () => a.Transcript + agent.Transcript);
-        Assert.DoesNotContain("down", await fleet.StatesAsync("web"));
+        Assert.DoesNotContain("down", await fleet.GetStateHistoryAsync("web"));
         agent.Signal(RunningProgram.SigTerm);
-        await fleet.UntilStateAsync("web", "expected-off");
+        await fleet.WaitForStateAsync("web", "expected-off");
 
-        string DataOf(string name) => Path.Combine(fleet.Folder, name);
+        string GetDataDirectory(string name) => Path.Combine(fleet.Folder, name);
 
-        async Task<string> ChecksOfBAsync() => (await RunningProgram.RunAsync(Programs.Tui, fleet.Folder, ["checks", .. atB])).Out;
+        async Task<string> ListChecksOnSeedBAsync() => (await RunningProgram.RunAsync(Programs.Tui, fleet.Folder, ["checks", .. seedBArgs])).Out;
 
-        // A seed on loopback names an address of its machine by which it could be reached, were it open.
-        async Task<string[]> JoinAsync(string address, string role, string name)
+        // A seed bound to loopback prints an external address that it does not listen on, so replace the address.
+        async Task<string[]> CreateJoinArgsAsync(string address, string role, string name)
         {
-            var words = (await fleet.SeedAsync("token", "create", "--role", role)).Trim().Split(' ');
-            Assert.Equal([role == "seed" ? "Seed" : "NodeAgent", "join", "--token"], [.. words[..2], words[3]]);
-            return ["join", address, "--token", words[4], "--name", name, "--data", DataOf(name)];
+            var joinCommand = (await fleet.RunSeedCommandAsync("token", "create", "--role", role)).Trim().Split(' ');
+            Assert.Equal([role == "seed" ? "Seed" : "NodeAgent", "join", "--token"], [.. joinCommand[..2], joinCommand[3]]);
+            return ["join", address, "--token", joinCommand[4], "--name", name, "--data", GetDataDirectory(name)];
         }
 
-        // Which of five seconds a seed has of the agent. Answered by the other seed, it would prove nothing.
-        async Task<List<long>> SecondsAsync(params string[] at)
+        // Returns the agent's sample timestamps that a seed has for the five-second window. Results are discarded if the query failed over
+        // to the other seed.
+        async Task<List<long>> GetOutageTimestampsAsync(params string[] seedArgs)
         {
-            string[] question = ["history", "web", "system.cpu.utilization", "--since", "10m", "--step", "1s", "--json", .. at];
-            var ended = await RunningProgram.RunAsync(Programs.Tui, fleet.Folder, question);
-            return [.. ended.Means.Keys.Where(s => s >= from && s < from + 5 && !ended.Error.Contains("does not answer"))];
+            string[] queryArgs = ["history", "web", "system.cpu.utilization", "--since", "10m", "--step", "1s", "--json", .. seedArgs];
+            var result = await RunningProgram.RunAsync(Programs.Tui, fleet.Folder, queryArgs);
+            return [.. result.MeansByTimestamp.Keys.Where(s => s >= from && s < from + 5 && !result.Error.Contains("does not answer"))];
         }
     }
 
-    private static long LastSample(FleetStatus status) =>
+    private static long GetLastSampleTime(FleetStatus status) =>
         status.Find("web")?.GetProperty("last_sample") is { ValueKind: JsonValueKind.String } time
             ? time.GetDateTimeOffset().ToUnixTimeSeconds()
             : 0;

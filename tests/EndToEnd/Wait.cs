@@ -2,37 +2,39 @@ using System.Diagnostics;
 
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>Waits on a condition, and says what was last seen when it never held.</summary>
+/// <summary>Polls until a condition is met, and reports the last observed value on timeout.</summary>
 internal static class Wait
 {
-    /// <summary>Ends a test that hangs. A busy machine may need minutes for what takes a second.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    /// <summary>The timeout is long because an operation that normally takes a second can take minutes on a busy host.</summary>
+    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(3);
 
-    public static Task<T> ForAsync<T>(string what, Func<T> look, Func<T, bool> holds, Func<string>? transcript = null) =>
-        ForAsync(what, () => Task.FromResult(look()), holds, transcript);
+    public static Task<T> ForAsync<T>(string description, Func<T> probe, Func<T, bool> predicate, Func<string>? transcript = null) =>
+        ForAsync(description, () => Task.FromResult(probe()), predicate, transcript);
 
-    /// <summary>What a program answers that asks a seed. On a busy machine it may give up too early, and is started again.</summary>
-    public static async Task<string> AnswerAsync(Func<Task<Ended>> run) => (await ForAsync("an answer", run, e => e.ExitCode == 0)).Out;
+    /// <summary>
+    /// Reruns a command until it succeeds and returns its standard output. Commands that query the seed can time out on a busy host.
+    /// </summary>
+    public static async Task<string> ForSuccessAsync(Func<Task<ProgramResult>> run) => (await ForAsync("an answer", run, e => e.ExitCode == 0)).Out;
 
     public static async Task<T> ForAsync<T>(
-        string what, Func<Task<T>> look, Func<T, bool> holds, Func<string>? transcript = null)
+        string description, Func<Task<T>> probe, Func<T, bool> predicate, Func<string>? transcript = null)
     {
-        var clock = Stopwatch.StartNew();
-        using var pulse = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        var stopwatch = Stopwatch.StartNew();
+        using var pollTimer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         while (true)
         {
-            var seen = await look();
-            if (holds(seen))
+            var value = await probe();
+            if (predicate(value))
             {
-                return seen;
+                return value;
             }
 
-            if (clock.Elapsed > Patience)
+            if (stopwatch.Elapsed > DefaultTimeout)
             {
-                throw new TimeoutException($"{what}: not within {Patience.TotalSeconds} s. Last seen: {seen}\n{transcript?.Invoke()}");
+                throw new TimeoutException($"{description}: not within {DefaultTimeout.TotalSeconds} s. Last seen: {value}\n{transcript?.Invoke()}");
             }
 
-            await pulse.WaitForNextTickAsync();
+            await pollTimer.WaitForNextTickAsync();
         }
     }
 }

@@ -1,6 +1,8 @@
 namespace Fleets.Tests;
 
-/// <summary>Some hundred fleets, each from its own number. A failure names the command that replays it.</summary>
+/// <summary>
+/// Runs a few hundred simulations, each with a different random seed. A failure message includes the command that replays the run.
+/// </summary>
 public sealed class FleetTests
 {
     [Theory]
@@ -8,20 +10,20 @@ public sealed class FleetTests
     [InlineData(51)]
     [InlineData(101)]
     [InlineData(151)]
-    public void A_seed_and_its_agents_withstand_all_faults(int first) => Holds(first, 50, agents: 3, faults: 12);
+    public void Invariants_hold_under_random_faults(int firstSeed) => AssertInvariantsHold(firstSeed, 50, agents: 3, faults: 12);
 
     [Theory]
     [InlineData(1001)]
     [InlineData(1016)]
-    public void More_agents_and_more_faults_change_nothing(int first) => Holds(first, 15, agents: 6, faults: 25);
+    public void Invariants_hold_with_more_agents_and_more_faults(int firstSeed) => AssertInvariantsHold(firstSeed, 15, agents: 6, faults: 25);
 
-    private static void Holds(int first, int count, int agents, int faults)
+    private static void AssertInvariantsHold(int firstSeed, int count, int agents, int faults)
     {
-        for (var number = first; number < first + count; number++)
+        for (var randomSeed = firstSeed; randomSeed < firstSeed + count; randomSeed++)
         {
-            var plan = new FleetPlan(number, agents, faults);
-            var found = new FleetRun(plan).Play();
-            Assert.True(found.Count == 0, $"replay: {plan.Replay}\n{string.Join("\n", found.Take(20))}");
+            var options = new SimulationOptions(randomSeed, agents, faults);
+            var violations = new SimulationRun(options).Execute();
+            Assert.True(violations.Count == 0, $"replay: {options.ReplayCommand}\n{string.Join("\n", violations.Take(20))}");
         }
     }
 }

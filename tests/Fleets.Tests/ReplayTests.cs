@@ -5,34 +5,32 @@ namespace Fleets.Tests;
 public sealed class ReplayTests
 {
     [Fact]
-    public void The_same_number_gives_the_same_run_and_another_number_another()
+    public void Trace_is_determined_by_the_random_seed()
     {
-        var stories = new[] { 7, 7, 8 }.Select(Story).ToArray();
-        Assert.Equal(stories[0], stories[1]);
-        Assert.NotEqual(stories[0], stories[2]);
+        var traces = new[] { 7, 7, 8 }.Select(GetTrace).ToArray();
+        Assert.Equal(traces[0], traces[1]);
+        Assert.NotEqual(traces[0], traces[2]);
     }
 
-    /// <summary>
-    /// Hash codes of texts differ between processes, and with them the order in which some collections give what they hold.
-    /// </summary>
+    /// <summary>String hash codes are randomized per process, which can change the enumeration order of some collections.</summary>
     [Fact]
-    public async Task It_is_the_same_run_in_another_process()
+    public async Task Trace_is_identical_in_a_separate_process()
     {
-        var start = new ProcessStartInfo("dotnet", [typeof(FleetRun).Assembly.Location, "--seed", "7", "--trace"])
+        var startInfo = new ProcessStartInfo("dotnet", [typeof(SimulationRun).Assembly.Location, "--seed", "7", "--trace"])
         {
             RedirectStandardOutput = true,
         };
-        using var program = Process.Start(start)!;
-        var said = await program.StandardOutput.ReadToEndAsync();
-        await program.WaitForExitAsync();
-        Assert.Equal(0, program.ExitCode);
-        Assert.StartsWith(Story(7), said, StringComparison.Ordinal);
+        using var process = Process.Start(startInfo)!;
+        var output = await process.StandardOutput.ReadToEndAsync();
+        await process.WaitForExitAsync();
+        Assert.Equal(0, process.ExitCode);
+        Assert.StartsWith(GetTrace(7), output, StringComparison.Ordinal);
     }
 
-    private static string Story(int number)
+    private static string GetTrace(int randomSeed)
     {
-        var run = new FleetRun(new FleetPlan(number));
-        run.Play();
-        return string.Join(Environment.NewLine, run.Fleet.Story.Entries);
+        var run = new SimulationRun(new SimulationOptions(randomSeed));
+        run.Execute();
+        return string.Join(Environment.NewLine, run.Fleet.Trace.Entries);
     }
 }

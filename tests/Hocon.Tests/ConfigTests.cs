@@ -1,6 +1,6 @@
 namespace Hocon.Tests;
 
-/// <summary>What our programs rely on in Akka.NET's Config.</summary>
+/// <summary>Verifies the Akka.NET <c>Config</c> behavior that the applications depend on.</summary>
 public sealed class ConfigTests
 {
     private static readonly Config Sample = ConfigurationFactory.ParseString("""
@@ -17,7 +17,7 @@ public sealed class ConfigTests
         """);
 
     [Fact]
-    public void Settings_are_read_by_path_and_type()
+    public void Reads_typed_values_by_path()
     {
         Assert.Equal("hello", Sample.GetString("text"));
         Assert.Equal(42, Sample.GetInt("n"));
@@ -33,7 +33,7 @@ public sealed class ConfigTests
     }
 
     [Fact]
-    public void What_is_not_set_gives_the_default()
+    public void Returns_the_default_for_a_missing_path()
     {
         Assert.Null(Sample.GetString("no.such"));
         Assert.Equal("x", Sample.GetString("no.such", "x"));
@@ -48,7 +48,7 @@ public sealed class ConfigTests
     }
 
     [Fact]
-    public void A_fallback_fills_what_is_missing_and_changes_nothing_else()
+    public void Fallback_supplies_missing_values_without_overriding_existing_ones()
     {
         var config = Sample.WithFallback(ConfigurationFactory.ParseString("text = other\nmore = 1\ngroup { inner = 2, outer = 3 }"));
         Assert.Equal("hello", config.GetString("text"));
@@ -59,7 +59,7 @@ public sealed class ConfigTests
     }
 
     [Fact]
-    public void The_empty_one_is_empty()
+    public void Empty_config_accepts_a_fallback_and_a_config_cannot_fall_back_to_itself()
     {
         Assert.True(ConfigurationFactory.Empty.IsEmpty);
         Assert.False(Sample.IsEmpty);
@@ -68,6 +68,6 @@ public sealed class ConfigTests
     }
 
     [Fact]
-    public void What_it_prints_reads_back() =>
+    public void ToString_round_trips_through_the_parser() =>
         Assert.Equal(Sample.ToString(), ConfigurationFactory.ParseString(Sample.ToString()).ToString());
 }

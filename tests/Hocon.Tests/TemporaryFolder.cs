@@ -1,6 +1,6 @@
 namespace Hocon.Tests;
 
-/// <summary>A folder of its own for one test.</summary>
+/// <summary>A temporary directory for a single test, deleted on dispose.</summary>
 internal sealed class TemporaryFolder : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("hocon-").FullName;

@@ -1,61 +1,61 @@
 namespace Hostile;
 
-/// <summary>Changes bytes as a broken or hostile peer might: flips, extremes, cuts, repeats, pieces of other inputs.</summary>
-internal sealed class Mutator(Random dice)
+/// <summary>Mutates input using bit flips, boundary values, insertions, deletions, duplication, and splicing from another input.</summary>
+internal sealed class Mutator(Random random)
 {
-    private static readonly byte[] Extremes = [0, 1, 2, 3, 0x7F, 0x80, 0x81, 0xFE, 0xFF];
+    private static readonly byte[] BoundaryValues = [0, 1, 2, 3, 0x7F, 0x80, 0x81, 0xFE, 0xFF];
 
-    /// <summary>Nothing gets longer than this.</summary>
-    public const int Longest = 4096;
+    /// <summary>The maximum length of a mutated input, in bytes.</summary>
+    public const int MaxLength = 4096;
 
-    public byte[] Change(byte[] bytes, byte[] other)
+    public byte[] Mutate(byte[] bytes, byte[] other)
     {
-        var changed = new List<byte>(bytes);
-        for (var i = dice.Next(1, 6); i > 0; i--)
+        var mutated = new List<byte>(bytes);
+        for (var i = random.Next(1, 6); i > 0; i--)
         {
-            Change(changed, other);
+            Mutate(mutated, other);
         }
 
-        if (changed.Count > Longest)
+        if (mutated.Count > MaxLength)
         {
-            changed.RemoveRange(Longest, changed.Count - Longest);
+            mutated.RemoveRange(MaxLength, mutated.Count - MaxLength);
         }
 
-        return [.. changed];
+        return [.. mutated];
     }
 
-    private void Change(List<byte> bytes, byte[] other)
+    private void Mutate(List<byte> bytes, byte[] other)
     {
-        var at = dice.Next(bytes.Count + 1);
-        var length = dice.Next(1, 1 + Math.Max(1, Math.Min(16, bytes.Count - at)));
-        switch (dice.Next(8))
+        var offset = random.Next(bytes.Count + 1);
+        var length = random.Next(1, 1 + Math.Max(1, Math.Min(16, bytes.Count - offset)));
+        switch (random.Next(8))
         {
-            case 0 when at < bytes.Count:
-                bytes[at] ^= (byte)(1 << dice.Next(8));
+            case 0 when offset < bytes.Count:
+                bytes[offset] ^= (byte)(1 << random.Next(8));
                 break;
-            case 1 when at < bytes.Count:
-                bytes[at] = Extremes[dice.Next(Extremes.Length)];
+            case 1 when offset < bytes.Count:
+                bytes[offset] = BoundaryValues[random.Next(BoundaryValues.Length)];
                 break;
             case 2:
-                bytes.Insert(at, (byte)dice.Next(256));
+                bytes.Insert(offset, (byte)random.Next(256));
                 break;
-            case 3 when at + length <= bytes.Count:
-                bytes.RemoveRange(at, length);
+            case 3 when offset + length <= bytes.Count:
+                bytes.RemoveRange(offset, length);
                 break;
-            case 4 when at + length <= bytes.Count:
-                bytes.InsertRange(at, bytes.GetRange(at, length));
+            case 4 when offset + length <= bytes.Count:
+                bytes.InsertRange(offset, bytes.GetRange(offset, length));
                 break;
             case 5 when other.Length > 0:
-                var from = dice.Next(other.Length);
-                bytes.InsertRange(at, other[from..Math.Min(other.Length, from + 32)]);
+                var sourceOffset = random.Next(other.Length);
+                bytes.InsertRange(offset, other[sourceOffset..Math.Min(other.Length, sourceOffset + 32)]);
                 break;
             case 6:
-                bytes.RemoveRange(at, bytes.Count - at);
+                bytes.RemoveRange(offset, bytes.Count - offset);
                 break;
             default:
-                // A number of five or ten bytes where one of one byte stood: lengths and counts beyond all bounds.
+                // Insert a 5-byte or 10-byte varint to produce out-of-range lengths and counts.
                 bytes.InsertRange(
-                    at, dice.Next(2) == 0 ? [0xFF, 0xFF, 0xFF, 0xFF, 0x07] : [0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x01]);
+                    offset, random.Next(2) == 0 ? [0xFF, 0xFF, 0xFF, 0xFF, 0x07] : [0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x01]);
                 break;
         }
     }

@@ -2,15 +2,15 @@ using System.CommandLine;
 using ClusterMonitor.Hosting;
 using ClusterMonitor.Load;
 
-// N agents in one process over the real protocol: Load --seed HOST:PORT --data DIR --nodes N [--metrics 120] [--seconds S]
-var context = ProgramContext.OfThisProcess("Load", TimeProvider.System, new Random());
+// Usage: Load --seed HOST:PORT --data DIR --nodes N [--metrics 120] [--seconds S]
+var context = ProgramContext.FromCurrentProcess("Load", TimeProvider.System, new Random());
 var runner = new ProgramRunner(context, "Many agents in one process, for measurements: real protocol, lifelike data");
-runner.Root.List("--seed", "monitor.agent.seeds", "HOST:PORT", "Seed to report to", OptionChecks.Address);
+runner.Root.AddListOption("--seed", "monitor.agent.seeds", "HOST:PORT", "Seed to report to", OptionValidators.ValidateAddress);
 var command = runner.Root.Command;
 var nodes = command.Add("--nodes", "N", "How many agents", 10);
 var metrics = command.Add("--metrics", "N", "Columns of each, as near as whole cores allow", 120);
 var seconds = command.Add("--seconds", "S", "How long; 0 = until a signal", 0);
-var dice = command.Add("--dice", "N", "Other numbers give other nodes", 1);
+var randomSeed = command.Add("--dice", "N", "Other numbers give other nodes", 1);
 var prefix = command.Add("--prefix", "TEXT", "Names begin with this", "load");
 var probe = new Option<bool>("--probe")
 {
@@ -25,26 +25,26 @@ var samples = new Option<string?>("--samples")
 };
 command.Add(samples);
 var backlog = command.Add("--backlog", "S", "Seconds of samples that each has not sent yet at its start", 0);
-AskVerb.Add(runner);
-WatchVerb.Add(runner);
-runner.Root.OnRun(async run =>
+QueryBenchmarkCommand.Add(runner);
+WatchBenchmarkCommand.Add(runner);
+runner.Root.SetHandler(async run =>
 {
-    var seeds = run.Settings.Addresses("monitor.agent.seeds", 4053);
+    var seeds = run.Settings.GetEndpoints("monitor.agent.seeds", 4053);
     if (seeds.Count == 0)
     {
         throw new UsageError("no seed to report to: give --seed HOST:PORT");
     }
 
     var duration = run.Arguments.GetValue(seconds);
-    var plan = new LoadPlan(
+    var loadOptions = new LoadOptions(
         seeds,
-        new DataFolder(run.Settings.Text("monitor.data")),
+        new DataFolder(run.Settings.GetString("monitor.data")),
         run.Settings,
         run.Arguments.GetValue(nodes),
         run.Arguments.GetValue(metrics),
         duration == 0 ? null : TimeSpan.FromSeconds(duration),
         run.Arguments.GetValue(prefix)!,
-        run.Arguments.GetValue(dice),
+        run.Arguments.GetValue(randomSeed),
         run.Arguments.GetValue(probe),
         run.Arguments.GetValue(flood))
     {
@@ -54,7 +54,7 @@ runner.Root.OnRun(async run =>
     using var stop = new CancellationTokenSource();
     using var signals = new ProgramSignals(_ => stop.Cancel());
     using var log = ProgramLog.ToStandardError(run.Context, run.Settings);
-    await run.Context.Out.WriteLineAsync(await new LoadRun(plan, run.Context.Time, log).Run(stop.Token));
-    return ExitCodes.Done;
+    await run.Context.Out.WriteLineAsync(await new LoadGenerator(loadOptions, run.Context.Time, log).RunAsync(stop.Token));
+    return ExitCodes.Success;
 });
 return await runner.RunAsync(args);

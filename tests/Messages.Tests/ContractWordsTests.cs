@@ -3,23 +3,23 @@ using ClusterMonitor.Messages;
 
 namespace ClusterMonitor.Messages.Tests;
 
-/// <summary>Words are what people type and scripts compare: each value has one of its own, in lower case, with hyphens.</summary>
+/// <summary>Users type these names and scripts compare them, so each enum value must have a unique kebab-case name.</summary>
 public sealed class ContractWordsTests
 {
-    private static readonly Regex Plain = new("^[a-z]+(-[a-z]+)*$");
+    private static readonly Regex KebabCase = new("^[a-z]+(-[a-z]+)*$");
 
     [Fact]
-    public void Each_value_has_a_word_of_its_own()
+    public void Each_enum_value_has_a_unique_kebab_case_name()
     {
-        Check(Enum.GetValues<AvailabilityState>().Where(s => s != default).Select(s => s.Word()));
-        Check(Enum.GetValues<Severity>().Where(s => s != default).Select(s => s.Word()));
-        Check(Enum.GetValues<AlertState>().Where(s => s != default).Select(s => s.Word()));
+        AssertUniqueKebabCase(Enum.GetValues<AvailabilityState>().Where(s => s != default).Select(s => s.Word()));
+        AssertUniqueKebabCase(Enum.GetValues<Severity>().Where(s => s != default).Select(s => s.Word()));
+        AssertUniqueKebabCase(Enum.GetValues<AlertState>().Where(s => s != default).Select(s => s.Word()));
     }
 
-    private static void Check(IEnumerable<string> words)
+    private static void AssertUniqueKebabCase(IEnumerable<string> names)
     {
-        var all = words.ToList();
+        var all = names.ToList();
         Assert.Equal(all.Distinct(), all);
-        Assert.All(all, word => Assert.Matches(Plain, word));
+        Assert.All(all, name => Assert.Matches(KebabCase, name));
     }
 }

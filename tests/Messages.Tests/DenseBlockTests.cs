@@ -7,71 +7,71 @@ namespace ClusterMonitor.Messages.Tests;
 public sealed class DenseBlockTests(ITestOutputHelper output)
 {
     [Fact]
-    public void A_real_recording_comes_back_in_two_thirds_of_the_plain_size()
+    public void Real_recording_round_trips_in_at_most_75_percent_of_the_plain_size()
     {
         var recording = Recording.Load();
         var clock = TimeProvider.System;
-        var began = clock.GetTimestamp();
-        var block = SampleBlockTests.Dense(recording.Schema, recording.Samples);
-        var encoding = clock.GetElapsedTime(began);
-        began = clock.GetTimestamp();
-        var read = SampleBlock.Open(block).ReadSamples();
+        var startTimestamp = clock.GetTimestamp();
+        var block = SampleBlockTests.EncodeDense(recording.Schema, recording.Samples);
+        var encodeTime = clock.GetElapsedTime(startTimestamp);
+        startTimestamp = clock.GetTimestamp();
+        var decoded = SampleBlock.Open(block).ReadSamples();
         var values = (double)recording.Samples.Length * recording.Schema.Count;
         output.WriteLine(
-            $"{block.Length / values:F3} bytes per value; {encoding.TotalMicroseconds / values:F3} us to write one, "
-                + $"{clock.GetElapsedTime(began).TotalMicroseconds / values:F3} us to read one");
-        SampleBlockTests.AssertSame(recording.Samples, read);
+            $"{block.Length / values:F3} bytes per value; {encodeTime.TotalMicroseconds / values:F3} us to write one, "
+                + $"{clock.GetElapsedTime(startTimestamp).TotalMicroseconds / values:F3} us to read one");
+        SampleBlockTests.AssertSamplesEqual(recording.Samples, decoded);
         Assert.InRange(block.Length, 1, SampleBlock.Encode(recording.Schema, recording.Samples).Length * 0.75);
     }
 
     [Fact]
-    public void A_column_that_repeats_another_costs_next_to_nothing()
+    public void Column_derived_from_another_column_adds_at_most_40_bytes()
     {
-        var dice = new Random(5);
-        var noise = Enumerable.Range(0, 1000).Select(_ => dice.NextInt64(1 << 20)).ToArray();
+        var random = new Random(5);
+        var noise = Enumerable.Range(0, 1000).Select(_ => random.NextInt64(1 << 20)).ToArray();
         var times = Enumerable.Range(0, 1000).Select(i => i * 1000L).ToArray();
 
-        int Size(params long[][] columns) => Dense(times, columns).Length;
+        int GetEncodedSize(params long[][] columns) => EncodeDense(times, columns).Length;
 
-        Assert.InRange(Size(noise, [.. noise.Select(n => 7 - n)]) - Size(noise), 1, 40);
+        Assert.InRange(GetEncodedSize(noise, [.. noise.Select(n => 7 - n)]) - GetEncodedSize(noise), 1, 40);
     }
 
     [Fact]
-    public void What_comes_again_is_cheap()
+    public void Recurring_values_take_at_most_three_bits_each()
     {
-        var dice = new Random(5);
-        var values = Enumerable.Range(0, 5).Select(_ => dice.NextInt64()).ToArray();
+        var random = new Random(5);
+        var values = Enumerable.Range(0, 5).Select(_ => random.NextInt64()).ToArray();
         var times = Enumerable.Range(0, 2000).Select(i => i * 1000L).ToArray();
 
-        Assert.InRange(Dense(times, [.. times.Select(_ => values[dice.Next(5)])]).Length, 1, 2000 * 3 / 8);
+        Assert.InRange(EncodeDense(times, [.. times.Select(_ => values[random.Next(5)])]).Length, 1, 2000 * 3 / 8);
     }
 
     [Fact]
-    public void A_column_that_is_what_two_others_make_costs_next_to_nothing()
+    public void Column_derived_from_two_other_columns_adds_at_most_40_bytes()
     {
-        var dice = new Random(5);
+        var random = new Random(5);
         var times = Enumerable.Range(0, 1000).Select(i => i * 1000L).ToArray();
-        long[] used = [.. times.Select(_ => dice.NextInt64(1 << 20))], cached = [.. times.Select(_ => dice.NextInt64(1 << 20))];
+        long[] used = [.. times.Select(_ => random.NextInt64(1 << 20))], cached = [.. times.Select(_ => random.NextInt64(1 << 20))];
         long[] free = [.. used.Zip(cached, (u, c) => (1 << 22) - u - c)];
 
-        Assert.InRange(Dense(times, used, cached, free).Length - Dense(times, used, cached).Length, 1, 40);
+        Assert.InRange(EncodeDense(times, used, cached, free).Length - EncodeDense(times, used, cached).Length, 1, 40);
     }
 
     [Fact]
-    public void A_block_written_long_ago_still_decodes()
+    public void Decodes_the_version_3_block_fixture()
     {
-        var (schema, samples) = SampleBlockTests.WireFixture();
-        var reader = Fixture("sampleblock-v3.bin");
+        var (schema, samples) = SampleBlockTests.CreateWireFixture();
+        var reader = OpenFixture("sampleblock-v3.bin");
         Assert.Equal(schema.Hash, reader.SchemaHash);
-        SampleBlockTests.AssertSame(samples, reader.ReadSamples());
+        SampleBlockTests.AssertSamplesEqual(samples, reader.ReadSamples());
     }
 
     [Fact]
-    public void A_recording_kept_long_ago_still_decodes() =>
-        SampleBlockTests.AssertSame(Recording.Load().Samples, Fixture("sampleblock-v3-recording.bin").ReadSamples());
+    public void Decodes_the_version_3_recording_fixture() =>
+        SampleBlockTests.AssertSamplesEqual(Recording.Load().Samples, OpenFixture("sampleblock-v3-recording.bin").ReadSamples());
 
-    private static SampleBlockReader Fixture(string file) =>
+    private static SampleBlockReader OpenFixture(string file) =>
         SampleBlock.Open(File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Fixtures", "wire", file)));
 
-    private static byte[] Dense(long[] times, params long[][] columns) => DenseBlock.Encode(1, new SampleColumns(times, columns, [], []));
+    private static byte[] EncodeDense(long[] times, params long[][] columns) => DenseBlock.Encode(1, new SampleColumns(times, columns, [], []));
 }

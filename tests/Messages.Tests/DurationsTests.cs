@@ -9,7 +9,7 @@ public sealed class DurationsTests
     [InlineData(11_520, "3h 12m", "3h ago")]
     [InlineData(1_483_200, "17d 4h", "17d ago")]
     [InlineData(-5, "0s", "now")]
-    public void Times_are_written_so(double seconds, string duration, string ago)
+    public void Formats_durations_and_relative_times(double seconds, string duration, string ago)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         Assert.Equal(duration, Durations.Write(TimeSpan.FromSeconds(seconds), buffer).ToString());

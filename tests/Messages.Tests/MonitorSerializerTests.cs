@@ -9,27 +9,27 @@ public sealed class MonitorSerializerTests
     private readonly MonitorSerializer _serializer = new(null!);
 
     [Fact]
-    public void Every_message_that_is_not_part_of_another_is_registered()
+    public void Every_top_level_message_type_is_registered()
     {
         var all = typeof(MonitorSerializer).Assembly.GetTypes()
             .Where(t => t is { IsClass: true, IsNested: false } && typeof(IMessage).IsAssignableFrom(t))
             .ToList();
-        var parts = all.SelectMany(t => Descriptor(t).Fields.InDeclarationOrder())
+        var nestedTypes = all.SelectMany(t => GetDescriptor(t).Fields.InDeclarationOrder())
             .Where(f => f.FieldType == Google.Protobuf.Reflection.FieldType.Message)
             .Select(f => f.MessageType.ClrType)
             .ToHashSet();
-        // Said before there are actors at all: see enrolment.proto.
-        Type[] frames = [typeof(EnrolmentGreeting), typeof(EnrolmentRequest), typeof(EnrolmentAnswer)];
+        // These messages are exchanged before the actor system starts. See enrolment.proto.
+        Type[] enrollmentFrames = [typeof(EnrolmentGreeting), typeof(EnrolmentRequest), typeof(EnrolmentAnswer)];
 
-        // Kept in tables of their own beside the journal: see history.proto.
-        Type[] rows = [typeof(RawHour), typeof(RollupRow)];
-        var forgotten = all.Except(MonitorSerializer.Types).Except(frames).Except(rows).Where(t => !parts.Contains(t));
-        Assert.Empty(forgotten);
+        // These messages are stored in their own tables, outside the journal. See history.proto.
+        Type[] historyRows = [typeof(RawHour), typeof(RollupRow)];
+        var missing = all.Except(MonitorSerializer.Types).Except(enrollmentFrames).Except(historyRows).Where(t => !nestedTypes.Contains(t));
+        Assert.Empty(missing);
         Assert.NotEmpty(all);
     }
 
     [Fact]
-    public void Each_type_has_a_manifest_of_its_own_that_was_never_used_before()
+    public void Manifests_are_unique_and_do_not_reuse_retired_values()
     {
         var manifests = MonitorSerializer.Types.Select(t => _serializer.Manifest(Activator.CreateInstance(t)!)).ToList();
         Assert.Equal(manifests.Count, manifests.Distinct().Count());
@@ -37,81 +37,81 @@ public sealed class MonitorSerializerTests
     }
 
     [Fact]
-    public void Each_type_comes_back_as_itself()
+    public void Every_registered_type_round_trips()
     {
         foreach (var type in MonitorSerializer.Types)
         {
             var message = Activator.CreateInstance(type)!;
-            var back = _serializer.FromBinary(_serializer.ToBinary(message), _serializer.Manifest(message));
-            Assert.Equal(message, back);
-            Assert.IsType(type, back);
+            var deserialized = _serializer.FromBinary(_serializer.ToBinary(message), _serializer.Manifest(message));
+            Assert.Equal(message, deserialized);
+            Assert.IsType(type, deserialized);
         }
     }
 
-    public static TheoryData<string> Written => [.. Directory
-        .GetFiles(Wire, "*.bin")
+    public static TheoryData<string> FixtureManifests => [.. Directory
+        .GetFiles(WireFixtureDirectory, "*.bin")
         .Select(f => Path.GetFileNameWithoutExtension(f))
         .Where(n => n.All(char.IsAsciiLetterOrDigit))];
 
-    private static string Wire => Path.Combine(AppContext.BaseDirectory, "Fixtures", "wire");
+    private static string WireFixtureDirectory => Path.Combine(AppContext.BaseDirectory, "Fixtures", "wire");
 
     [Theory]
-    [MemberData(nameof(Written))]
-    public void What_was_written_once_is_read_for_ever(string manifest)
+    [MemberData(nameof(FixtureManifests))]
+    public void Deserializes_wire_fixtures_without_data_loss(string manifest)
     {
-        var bytes = File.ReadAllBytes(Path.Combine(Wire, manifest + ".bin"));
+        var bytes = File.ReadAllBytes(Path.Combine(WireFixtureDirectory, manifest + ".bin"));
         var message = (IMessage)_serializer.FromBinary(bytes, manifest);
         Assert.True(message.CalculateSize() >= bytes.Length, "something in it is not understood any more");
         Assert.Equal(manifest, _serializer.Manifest(message));
     }
 
     [Fact]
-    public void Each_manifest_has_bytes_that_must_always_be_readable()
+    public void Every_manifest_has_a_wire_fixture()
     {
-        var forgotten = MonitorSerializer.Types
+        var missing = MonitorSerializer.Types
             .Select(MonitorSerializer.ManifestOf)
-            .Except(Directory.GetFiles(Wire, "*.bin").Select(f => Path.GetFileNameWithoutExtension(f)!));
+            .Except(Directory.GetFiles(WireFixtureDirectory, "*.bin").Select(f => Path.GetFileNameWithoutExtension(f)!));
         Assert.True(
-            !forgotten.Any(),
-            $"{string.Join(" ", forgotten)}: make them with dotnet run --project tests/Hostile.Tests -- --wire "
+            !missing.Any(),
+            $"{string.Join(" ", missing)}: make them with dotnet run --project tests/Hostile.Tests -- --wire "
                 + "tests/Messages.Tests/Fixtures/wire");
     }
 
     [Fact]
-    public void A_nested_length_that_makes_the_parser_lose_its_limits_is_refused_before_it_costs_memory()
+    public void Rejects_an_oversized_nested_length_without_a_large_allocation()
     {
-        // A block within a stored block, said to be of 2 GB less a byte, and in it a text that is said to have 1 GB.
-        byte[] hostile = [0x0A, 0xFF, 0xFF, 0xFF, 0xFF, 0x07, 0x0A, 0xFF, 0xFF, 0xFF, 0xFF, 0x03, 0x41];
+        // The nested block declares a length of 2 GiB minus one byte and contains a string that declares a length of 1 GiB.
+        byte[] malformed = [0x0A, 0xFF, 0xFF, 0xFF, 0xFF, 0x07, 0x0A, 0xFF, 0xFF, 0xFF, 0xFF, 0x03, 0x41];
         var before = GC.GetAllocatedBytesForCurrentThread();
-        Assert.Throws<SerializationException>(() => _serializer.FromBinary(hostile, "j8"));
+        Assert.Throws<SerializationException>(() => _serializer.FromBinary(malformed, "j8"));
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 20);
     }
 
     [Theory]
-    [MemberData(nameof(Written))]
-    public void Lengths_beyond_all_bounds_cost_no_memory_wherever_they_stand(string manifest)
+    [MemberData(nameof(FixtureManifests))]
+    public void Oversized_length_at_any_offset_does_not_cause_a_large_allocation(string manifest)
     {
-        var bytes = File.ReadAllBytes(Path.Combine(Wire, manifest + ".bin"));
+        var bytes = File.ReadAllBytes(Path.Combine(WireFixtureDirectory, manifest + ".bin"));
         var random = new Random(1);
         for (var i = 0; i < 300; i++)
         {
-            // Another length in the place of one, or before it; 2^31 - 1, and less.
-            var at = random.Next(bytes.Length + 1);
-            byte[] hostile =
+            // Insert a varint of up to 2^31 - 1 at a random offset, optionally replacing the byte at that offset.
+            var offset = random.Next(bytes.Length + 1);
+            byte[] malformed =
             [
-                .. bytes[..at], 0xFF, 0xFF, 0xFF, 0xFF, (byte)random.Next(1, 8), .. bytes[Math.Min(bytes.Length, at + random.Next(2))..],
+                .. bytes[..offset], 0xFF, 0xFF, 0xFF, 0xFF, (byte)random.Next(1, 8), .. bytes[Math.Min(bytes.Length, offset + random.Next(2))..],
             ];
             var before = GC.GetAllocatedBytesForCurrentThread();
             try
             {
-                _serializer.FromBinary(hostile, manifest);
+                _serializer.FromBinary(malformed, manifest);
             }
             catch (SerializationException)
             {
-                // In its own words.
+                // Rejecting the input is acceptable; only the allocation size is asserted.
             }
 
-            Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, (1 << 20) + (100 * hostile.Length));
+            Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, (1 << 20) + (100 * malformed.Length));
         }
     }
 
@@ -121,17 +121,17 @@ public sealed class MonitorSerializerTests
     [InlineData("09010203")]
     [InlineData("0B")]
     [InlineData("FFFFFFFFFFFFFFFFFFFF01")]
-    public void Fields_that_do_not_fit_are_refused(string hex) =>
+    public void Rejects_truncated_or_malformed_fields(string hex) =>
         Assert.Throws<SerializationException>(() => _serializer.FromBinary(Convert.FromHexString(hex), "a1"));
 
     [Fact]
-    public void A_field_of_a_later_version_is_passed_over() =>
+    public void Ignores_unknown_fields() =>
         Assert.Equal("x", ((NodeHello)_serializer.FromBinary([0x0A, 1, (byte)'x', 0x92, 0x7D, 2, 0xFF, 0xFF], "a1")).NodeId);
 
     [Fact]
-    public void Manifests_never_change_their_meaning()
+    public void Manifests_are_stable()
     {
-        // These are in journals and in agents of other versions: only add to this list.
+        // Existing journals and agents of other versions depend on these manifests. Add entries, but never change them.
         Assert.Equal("a1", _serializer.Manifest(new NodeHello()));
         Assert.Equal("a6", _serializer.Manifest(new LiveSample()));
         Assert.Equal("a7", _serializer.Manifest(new BlockOffered()));
@@ -142,7 +142,7 @@ public sealed class MonitorSerializerTests
     }
 
     [Fact]
-    public void Unknown_manifests_and_broken_bytes_say_what_is_wrong()
+    public void Throws_SerializationException_for_unknown_manifests_types_and_invalid_bytes()
     {
         Assert.Contains(
             "zz", Assert.Throws<SerializationException>(() => _serializer.FromBinary([], "zz")).Message, StringComparison.Ordinal);
@@ -150,7 +150,7 @@ public sealed class MonitorSerializerTests
         Assert.Throws<SerializationException>(() => _serializer.Manifest("text"));
     }
 
-    private static Google.Protobuf.Reflection.MessageDescriptor Descriptor(Type type) =>
+    private static Google.Protobuf.Reflection.MessageDescriptor GetDescriptor(Type type) =>
         (Google.Protobuf.Reflection.MessageDescriptor)type.GetProperty(
             "Descriptor", BindingFlags.Public | BindingFlags.Static)!.GetValue(null)!;
 }

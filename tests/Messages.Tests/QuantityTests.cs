@@ -17,17 +17,17 @@ public sealed class QuantityTests
     [InlineData(12, "{operation}/s", "12/s")]
     [InlineData(0.42, "", "0.42")]
     [InlineData(double.NaN, "1", "?")]
-    public void A_value_is_said_with_its_unit(double value, string unit, string text) => Assert.Equal(text, Quantity.Say(value, unit));
+    public void Formats_a_value_with_its_unit(double value, string unit, string expected) => Assert.Equal(expected, Quantity.Say(value, unit));
 
     [Theory]
     [InlineData(0.912, "1", "91%")]
     [InlineData(1_500_000, "By/s", "1.50 MB")]
     [InlineData(17.31, "{thread}", "17.3")]
     [InlineData(double.NaN, "1", "-")]
-    public void A_list_has_room_for_less(double value, string unit, string text)
+    public void Summary_uses_a_compact_format(double value, string unit, string expected)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        Assert.Equal(text, Quantity.Summary(value, unit, buffer).ToString());
+        Assert.Equal(expected, Quantity.Summary(value, unit, buffer).ToString());
     }
 
     [Theory]
@@ -37,7 +37,7 @@ public sealed class QuantityTests
     [InlineData(125_000, "2m 05s")]
     [InlineData(11_520_000, "3h 12m")]
     [InlineData(1_483_200_000, "17d 4h")]
-    public void A_duration_has_the_two_coarsest_units(long ms, string text) => Assert.Equal(text, Durations.Say(ms));
+    public void Formats_a_duration_using_at_most_its_two_largest_units(long ms, string expected) => Assert.Equal(expected, Durations.Say(ms));
 
     [Theory]
     [InlineData(0, "0%", "0 B", "0 B", "0.00")]
@@ -46,7 +46,7 @@ public sealed class QuantityTests
     [InlineData(1000, "100000%", "1.00 kB", "0.98 KiB", "1000")]
     [InlineData(1.5e9, "150000000000%", "1.50 GB", "1.40 GiB", "1.50e9")]
     [InlineData(double.NaN, "-", "-", "-", "-")]
-    public void Numbers_are_written_so(double value, string percent, string rate, string size, string number)
+    public void Formats_percentages_rates_sizes_and_numbers(double value, string percent, string rate, string size, string number)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         Assert.Equal(percent, Quantity.Percent(value, buffer).ToString());
@@ -59,6 +59,6 @@ public sealed class QuantityTests
     [InlineData(1, "100%")]
     [InlineData(0.999999, "99.99%")]
     [InlineData(0.5, "50.00%")]
-    public void Availability_is_whole_only_when_it_is(double value, string text) =>
-        Assert.Equal(text, Quantity.Availability(value, new char[Quantity.BufferSize]).ToString());
+    public void Availability_is_never_rounded_up_to_100_percent(double value, string expected) =>
+        Assert.Equal(expected, Quantity.Availability(value, new char[Quantity.BufferSize]).ToString());
 }

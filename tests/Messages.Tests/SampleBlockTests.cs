@@ -7,23 +7,23 @@ using Xunit.Abstractions;
 
 namespace ClusterMonitor.Messages.Tests;
 
-/// <summary>Blocks as agents send them, and the dense ones that history keeps.</summary>
+/// <summary>Tests both the block format that agents send and the dense format used for stored history.</summary>
 public sealed class SampleBlockTests(ITestOutputHelper output)
 {
     [Theory]
     [InlineData(false, 500)]
     [InlineData(true, 200)]
-    public void Any_samples_come_back_as_they_were(bool isDense, int tests) =>
+    public void Arbitrary_samples_round_trip(bool isDense, int iterations) =>
         Prop.ForAll(
-            Blocks().ToArbitrary(),
-            block => AssertSame(block.Samples, SampleBlock.Open(Encode(isDense, block.Schema, block.Samples)).ReadSamples()))
-            .Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(tests));
+            GenerateBlocks().ToArbitrary(),
+            block => AssertSamplesEqual(block.Samples, SampleBlock.Open(Encode(isDense, block.Schema, block.Samples)).ReadSamples()))
+            .Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(iterations));
 
     [Theory]
     [InlineData(false, 200)]
     [InlineData(true, 100)]
-    public void Any_column_can_be_read_by_itself_in_any_order(bool isDense, int tests) =>
-        Prop.ForAll(Blocks().ToArbitrary(), block =>
+    public void Columns_can_be_read_individually_in_any_order(bool isDense, int iterations) =>
+        Prop.ForAll(GenerateBlocks().ToArbitrary(), block =>
         {
             var reader = SampleBlock.Open(Encode(isDense, block.Schema, block.Samples));
             var column = new long[reader.Count];
@@ -34,27 +34,27 @@ public sealed class SampleBlockTests(ITestOutputHelper output)
             }
 
             Assert.Equal(block.Schema.Hash, reader.SchemaHash);
-        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(tests));
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(iterations));
 
     [Theory]
     [InlineData(10)]
     [InlineData(60)]
     [InlineData(600)]
-    public void A_real_recording_comes_back_and_its_size_is_printed(int perBlock)
+    public void Real_recording_round_trips_in_less_than_two_bytes_per_value(int samplesPerBlock)
     {
         var recording = Recording.Load();
         long bytes = 0;
-        foreach (var samples in recording.Samples.Chunk(perBlock))
+        foreach (var samples in recording.Samples.Chunk(samplesPerBlock))
         {
             var block = SampleBlock.Encode(recording.Schema, samples);
             bytes += block.Length;
-            AssertSame(samples, SampleBlock.Open(block).ReadSamples());
+            AssertSamplesEqual(samples, SampleBlock.Open(block).ReadSamples());
         }
 
         var started = TimeProvider.System.GetTimestamp();
         for (var round = 0; round < 10; round++)
         {
-            foreach (var samples in recording.Samples.Chunk(perBlock))
+            foreach (var samples in recording.Samples.Chunk(samplesPerBlock))
             {
                 SampleBlock.Encode(recording.Schema, samples);
             }
@@ -63,30 +63,30 @@ public sealed class SampleBlockTests(ITestOutputHelper output)
         var microseconds = TimeProvider.System.GetElapsedTime(started).TotalMicroseconds / 10 / recording.Samples.Length;
         output.WriteLine($"{microseconds:F1} us to encode one second");
         var values = recording.Samples.Length * recording.Schema.Count;
-        output.WriteLine($"{perBlock} samples a block: {(double)bytes / values:F3} bytes per value, {bytes} bytes");
+        output.WriteLine($"{samplesPerBlock} samples a block: {(double)bytes / values:F3} bytes per value, {bytes} bytes");
         Assert.True(bytes < 2L * values, "twice the expected size");
     }
 
     [Theory]
     [InlineData(false, 12)]
     [InlineData(true, 120)]
-    public void Values_at_the_edges_of_a_long_survive(bool isDense, int count)
+    public void Int64_boundary_values_round_trip(bool isDense, int count)
     {
-        long[] edges =
+        long[] boundaryValues =
         [
             long.MaxValue, long.MinValue + 1, 0, -1, 1, long.MaxValue, MetricValue.Missing, 1L << 62, -(1L << 62), (1L << 62) - 1,
             long.MinValue + 1, long.MaxValue,
         ];
-        var schema = SchemaOf(edges.Length);
+        var schema = CreateSchema(boundaryValues.Length);
         Sample[] samples = [.. Enumerable.Range(0, count)
-            .Select(i => new Sample(i, [.. edges.Select((_, c) => edges[(i + c) % edges.Length])], []))];
-        AssertSame(samples, SampleBlock.Open(Encode(isDense, schema, samples)).ReadSamples());
+            .Select(i => new Sample(i, [.. boundaryValues.Select((_, c) => boundaryValues[(i + c) % boundaryValues.Length])], []))];
+        AssertSamplesEqual(samples, SampleBlock.Open(Encode(isDense, schema, samples)).ReadSamples());
     }
 
     [Fact]
-    public void A_block_of_steady_counters_takes_a_few_bytes_a_column()
+    public void Constant_rate_counters_take_at_most_seven_bytes_per_column()
     {
-        var schema = SchemaOf(100);
+        var schema = CreateSchema(100);
         Sample[] samples = [.. Enumerable.Range(0, 10)
             .Select(i => new Sample(1_700_000_000_000 + (i * 1000), [.. Enumerable.Range(0, 100).Select(c => 1000L * c * i)], []))];
         Assert.InRange(SampleBlock.Encode(schema, samples).Length, 1, 700);
@@ -95,32 +95,32 @@ public sealed class SampleBlockTests(ITestOutputHelper output)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_flipped_bit_anywhere_is_noticed(bool isDense)
+    public void Detects_any_single_bit_error(bool isDense)
     {
-        var block = Encode(isDense, SchemaOf(5), Ramp(5, 10));
+        var block = Encode(isDense, CreateSchema(5), CreateRampSamples(5, 10));
         for (var bit = 0; bit < block.Length * 8; bit++)
         {
-            var damaged = block.ToArray();
-            damaged[bit / 8] ^= (byte)(1 << (bit % 8));
-            Assert.Throws<InvalidDataException>(() => SampleBlock.Open(damaged).ReadSamples());
+            var corrupted = block.ToArray();
+            corrupted[bit / 8] ^= (byte)(1 << (bit % 8));
+            Assert.Throws<InvalidDataException>(() => SampleBlock.Open(corrupted).ReadSamples());
         }
     }
 
     /// <summary>
-    /// Changes a block in many ways and gives each a checksum that is right; what is read then is of no interest, only how it is refused.
+    /// Each mutated block gets a valid checksum so that decoding proceeds. Only the type of failure is checked, not the decoded values.
     /// </summary>
     [Theory]
     [InlineData(false, 20, 70, 20_000, 10_000)]
     [InlineData(true, 12, 40, 3000, 1000)]
-    public void Hostile_bytes_with_a_good_checksum_give_an_error_or_samples_and_nothing_else(
-        bool isDense, int columns, int samples, int rounds, int least)
+    public void Malformed_block_with_a_valid_checksum_decodes_or_throws_InvalidDataException(
+        bool isDense, int columns, int samples, int rounds, int minRejected)
     {
         var random = new Random(4053);
-        var good = Encode(isDense, SchemaOf(columns), Ramp(columns, samples))[..^SampleBlock.ChecksumBytes];
-        var refused = 0;
+        var validBody = Encode(isDense, CreateSchema(columns), CreateRampSamples(columns, samples))[..^SampleBlock.ChecksumBytes];
+        var rejected = 0;
         for (var round = 0; round < rounds; round++)
         {
-            var body = good[..random.Next(2, good.Length + 1)];
+            var body = validBody[..random.Next(2, validBody.Length + 1)];
             for (var flips = random.Next(1, 8); flips > 0; flips--)
             {
                 body[random.Next(1, body.Length)] ^= (byte)(1 << random.Next(8));
@@ -128,19 +128,19 @@ public sealed class SampleBlockTests(ITestOutputHelper output)
 
             try
             {
-                SampleBlock.Open(SampleBlock.WithChecksum(body)).ReadSamples();
+                SampleBlock.Open(SampleBlock.AppendChecksum(body)).ReadSamples();
             }
             catch (InvalidDataException)
             {
-                refused++;
+                rejected++;
             }
         }
 
-        Assert.True(refused > least, $"only {refused} of {rounds} were refused");
+        Assert.True(rejected > minRejected, $"only {rejected} of {rounds} were refused");
     }
 
     [Fact]
-    public void A_short_block_that_claims_millions_is_refused_before_anything_is_allocated()
+    public void Rejects_a_short_block_with_huge_declared_counts_without_a_large_allocation()
     {
         var bits = new BitWriter();
         bits.Write(SampleBlock.Version1, 8);
@@ -151,10 +151,10 @@ public sealed class SampleBlockTests(ITestOutputHelper output)
         bits.Write(0, 64);
         var dense = new ByteBuffer();
         dense.Add([SampleBlock.Version3, 0, 1, 2, 3, 4, 5, 6, 7, 8]);
-        VarInt.WriteCount(dense, SampleBlock.MaxSamples);
-        VarInt.WriteCount(dense, MetricSchema.MaxColumns);
+        VarInt.WriteUnsigned(dense, SampleBlock.MaxSamples);
+        VarInt.WriteUnsigned(dense, MetricSchema.MaxColumns);
         dense.Add(new byte[8]);
-        foreach (var block in new[] { SampleBlock.WithChecksum(bits.WrittenBytes()), SampleBlock.WithChecksum(dense.Written) })
+        foreach (var block in new[] { SampleBlock.AppendChecksum(bits.GetWrittenBytes()), SampleBlock.AppendChecksum(dense.WrittenSpan) })
         {
             var before = GC.GetAllocatedBytesForCurrentThread();
             Assert.Throws<InvalidDataException>(() => SampleBlock.Open(block));
@@ -166,33 +166,35 @@ public sealed class SampleBlockTests(ITestOutputHelper output)
     [InlineData(new byte[0])]
     [InlineData(new byte[] { 1, 0, 0 })]
     [InlineData(new byte[] { 9, 0, 0, 0, 0, 0, 0, 0, 0, 0 })]
-    public void What_is_no_block_is_refused(byte[] bytes) => Assert.Throws<InvalidDataException>(() => SampleBlock.Open(bytes));
+    public void Open_rejects_data_that_is_not_a_block(byte[] bytes) => Assert.Throws<InvalidDataException>(() => SampleBlock.Open(bytes));
 
     [Fact]
-    public void Samples_that_do_not_ascend_or_do_not_fit_the_schema_are_not_sealed()
+    public void Encode_rejects_empty_unordered_or_schema_mismatched_samples()
     {
-        Assert.Throws<ArgumentException>(() => SampleBlock.Encode(SchemaOf(1), [new Sample(2, [1], []), new Sample(2, [1], [])]));
-        Assert.Throws<ArgumentException>(() => SampleBlock.Encode(SchemaOf(2), [new Sample(2, [1], [])]));
-        Assert.Throws<ArgumentException>(() => SampleBlock.Encode(SchemaOf(1), []));
+        Assert.Throws<ArgumentException>(() => SampleBlock.Encode(CreateSchema(1), [new Sample(2, [1], []), new Sample(2, [1], [])]));
+        Assert.Throws<ArgumentException>(() => SampleBlock.Encode(CreateSchema(2), [new Sample(2, [1], [])]));
+        Assert.Throws<ArgumentException>(() => SampleBlock.Encode(CreateSchema(1), []));
     }
 
     [Fact]
-    public void Blocks_of_version_1_written_long_ago_still_decode()
+    public void Decodes_the_version_1_block_fixtures()
     {
-        var (schema, samples) = WireFixture();
-        foreach (var (name, part) in new[] { ("small", samples[..10]), ("indexed", samples) })
+        var (schema, samples) = CreateWireFixture();
+        foreach (var (name, expected) in new[] { ("small", samples[..10]), ("indexed", samples) })
         {
             var stored = File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Fixtures", "wire", $"sampleblock-v1-{name}.bin"));
             var reader = SampleBlock.Open(stored);
             Assert.Equal(schema.Hash, reader.SchemaHash);
-            AssertSame(part, reader.ReadSamples());
+            AssertSamplesEqual(expected, reader.ReadSamples());
         }
     }
 
-    /// <summary>What the files in Fixtures/wire hold: every form of column, flags, gaps and processes with odd names.</summary>
-    internal static (MetricSchema Schema, Sample[] Samples) WireFixture()
+    /// <summary>
+    /// Returns the data encoded in Fixtures/wire, which covers every column encoding, flags, gaps, and unusual process names.
+    /// </summary>
+    internal static (MetricSchema Schema, Sample[] Samples) CreateWireFixture()
     {
-        var schema = SchemaOf(8);
+        var schema = CreateSchema(8);
         var samples = Enumerable.Range(0, 80).Select(i => new Sample(
             1_700_000_000_000 + (i * 1000L) + (i > 40 ? 3000 : 0),
             [
@@ -215,7 +217,7 @@ public sealed class SampleBlockTests(ITestOutputHelper output)
         return (schema, [.. samples]);
     }
 
-    internal static void AssertSame(IReadOnlyList<Sample> expected, IReadOnlyList<Sample> actual)
+    internal static void AssertSamplesEqual(IReadOnlyList<Sample> expected, IReadOnlyList<Sample> actual)
     {
         Assert.Equal(expected.Count, actual.Count);
         for (var i = 0; i < expected.Count; i++)
@@ -227,52 +229,52 @@ public sealed class SampleBlockTests(ITestOutputHelper output)
         }
     }
 
-    internal static byte[] Dense(MetricSchema schema, IReadOnlyList<Sample> samples) =>
+    internal static byte[] EncodeDense(MetricSchema schema, IReadOnlyList<Sample> samples) =>
         DenseBlock.Encode(schema.Hash, SampleColumns.Of(schema.Count, samples));
 
     private static byte[] Encode(bool isDense, MetricSchema schema, IReadOnlyList<Sample> samples) =>
-        isDense ? Dense(schema, samples) : SampleBlock.Encode(schema, samples);
+        isDense ? EncodeDense(schema, samples) : SampleBlock.Encode(schema, samples);
 
-    private static MetricSchema SchemaOf(int columns) =>
+    private static MetricSchema CreateSchema(int columns) =>
         new(Enumerable.Range(0, columns).Select(c => MetricDescriptor.Of($"m{c}", "1", MetricKind.Gauge, 0)));
 
-    private static Sample[] Ramp(int columns, int samples) =>
+    private static Sample[] CreateRampSamples(int columns, int samples) =>
         [.. Enumerable.Range(0, samples)
             .Select(i => new Sample(
                 i * 1000, [.. Enumerable.Range(0, columns).Select(c => (long)i * c * c)], [new ProcessSample(7, "p", i, i, 1)]))];
 
-    private static Gen<(MetricSchema Schema, Sample[] Samples)> Blocks() =>
+    private static Gen<(MetricSchema Schema, Sample[] Samples)> GenerateBlocks() =>
         from columns in Gen.Choose(0, 12)
         from count in Gen.Frequency((4, Gen.Choose(1, 12)), (1, Gen.Choose(60, 90)))
-        from values in Column(count).ListOf(columns)
+        from values in GenerateColumn(count).ListOf(columns)
         from steps in Gen.Frequency((3, Gen.Constant(1000)), (1, Gen.Choose(1, 100_000))).ArrayOf(count)
         from flags in Gen.Elements(SampleFlags.None, SampleFlags.None, SampleFlags.Late, SampleFlags.Thinned).ArrayOf(count)
-        from processes in Processes().ArrayOf(count)
+        from processes in GenerateProcesses().ArrayOf(count)
         let times = steps.Select((_, i) => 1_700_000_000_000L + steps.Take(i).Sum(s => (long)s)).ToArray()
-        select (SchemaOf(columns), Enumerable
+        select (CreateSchema(columns), Enumerable
             .Range(0, count)
             .Select(i => new Sample(times[i], [.. values.Select(v => v[i])], processes[i], flags[i]))
             .ToArray());
 
-    // What sources give: constants, levels, counters with spikes and resets, sparse columns, and anything at all.
-    private static Gen<long[]> Column(int count)
+    // Generates typical series shapes (constants, gauges, counters with spikes, and sparse series) as well as arbitrary values.
+    private static Gen<long[]> GenerateColumn(int count)
     {
-        var anything = ArbMap.Default.GeneratorFor<DoNotSize<long>>().Select(v => v.Item);
+        var arbitrary = ArbMap.Default.GeneratorFor<DoNotSize<long>>().Select(v => v.Item);
         var level = Gen.Choose(-1000, 1000).Select(v => (long)v);
         var multiple = Gen.Choose(0, 1000).Select(v => v * 4096L);
         var counter = Gen.Frequency((8, Gen.Choose(0, 100)), (1, Gen.Choose(0, int.MaxValue))).ArrayOf(count)
             .Select(d => d.Select((_, i) => d.Take(i + 1).Sum(v => (long)v)).ToArray());
         var sparse = Gen.Frequency((3, Gen.Constant(MetricValue.Missing)), (1, level));
         return Gen.OneOf(
-            anything.ArrayOf(count),
+            arbitrary.ArrayOf(count),
             level.ArrayOf(count),
             multiple.ArrayOf(count),
             counter,
             sparse.ArrayOf(count),
-            anything.Select(v => Enumerable.Repeat(v, count).ToArray()));
+            arbitrary.Select(v => Enumerable.Repeat(v, count).ToArray()));
     }
 
-    private static Gen<ImmutableArray<ProcessSample>> Processes()
+    private static Gen<ImmutableArray<ProcessSample>> GenerateProcesses()
     {
         var process =
             from pid in Gen.Choose(1, 40)

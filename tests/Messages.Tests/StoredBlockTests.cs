@@ -7,28 +7,28 @@ namespace ClusterMonitor.Messages.Tests;
 public sealed class StoredBlockTests
 {
     [Fact]
-    public void What_is_read_in_place_is_what_protobuf_reads() =>
+    public void In_place_parsing_matches_the_protobuf_message() =>
         Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed =>
         {
-            var stored = Stored(new Random(seed));
-            var (expected, read) = (StoredBlock.Of(stored), StoredBlock.Parse(stored.ToByteArray()));
-            return expected.Block.Span.SequenceEqual(read.Block.Span) && expected with { Block = default } == read with { Block = default };
+            var stored = CreateRandomEvent(new Random(seed));
+            var (expected, actual) = (StoredBlock.Of(stored), StoredBlock.Parse(stored.ToByteArray()));
+            return expected.Block.Span.SequenceEqual(actual.Block.Span) && expected with { Block = default } == actual with { Block = default };
         }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(500));
 
     [Fact]
-    public void An_event_without_a_block_is_refused() =>
+    public void Parse_rejects_an_event_without_a_block() =>
         Assert.Throws<InvalidDataException>(() => StoredBlock.Parse(new BlockStored { ReceivedMs = 5 }.ToByteArray()));
 
     [Fact]
-    public void Damaged_bytes_are_refused_or_read_never_beyond() =>
+    public void Parse_rejects_corrupted_input_or_stays_within_the_buffer() =>
         Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed =>
         {
-            var dice = new Random(seed);
-            var bytes = Stored(dice).ToByteArray();
-            bytes = bytes[..Math.Max(0, bytes.Length - dice.Next(4))];
-            for (var i = dice.Next(5); i > 0 && bytes.Length > 0; i--)
+            var random = new Random(seed);
+            var bytes = CreateRandomEvent(random).ToByteArray();
+            bytes = bytes[..Math.Max(0, bytes.Length - random.Next(4))];
+            for (var i = random.Next(5); i > 0 && bytes.Length > 0; i--)
             {
-                bytes[dice.Next(bytes.Length)] = (byte)dice.Next(256);
+                bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
             }
 
             try
@@ -41,23 +41,23 @@ public sealed class StoredBlockTests
             }
         }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(2000));
 
-    private static BlockStored Stored(Random dice)
+    private static BlockStored CreateRandomEvent(Random random)
     {
-        var block = new byte[dice.Next(40)];
-        dice.NextBytes(block);
+        var block = new byte[random.Next(40)];
+        random.NextBytes(block);
         return new BlockStored
         {
-            ReceivedMs = dice.NextInt64(),
-            SealedBySeed = dice.Next(2) == 0,
+            ReceivedMs = random.NextInt64(),
+            SealedBySeed = random.Next(2) == 0,
             Offered = new BlockOffered
             {
-                NodeId = new string('n', dice.Next(20)),
-                Incarnation = (ulong)dice.NextInt64(),
-                Sequence = dice.Next(1000),
-                FirstMs = dice.NextInt64(long.MinValue, long.MaxValue),
-                LastMs = dice.NextInt64(),
-                Samples = dice.Next(100),
-                SchemaHash = (ulong)dice.NextInt64(),
+                NodeId = new string('n', random.Next(20)),
+                Incarnation = (ulong)random.NextInt64(),
+                Sequence = random.Next(1000),
+                FirstMs = random.NextInt64(long.MinValue, long.MaxValue),
+                LastMs = random.NextInt64(),
+                Samples = random.Next(100),
+                SchemaHash = (ulong)random.NextInt64(),
                 Block = ByteString.CopyFrom(block),
             },
         };

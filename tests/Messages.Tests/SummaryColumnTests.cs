@@ -5,7 +5,7 @@ namespace ClusterMonitor.Messages.Tests;
 public sealed class SummaryColumnTests
 {
     [Fact]
-    public void Each_column_has_a_field_of_its_own()
+    public void Each_column_maps_to_a_distinct_field()
     {
         var vitals = SummaryColumn.NothingKnown();
         for (var i = 0; i < SummaryColumn.All.Count; i++)
@@ -18,17 +18,17 @@ public sealed class SummaryColumnTests
     }
 
     [Fact]
-    public void Every_number_of_the_contract_has_a_column()
+    public void Every_NodeVitals_metric_field_has_a_column()
     {
-        string[] others = ["time_ms", "taken_to_seed_ms", "containers"];
-        Assert.Equal(NodeVitals.Descriptor.Fields.InDeclarationOrder().Count - others.Length, SummaryColumn.All.Count);
+        string[] excludedFields = ["time_ms", "taken_to_seed_ms", "containers"];
+        Assert.Equal(NodeVitals.Descriptor.Fields.InDeclarationOrder().Count - excludedFields.Length, SummaryColumn.All.Count);
     }
 
     [Fact]
-    public void No_name_stands_for_two_columns()
+    public void Column_names_are_unique()
     {
-        var words = SummaryColumn.All.SelectMany(c => new[] { c.FilterWord, c.Title }.Distinct()).ToList();
-        Assert.Equal(words.Distinct(), words);
+        var names = SummaryColumn.All.SelectMany(c => new[] { c.FilterWord, c.Title }.Distinct()).ToList();
+        Assert.Equal(names.Distinct(), names);
         Assert.All(
             SummaryColumn.All,
             c => Assert.Equal([c, c], [SummaryColumn.Find(c.FilterWord.ToUpperInvariant())!, SummaryColumn.Find(c.Title)!]));
@@ -45,6 +45,6 @@ public sealed class SummaryColumnTests
     [InlineData("net rx", "system.network.io", "direction", "transmit", false)]
     [InlineData("cpu", "system.cpu.utilization", "state", "user", true)]
     [InlineData("cpu", "system.cpu.utilization", "state", "iowait", false)]
-    public void A_column_counts_some_of_the_metrics_of_its_name(string column, string metric, string key, string value, bool counts) =>
-        Assert.Equal(counts, SummaryColumn.Find(column)!.Counts(MetricDescriptor.Of(metric, "1", MetricKind.Gauge, -4, (key, value))));
+    public void Column_includes_only_metrics_with_matching_attributes(string column, string metric, string key, string value, bool expected) =>
+        Assert.Equal(expected, SummaryColumn.Find(column)!.Counts(MetricDescriptor.Of(metric, "1", MetricKind.Gauge, -4, (key, value))));
 }

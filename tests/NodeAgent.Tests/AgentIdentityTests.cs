@@ -2,16 +2,16 @@ namespace ClusterMonitor.NodeAgent.Tests;
 
 public sealed class AgentIdentityTests : IDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory();
 
-    private DataFolder Data => new(_folder.FullName);
+    private DataFolder Data => new(_directory.FullName);
 
-    private string IdFile => Path.Combine(Data.Agent("n1"), AgentIdentity.IdFile);
+    private string IdFile => Path.Combine(Data.GetAgentDirectory("n1"), AgentIdentity.IdFileName);
 
-    public void Dispose() => _folder.Delete(recursive: true);
+    public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
-    public void The_id_is_made_once_and_the_incarnation_at_every_start()
+    public void Node_id_is_persisted_and_the_incarnation_changes_on_every_start()
     {
         string id;
         ulong incarnation;
@@ -28,23 +28,23 @@ public sealed class AgentIdentityTests : IDisposable
     }
 
     [Fact]
-    public void A_container_that_is_replaced_keeps_its_name_and_no_other_machine_does()
+    public void Previous_name_is_reused_only_for_a_replaced_container()
     {
-        const string Now = "81c4e0aa52bd";
-        Assert.Equal(Now, AgentIdentity.NameOfContainer(Data, Now));
+        const string CurrentHostName = "81c4e0aa52bd";
+        Assert.Equal(CurrentHostName, AgentIdentity.ResolveContainerName(Data, CurrentHostName));
         AgentIdentity.Open(Data, "web", new Random(1)).Dispose();
-        Assert.Equal(Now, AgentIdentity.NameOfContainer(Data, Now));
+        Assert.Equal(CurrentHostName, AgentIdentity.ResolveContainerName(Data, CurrentHostName));
         AgentIdentity.Open(Data, "3f2a9c1b7d10", new Random(1)).Dispose();
-        Assert.Equal("3f2a9c1b7d10", AgentIdentity.NameOfContainer(Data, Now));
-        Assert.Equal("mail", AgentIdentity.NameOfContainer(Data, "mail"));
+        Assert.Equal("3f2a9c1b7d10", AgentIdentity.ResolveContainerName(Data, CurrentHostName));
+        Assert.Equal("mail", AgentIdentity.ResolveContainerName(Data, "mail"));
 
-        // Two of them share the folder: which one it was is not known.
+        // Two containers share the data directory, so the previous name is ambiguous.
         AgentIdentity.Open(Data, "aaaaaaaaaaaa", new Random(1)).Dispose();
-        Assert.Equal(Now, AgentIdentity.NameOfContainer(Data, Now));
+        Assert.Equal(CurrentHostName, AgentIdentity.ResolveContainerName(Data, CurrentHostName));
     }
 
     [Fact]
-    public void Two_processes_cannot_speak_for_one_node()
+    public void Open_fails_when_the_node_identity_is_already_in_use()
     {
         using var first = AgentIdentity.Open(Data, "n1", new Random(1));
         var error = Assert.Throws<UserError>(() => AgentIdentity.Open(Data, "n1", new Random(2)));
@@ -59,9 +59,9 @@ public sealed class AgentIdentityTests : IDisposable
     [InlineData("0123456789ABCDEF0123456789ABCDEF\n")]
     [InlineData("0123456789abcdef0123456789abcdef0\n")]
     [InlineData("0123456789abcdef0123456789abcd\u001b[\n")]
-    public void What_is_no_id_is_refused_with_a_remedy_and_left_alone(string content)
+    public void Invalid_id_file_is_rejected_with_a_hint_and_left_unchanged(string content)
     {
-        Directory.CreateDirectory(Data.Agent("n1"));
+        Directory.CreateDirectory(Data.GetAgentDirectory("n1"));
         File.WriteAllText(IdFile, content);
         var error = Assert.Throws<UserError>(() => AgentIdentity.Open(Data, "n1", new Random(1)));
         Assert.Contains("remove it", error.Message, StringComparison.Ordinal);
@@ -69,24 +69,24 @@ public sealed class AgentIdentityTests : IDisposable
     }
 
     [Fact]
-    public void A_name_cannot_lead_out_of_the_data_folder() =>
+    public void Open_rejects_a_name_that_escapes_the_data_directory() =>
         Assert.Throws<UserError>(() => AgentIdentity.Open(Data, "../x", new Random(1)));
 
     [Fact]
-    public void A_machine_says_what_it_is()
+    public void MachineInfoReader_reads_the_OS_cores_memory_and_boot_time()
     {
         Assert.Equal(
             "Debian GNU/Linux 12 (bookworm)", MachineInfoReader.ParseOsRelease(["NAME=x", "PRETTY_NAME=\"Debian GNU/Linux 12 (bookworm)\""]));
         Assert.Null(MachineInfoReader.ParseOsRelease(["NAME=x"]));
         var machine = MachineInfoReader.Read(TimeProvider.System);
         Assert.True(machine.Cores > 0 && machine.MemoryBytes > 0 && machine.BootedMs > 0 && machine.Os.Length > 0);
-        Assert.Equal(0, MachineInfoReader.Read(TimeProvider.System, _folder.FullName).MemoryBytes);
+        Assert.Equal(0, MachineInfoReader.Read(TimeProvider.System, _directory.FullName).MemoryBytes);
 
-        // Started before the clock was set, the kernel says another boot time; the time since then is right. Cores that are switched off
-        // are not listed.
+        // The kernel's btime is wrong if the host booted before its clock was set, but the uptime is still correct. Offline cores are not
+        // listed in /proc/stat.
         using var tree = new Collectors.KernelTree()
-            .With("proc/stat", "cpu 9 9\ncpu0 1\ncpu2 1\ncpu63 1\nbtime 5\n")
-            .With("proc/uptime", "3600.25 1.00\n");
+            .WithFile("proc/stat", "cpu 9 9\ncpu0 1\ncpu2 1\ncpu63 1\nbtime 5\n")
+            .WithFile("proc/uptime", "3600.25 1.00\n");
         var clock = new TestClock(DateTimeOffset.FromUnixTimeSeconds(1_000_000));
         machine = MachineInfoReader.Read(clock, tree.Root);
         Assert.Equal((3, 996_399_750), (machine.Cores, machine.BootedMs));

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.NodeAgent.Tests;
 
-/// <summary>What viewers read of a command line: the script, and no argument.</summary>
+/// <summary>Verifies that only the script name of a command line, and none of its arguments, is exposed to viewers.</summary>
 public sealed class InterpreterTests
 {
     [Theory]
@@ -26,7 +26,7 @@ public sealed class InterpreterTests
     [InlineData("/usr/lib/R/bin/exec/R|--no-echo|--no-restore|--file=/srv/report.R|--args|SECRET", "report.R")]
     [InlineData("lua5.4|-l|socket|-e|x=1|job.lua|SECRET", "job.lua")]
     [InlineData("busybox|httpd|-f", "httpd")]
-    public void A_script_is_named_without_its_arguments(string words, string script) => Assert.Equal(script, Script(words));
+    public void Extracts_the_script_name_without_its_arguments(string commandLine, string expected) => Assert.Equal(expected, GetScript(commandLine));
 
     [Theory]
     [InlineData("python3|-|SECRET")]
@@ -76,7 +76,7 @@ public sealed class InterpreterTests
     [InlineData("python3||SECRET")]
     [InlineData("bash|-o")]
     [InlineData("")]
-    public void Nothing_is_named_unless_it_is_certain_to_be_the_script(string words) => Assert.Equal("", Script(words));
+    public void Script_is_empty_when_it_cannot_be_identified_with_certainty(string commandLine) => Assert.Equal("", GetScript(commandLine));
 
-    private static string Script(string words) => ProcessCommandLine.Parse(Encoding.UTF8.GetBytes(words.Replace('|', '\0') + "\0")).Script;
+    private static string GetScript(string commandLine) => ProcessCommandLine.Parse(Encoding.UTF8.GetBytes(commandLine.Replace('|', '\0') + "\0")).Script;
 }

@@ -2,42 +2,42 @@ namespace ClusterMonitor.NodeAgent.Tests;
 
 public sealed class OutboxFileTests : IDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("outbox-test-");
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("outbox-test-");
     private readonly List<string> _warnings = [];
 
-    public void Dispose() => _folder.Delete(recursive: true);
+    public void Dispose() => _directory.Delete(recursive: true);
 
-    private string FilePath => Path.Combine(_folder.FullName, OutboxFile.Name);
+    private string FilePath => Path.Combine(_directory.FullName, OutboxFile.FileName);
 
-    private OutboxFile File(string node = "n1") => new(_folder.FullName, node, _warnings.Add);
+    private OutboxFile CreateOutboxFile(string node = "n1") => new(_directory.FullName, node, _warnings.Add);
 
-    private static Outbox Filled()
+    private static Outbox CreateFilledOutbox()
     {
         var outbox = new Outbox(new OutboxLimits());
         for (var second = 1; second <= 25; second++)
         {
-            outbox.Add(Samples.Schema(second <= 20 ? 2 : 3), Samples.At(second, second <= 20 ? [1, 2] : [1, 2, 3]));
+            outbox.Add(Samples.CreateSchema(second <= 20 ? 2 : 3), Samples.CreateSample(second, second <= 20 ? [1, 2] : [1, 2, 3]));
         }
 
         return outbox;
     }
 
     [Fact]
-    public void What_was_kept_goes_on_with_its_incarnation_its_numbers_and_what_was_open()
+    public void Restores_the_incarnation_sequence_numbers_and_unsealed_samples()
     {
-        var outbox = Filled();
-        outbox.To("s").BeginSession(0, 2);
-        Assert.True(outbox.To("s").TryNext(out _));
-        outbox.To("s").Acked(1);
-        File().Keep(77, outbox.Save());
+        var outbox = CreateFilledOutbox();
+        outbox.GetOrCreateCursor("s").BeginSession(0, 2);
+        Assert.True(outbox.GetOrCreateCursor("s").TryGetNext(out _));
+        outbox.GetOrCreateCursor("s").Acknowledge(1);
+        CreateOutboxFile().Save(77, outbox.CreateSnapshot());
 
-        var kept = File().TakeUp();
-        Assert.Equal(77UL, kept!.Incarnation);
-        var next = new Outbox(new OutboxLimits(), kept.State);
-        Assert.Equal(outbox.Counters, next.Counters with { SealedBytes = outbox.Counters.SealedBytes });
-        next.To("s").BeginSession(1, 10);
+        var saved = CreateOutboxFile().Restore();
+        Assert.Equal(77UL, saved!.Incarnation);
+        var restored = new Outbox(new OutboxLimits(), saved.State);
+        Assert.Equal(outbox.Counters, restored.Counters with { SealedBytes = outbox.Counters.SealedBytes });
+        restored.GetOrCreateCursor("s").BeginSession(1, 10);
         var sent = new List<OutboxBlock>();
-        while (next.To("s").TryNext(out var item))
+        while (restored.GetOrCreateCursor("s").TryGetNext(out var item))
         {
             sent.Add(item.Block!);
         }
@@ -46,41 +46,41 @@ public sealed class OutboxFileTests : IDisposable
         Assert.Equal(
             Enumerable.Range(11, 15).Select(s => s * 1000L),
             sent.SelectMany(b => SampleBlock.Open(b.Bytes).ReadSamples()).Select(s => s.TimeMs));
-        Assert.Equal([Samples.Schema(2).Hash, Samples.Schema(3).Hash], sent.Select(b => b.Schema.Hash));
+        Assert.Equal([Samples.CreateSchema(2).Hash, Samples.CreateSchema(3).Hash], sent.Select(b => b.Schema.Hash));
         for (var second = 40; second < 50; second++)
         {
-            next.Add(Samples.Schema(), Samples.At(second));
+            restored.Add(Samples.CreateSchema(), Samples.CreateSample(second));
         }
 
-        Assert.Equal(4, next.Counters.LastSequence);
+        Assert.Equal(4, restored.Counters.LastSequence);
         Assert.Empty(_warnings);
     }
 
     [Fact]
-    public void It_is_taken_up_once()
+    public void File_is_deleted_after_it_is_loaded()
     {
-        File().Keep(77, Filled().Save());
-        Assert.NotNull(File().TakeUp());
+        CreateOutboxFile().Save(77, CreateFilledOutbox().CreateSnapshot());
+        Assert.NotNull(CreateOutboxFile().Restore());
         Assert.False(System.IO.File.Exists(FilePath));
-        Assert.Null(File().TakeUp());
+        Assert.Null(CreateOutboxFile().Restore());
         Assert.Empty(_warnings);
     }
 
     [Fact]
-    public void A_file_that_was_taken_up_and_is_there_again_after_a_power_cut_is_not_believed()
+    public void Already_loaded_file_that_reappears_after_a_power_failure_is_ignored()
     {
-        File().Keep(77, Filled().Save());
+        CreateOutboxFile().Save(77, CreateFilledOutbox().CreateSnapshot());
         var bytes = System.IO.File.ReadAllBytes(FilePath);
         "--taken-"u8.CopyTo(bytes);
         System.IO.File.WriteAllBytes(FilePath, bytes);
-        Assert.Null(File().TakeUp());
+        Assert.Null(CreateOutboxFile().Restore());
         Assert.Contains("taken up before", Assert.Single(_warnings), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void An_empty_outbox_leaves_no_file()
+    public void Empty_outbox_does_not_create_a_file()
     {
-        File().Keep(77, new Outbox(new OutboxLimits()).Save());
+        CreateOutboxFile().Save(77, new Outbox(new OutboxLimits()).CreateSnapshot());
         Assert.False(System.IO.File.Exists(FilePath));
     }
 
@@ -89,27 +89,27 @@ public sealed class OutboxFileTests : IDisposable
     [InlineData(12)]
     [InlineData(-1)]
     [InlineData(-40)]
-    public void A_damaged_file_is_said_and_set_aside(int at)
+    public void Corrupted_file_is_moved_aside_with_a_warning(int offset)
     {
-        File().Keep(77, Filled().Save());
+        CreateOutboxFile().Save(77, CreateFilledOutbox().CreateSnapshot());
         var bytes = System.IO.File.ReadAllBytes(FilePath);
-        bytes[at < 0 ? bytes.Length + at : at] ^= 0x20;
+        bytes[offset < 0 ? bytes.Length + offset : offset] ^= 0x20;
         System.IO.File.WriteAllBytes(FilePath, bytes);
-        Assert.Null(File().TakeUp());
+        Assert.Null(CreateOutboxFile().Restore());
         Assert.Contains("checksum", Assert.Single(_warnings), StringComparison.Ordinal);
         Assert.False(System.IO.File.Exists(FilePath));
-        Assert.True(System.IO.File.Exists(Path.Combine(_folder.FullName, OutboxFile.DamagedName)));
+        Assert.True(System.IO.File.Exists(Path.Combine(_directory.FullName, OutboxFile.CorruptFileName)));
     }
 
     [Fact]
-    public void A_cut_file_and_one_of_another_node_are_set_aside()
+    public void Truncated_file_and_file_from_another_node_are_not_loaded()
     {
-        File().Keep(77, Filled().Save());
-        var whole = System.IO.File.ReadAllBytes(FilePath);
-        System.IO.File.WriteAllBytes(FilePath, whole[..20]);
-        Assert.Null(File().TakeUp());
-        System.IO.File.WriteAllBytes(FilePath, whole);
-        Assert.Null(File("n2").TakeUp());
+        CreateOutboxFile().Save(77, CreateFilledOutbox().CreateSnapshot());
+        var original = System.IO.File.ReadAllBytes(FilePath);
+        System.IO.File.WriteAllBytes(FilePath, original[..20]);
+        Assert.Null(CreateOutboxFile().Restore());
+        System.IO.File.WriteAllBytes(FilePath, original);
+        Assert.Null(CreateOutboxFile("n2").Restore());
         Assert.Contains("another node", _warnings[^1], StringComparison.Ordinal);
     }
 }

@@ -3,62 +3,62 @@ namespace ClusterMonitor.NodeAgent.Tests;
 public sealed class ReconnectPolicyTests
 {
     private readonly TestClock _clock = new(DateTimeOffset.UnixEpoch);
-    private readonly List<string> _ends = [];
+    private readonly List<string> _restartReasons = [];
 
     [Theory]
     [InlineData(UplinkReport.SeedReplaced)]
-    [InlineData(UplinkReport.SeedEnded)]
-    internal void A_seed_that_has_ended_ends_the_actor_system_at_once(UplinkReport report)
+    [InlineData(UplinkReport.SeedTerminated)]
+    internal void Restarts_immediately_when_the_seed_has_stopped_or_been_replaced(UplinkReport report)
     {
-        var patience = New();
-        patience.Hear(UplinkReport.Accepted);
-        Assert.False(patience.ClusterIsGone);
-        patience.Hear(report);
-        Assert.Single(_ends);
-        Assert.True(patience.ClusterIsGone);
+        var policy = CreatePolicy();
+        policy.OnUplinkReport(UplinkReport.Accepted);
+        Assert.False(policy.IsClusterTerminated);
+        policy.OnUplinkReport(report);
+        Assert.Single(_restartReasons);
+        Assert.True(policy.IsClusterTerminated);
     }
 
     [Fact]
-    public void A_seed_that_was_lost_for_a_minute_ends_it_and_one_that_comes_back_in_time_does_not()
+    public void Restarts_only_after_the_seed_has_been_lost_for_one_minute()
     {
-        var patience = New();
-        patience.Hear(UplinkReport.Accepted);
-        patience.Hear(UplinkReport.Lost);
+        var policy = CreatePolicy();
+        policy.OnUplinkReport(UplinkReport.Accepted);
+        policy.OnUplinkReport(UplinkReport.Lost);
         _clock.Advance(TimeSpan.FromSeconds(59));
-        patience.Hear(UplinkReport.Unanswered);
-        patience.Hear(UplinkReport.Accepted);
+        policy.OnUplinkReport(UplinkReport.Unanswered);
+        policy.OnUplinkReport(UplinkReport.Accepted);
         _clock.Advance(TimeSpan.FromSeconds(59));
-        patience.Hear(UplinkReport.Lost);
-        patience.Hear(UplinkReport.Unanswered);
-        Assert.Empty(_ends);
+        policy.OnUplinkReport(UplinkReport.Lost);
+        policy.OnUplinkReport(UplinkReport.Unanswered);
+        Assert.Empty(_restartReasons);
         _clock.Advance(TimeSpan.FromSeconds(61));
-        patience.Hear(UplinkReport.Unanswered);
-        Assert.Single(_ends);
+        policy.OnUplinkReport(UplinkReport.Unanswered);
+        Assert.Single(_restartReasons);
     }
 
     [Fact]
-    public void A_seed_that_never_answers_ends_it_after_a_minute_and_a_refusal_is_an_answer()
+    public void Restarts_after_one_minute_without_a_response_and_counts_a_refusal_as_a_response()
     {
-        var (unheard, refused) = (New(), New());
+        var (unanswered, refused) = (CreatePolicy(), CreatePolicy());
         _clock.Advance(TimeSpan.FromSeconds(61));
-        refused.Hear(UplinkReport.Refused);
-        refused.Hear(UplinkReport.Unanswered);
-        Assert.Empty(_ends);
-        unheard.Hear(UplinkReport.Unanswered);
-        Assert.Single(_ends);
+        refused.OnUplinkReport(UplinkReport.Refused);
+        refused.OnUplinkReport(UplinkReport.Unanswered);
+        Assert.Empty(_restartReasons);
+        unanswered.OnUplinkReport(UplinkReport.Unanswered);
+        Assert.Single(_restartReasons);
     }
 
     [Fact]
-    public void Pauses_grow_from_nothing_to_about_ten_seconds()
+    public void Backoff_grows_from_zero_to_about_ten_seconds()
     {
         var backoff = new Backoff(new Random(1));
-        var pauses = Enumerable.Range(0, 12).Select(_ => backoff.Next().TotalSeconds).ToList();
-        Assert.Equal(0, pauses[0]);
-        Assert.InRange(pauses[1], 0.4, 0.6);
-        Assert.InRange(pauses[^1], 8, 12);
+        var delays = Enumerable.Range(0, 12).Select(_ => backoff.NextDelay().TotalSeconds).ToList();
+        Assert.Equal(0, delays[0]);
+        Assert.InRange(delays[1], 0.4, 0.6);
+        Assert.InRange(delays[^1], 8, 12);
         backoff.Reset();
-        Assert.Equal(TimeSpan.Zero, backoff.Next());
+        Assert.Equal(TimeSpan.Zero, backoff.NextDelay());
     }
 
-    private ReconnectPolicy New() => new(_clock, _ends.Add);
+    private ReconnectPolicy CreatePolicy() => new(_clock, _restartReasons.Add);
 }

@@ -5,57 +5,57 @@ public sealed class SamplerTests
     private readonly TestClock _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(1_000_000_400));
 
     [Fact]
-    public void Two_samplers_of_one_agent_take_each_second_once()
+    public void Overlapping_samplers_collect_each_second_once()
     {
-        var state = Samples.Agent();
-        var ending = new Sampler(state, _clock);
-        var following = new Sampler(state, _clock);
+        var state = Samples.CreateAgentState();
+        var oldSampler = new Sampler(state, _clock);
+        var newSampler = new Sampler(state, _clock);
 
-        Pass(600);
-        ending.Wake();
-        following.Wake();
-        Pass(1000);
-        following.Wake();
-        ending.Wake();
+        AdvanceTime(600);
+        oldSampler.Tick();
+        newSampler.Tick();
+        AdvanceTime(1000);
+        newSampler.Tick();
+        oldSampler.Tick();
 
         state.Outbox.Flush();
-        var block = Assert.Single(state.Outbox.Save().Blocks);
+        var block = Assert.Single(state.Outbox.CreateSnapshot().Blocks);
         Assert.Equal([1_000_001_000, 1_000_002_000], SampleBlock.Open(block.Bytes).Times.ToArray());
-        Assert.Equal((2L, 0L), (state.Taken, state.MissedTicks));
+        Assert.Equal((2L, 0L), (state.SampleCount, state.MissedTicks));
     }
 
     [Fact]
-    public void A_sampler_that_follows_another_within_a_second_goes_on_with_the_next()
+    public void Replacement_sampler_waits_for_the_next_second()
     {
-        var state = Samples.Agent();
+        var state = Samples.CreateAgentState();
         var first = new Sampler(state, _clock);
-        Pass(600);
-        first.Wake();
-        Pass(300);
+        AdvanceTime(600);
+        first.Tick();
+        AdvanceTime(300);
 
-        Assert.Equal(TimeSpan.FromMilliseconds(700), new Sampler(state, _clock).UntilNext);
+        Assert.Equal(TimeSpan.FromMilliseconds(700), new Sampler(state, _clock).TimeUntilNextSample);
     }
 
     [Fact]
-    public void The_machine_is_looked_at_now_and_then()
+    public void Machine_info_is_refreshed_periodically()
     {
-        var looks = 0;
-        var machine = Samples.Agent().Profile.Machine;
-        var state = Samples.Agent(machine: () =>
+        var refreshCount = 0;
+        var machine = Samples.CreateAgentState().Profile.Machine;
+        var state = Samples.CreateAgentState(getMachineInfo: () =>
         {
-            looks++;
+            refreshCount++;
             return machine with { Cores = 64 };
         });
         var sampler = new Sampler(state, _clock);
-        Pass(600);
+        AdvanceTime(600);
         for (var second = 0; second < 60; second++)
         {
-            sampler.Wake();
-            Pass(1000);
+            sampler.Tick();
+            AdvanceTime(1000);
         }
 
-        Assert.Equal((2, 64), (looks, state.Profile.Machine.Cores));
+        Assert.Equal((2, 64), (refreshCount, state.Profile.Machine.Cores));
     }
 
-    private void Pass(int ms) => _clock.Advance(TimeSpan.FromMilliseconds(ms));
+    private void AdvanceTime(int ms) => _clock.Advance(TimeSpan.FromMilliseconds(ms));
 }

@@ -4,14 +4,14 @@ namespace ClusterMonitor.NodeAgent.Tests;
 
 internal static class Samples
 {
-    public static MetricSchema Schema(int columns = 2, string prefix = "m") => new(Enumerable.Range(0, columns)
+    public static MetricSchema CreateSchema(int columns = 2, string prefix = "m") => new(Enumerable.Range(0, columns)
         .Select(c => MetricDescriptor.Of($"{prefix}{c}", "1", c % 2 == 0 ? MetricKind.Gauge : MetricKind.Counter, 0)));
 
-    public static Sample At(long second, params long[] values) =>
+    public static Sample CreateSample(long second, params long[] values) =>
         new(second * 1000, values.Length == 0 ? [second, second * 10] : values, []);
 
-    public static AgentState Agent(
-        ISampleSource? source = null, OutboxLimits? limits = null, Func<MachineInfo>? machine = null, ServiceChecks? checks = null) => new(
+    public static AgentState CreateAgentState(
+        ISampleSource? source = null, OutboxLimits? limits = null, Func<MachineInfo>? getMachineInfo = null, AgentCheckRunner? checks = null) => new(
         new AgentProfile(
             "0123456789abcdef0123456789abcdef",
             "n1",
@@ -23,37 +23,37 @@ internal static class Samples
         source ?? new CountingSource(),
         new Outbox(limits ?? new OutboxLimits()))
         {
-            Machine = machine is null ? null : new StandInMachine(machine),
+            Machine = getMachineInfo is null ? null : new FakeMachine(getMachineInfo),
             Checks = checks,
         };
 }
 
-/// <summary>A machine on which nothing runs.</summary>
-internal sealed class StandInMachine(Func<MachineInfo> look) : IMachine
+/// <summary>A host with no collectors or processes.</summary>
+internal sealed class FakeMachine(Func<MachineInfo> getInfo) : IMachine
 {
     public ILocalPrograms Programs => throw new NotSupportedException();
 
-    public MachineInfo Look() => look();
+    public MachineInfo GetMachineInfo() => getInfo();
 
-    public IEnumerable<ICollector> Collectors(WatchedCommands watched) => [];
+    public IEnumerable<ICollector> CreateCollectors(WatchedCommands watched) => [];
 
     public int? CountProcesses(string program) => 0;
 
-    public ILiveTable Processes() => throw new NotSupportedException();
+    public ILiveTable CreateProcessTable() => throw new NotSupportedException();
 
-    public ILiveTable Containers() => Processes();
+    public ILiveTable CreateContainerTable() => CreateProcessTable();
 
-    public ILiveTable Units() => Processes();
+    public ILiveTable CreateUnitTable() => CreateProcessTable();
 }
 
-/// <summary>Gives 1, 2, 3, …</summary>
+/// <summary>Produces the values 1, 2, 3, and so on, in successive samples.</summary>
 internal sealed class CountingSource : ISampleSource
 {
     private long _count;
 
-    public IReadOnlyList<string> Failed => ["temperature"];
+    public IReadOnlyList<string> Failures => ["temperature"];
 
-    public MetricSchema Schema { get; set; } = Samples.Schema(1);
+    public MetricSchema Schema { get; set; } = Samples.CreateSchema(1);
 
     public CollectedValues Collect() => new(Schema, [.. Enumerable.Repeat(Interlocked.Increment(ref _count), Schema.Count)], []);
 

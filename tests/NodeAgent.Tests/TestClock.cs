@@ -1,10 +1,10 @@
 namespace ClusterMonitor.NodeAgent.Tests;
 
-/// <summary>A wall clock and a monotonic clock that only tests move, apart from each other if need be.</summary>
+/// <summary>A manually advanced time provider whose wall clock can be adjusted independently of its monotonic clock.</summary>
 internal sealed class TestClock(DateTimeOffset start) : TimeProvider
 {
     private readonly Lock _lock = new();
-    private DateTimeOffset _wall = start;
+    private DateTimeOffset _utcNow = start;
     private TimeSpan _monotonic;
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
@@ -13,7 +13,7 @@ internal sealed class TestClock(DateTimeOffset start) : TimeProvider
     {
         lock (_lock)
         {
-            return _wall;
+            return _utcNow;
         }
     }
 
@@ -25,20 +25,20 @@ internal sealed class TestClock(DateTimeOffset start) : TimeProvider
         }
     }
 
-    public void Advance(TimeSpan by)
+    public void Advance(TimeSpan delta)
     {
         lock (_lock)
         {
-            _wall += by;
-            _monotonic += by;
+            _utcNow += delta;
+            _monotonic += delta;
         }
     }
 
-    public void Set(TimeSpan by)
+    public void AdjustWallClock(TimeSpan delta)
     {
         lock (_lock)
         {
-            _wall += by;
+            _utcNow += delta;
         }
     }
 }

@@ -19,167 +19,168 @@ public sealed class UplinkActorTests : TestKit
     }
 
     /// <summary>
-    /// Time passes when the uplink has done all it was told to: it may have sent what the test saw, and not have set the timer yet.
+    /// Advances the scheduler after the uplink has processed its mailbox, because the uplink may send a message before setting its next
+    /// timer.
     /// </summary>
-    private void Pass(TimeSpan time)
+    private void AdvanceTime(TimeSpan time)
     {
         _uplink!.Ask<ActorIdentity>(new Identify(0), TimeSpan.FromSeconds(20)).Wait();
         ((TestScheduler)Sys.Scheduler).Advance(time);
     }
 
     [Fact]
-    public void It_says_hello_until_a_seed_accepts_and_then_sends_the_newest_sample_at_once()
+    public void Retries_hello_until_accepted_and_then_sends_the_latest_sample()
     {
-        var state = Samples.Agent();
-        state.Latest = new TakenSample(Samples.Schema(1), Samples.At(5, 42));
-        var uplink = Start(state);
+        var state = Samples.CreateAgentState();
+        state.Latest = new CollectedSample(Samples.CreateSchema(1), Samples.CreateSample(5, 42));
+        var uplink = StartUplink(state);
         var hello = _registry.ExpectMsg<NodeHello>();
         Assert.Equal(("n1", 7UL, "a7", "akka://x"), (hello.Name, hello.Incarnation, hello.Labels["rack"], hello.Address));
         Assert.Equal(["temperature"], hello.FailedCollectors);
-        Pass(TimeSpan.FromSeconds(1.3));
+        AdvanceTime(TimeSpan.FromSeconds(1.3));
         _registry.ExpectMsg<NodeHello>();
 
         Accept(uplink);
-        var live = FirstLive();
+        var live = ExpectFirstLiveSample();
         Assert.Equal((5000, 42L), (live.TimeMs, live.Values[0]));
         Assert.Null(hello.Schema);
-        Pass(TimeSpan.FromSeconds(10));
+        AdvanceTime(TimeSpan.FromSeconds(10));
         _registry.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
         AwaitAssert(() => Assert.Equal([UplinkReport.Accepted], _reports));
     }
 
     [Fact]
-    public void It_joins_the_cluster_once_when_the_seed_has_accepted_and_its_turn_has_come()
+    public void Joins_the_cluster_once_after_acceptance_and_the_assigned_delay()
     {
-        var joined = 0;
-        var uplink = Start(Samples.Agent(), s => s with { Join = () => joined++ });
+        var joinCount = 0;
+        var uplink = StartUplink(Samples.CreateAgentState(), s => s with { Join = () => joinCount++ });
         _registry.ExpectMsg<NodeHello>();
-        Pass(TimeSpan.FromSeconds(5));
+        AdvanceTime(TimeSpan.FromSeconds(5));
         uplink.Tell(new HelloAccepted { SeedIncarnation = 1, JoinAfterMs = 700 }, _aggregate.Ref);
-        Pass(TimeSpan.FromMilliseconds(699));
-        Pass(TimeSpan.Zero);
-        Assert.Equal(0, joined);
-        Pass(TimeSpan.FromMilliseconds(1));
-        Pass(TimeSpan.Zero);
-        Assert.Equal(1, joined);
+        AdvanceTime(TimeSpan.FromMilliseconds(699));
+        AdvanceTime(TimeSpan.Zero);
+        Assert.Equal(0, joinCount);
+        AdvanceTime(TimeSpan.FromMilliseconds(1));
+        AdvanceTime(TimeSpan.Zero);
+        Assert.Equal(1, joinCount);
         uplink.Tell(new HelloAccepted { SeedIncarnation = 1, Window = 5 }, _aggregate.Ref);
-        Pass(TimeSpan.FromSeconds(5));
-        Pass(TimeSpan.Zero);
-        Assert.Equal(1, joined);
+        AdvanceTime(TimeSpan.FromSeconds(5));
+        AdvanceTime(TimeSpan.Zero);
+        Assert.Equal(1, joinCount);
     }
 
     [Fact]
-    public void The_seed_hears_when_the_machine_has_changed()
+    public void Sends_a_new_hello_when_machine_info_changes()
     {
         var machine = new MachineInfo("os", "6.1", 2, 1 << 30, 500);
-        var state = Samples.Agent(machine: () => machine);
-        var uplink = StartAccepted(state);
-        uplink.Tell(new TakenSample(Samples.Schema(1), Samples.At(1, 1)));
-        FirstLive();
+        var state = Samples.CreateAgentState(getMachineInfo: () => machine);
+        var uplink = StartAcceptedUplink(state);
+        uplink.Tell(new CollectedSample(Samples.CreateSchema(1), Samples.CreateSample(1, 1)));
+        ExpectFirstLiveSample();
 
-        // A clock that moved by a second was corrected a little; by an hour, it was set.
+        // A one-second change in boot time is clock drift and is ignored; a one-hour change means that the clock was set.
         machine = machine with { BootedMs = 1500 };
-        state.LookAtMachine();
-        uplink.Tell(new TakenSample(Samples.Schema(1), Samples.At(2, 1)));
+        state.RefreshMachineInfo();
+        uplink.Tell(new CollectedSample(Samples.CreateSchema(1), Samples.CreateSample(2, 1)));
         _aggregate.ExpectMsg<LiveSample>();
         _registry.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
 
         machine = machine with { BootedMs = 3_600_000, Cores = 4 };
-        state.LookAtMachine();
-        uplink.Tell(new TakenSample(Samples.Schema(1), Samples.At(3, 1)));
+        state.RefreshMachineInfo();
+        uplink.Tell(new CollectedSample(Samples.CreateSchema(1), Samples.CreateSample(3, 1)));
         var hello = _registry.ExpectMsg<NodeHello>();
         Assert.Equal((3_600_000, 4), (hello.BootedMs, hello.Cores));
         Accept(uplink);
-        uplink.Tell(new TakenSample(Samples.Schema(1), Samples.At(4, 1)));
+        uplink.Tell(new CollectedSample(Samples.CreateSchema(1), Samples.CreateSample(4, 1)));
         _registry.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
     }
 
     [Fact]
-    public void A_backlog_goes_out_behind_the_live_sample_in_order_in_portions_within_the_window()
+    public void Sends_the_backlog_after_the_live_sample_in_ordered_batches_within_the_window()
     {
-        var state = Filled(200);
-        var uplink = Start(state);
+        var state = CreateStateWithSamples(200);
+        var uplink = StartUplink(state);
         _registry.ExpectMsg<NodeHello>();
         Accept(uplink, window: 8);
-        FirstLive();
-        Assert.Equal([1L, 2, 3, 4, 5], Blocks(5));
+        ExpectFirstLiveSample();
+        Assert.Equal([1L, 2, 3, 4, 5], ExpectBlocks(5));
         _aggregate.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
-        Pass(TimeSpan.FromMilliseconds(100));
-        Assert.Equal([6L, 7, 8], Blocks(3));
-        Pass(TimeSpan.FromMilliseconds(100));
+        AdvanceTime(TimeSpan.FromMilliseconds(100));
+        Assert.Equal([6L, 7, 8], ExpectBlocks(3));
+        AdvanceTime(TimeSpan.FromMilliseconds(100));
         _aggregate.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
         uplink.Tell(new BlockAcked { Incarnation = 7, Sequence = 8 }, _aggregate.Ref);
-        Assert.Equal([9L, 10, 11, 12, 13], Blocks(5));
+        Assert.Equal([9L, 10, 11, 12, 13], ExpectBlocks(5));
     }
 
     [Fact]
-    public void When_the_seed_wants_a_hello_unacked_blocks_are_sent_again()
+    public void Resends_unacknowledged_blocks_after_the_seed_requests_a_hello()
     {
-        var state = Filled(30);
-        var uplink = StartAccepted(state);
-        FirstLive();
-        Blocks(3);
+        var state = CreateStateWithSamples(30);
+        var uplink = StartAcceptedUplink(state);
+        ExpectFirstLiveSample();
+        ExpectBlocks(3);
         uplink.Tell(new HelloWanted(), _aggregate.Ref);
         AwaitAssert(() => Assert.Contains(UplinkReport.Lost, _reports));
-        Pass(TimeSpan.FromMilliseconds(500));
+        AdvanceTime(TimeSpan.FromMilliseconds(500));
         Assert.Equal(1, _registry.ExpectMsg<NodeHello>().OldestUnackedSequence);
         Accept(uplink, acked: 1);
-        FirstLive();
-        Pass(TimeSpan.FromMilliseconds(100));
-        Assert.Equal([2L, 3], Blocks(2));
+        ExpectFirstLiveSample();
+        AdvanceTime(TimeSpan.FromMilliseconds(100));
+        Assert.Equal([2L, 3], ExpectBlocks(2));
     }
 
     [Fact]
-    public void A_seed_that_can_keep_nothing_gets_what_is_live_and_the_blocks_when_it_says_that_it_can_again()
+    public void Sends_only_live_samples_while_the_window_is_zero_and_then_resumes_blocks()
     {
-        var state = Filled(30);
-        var uplink = StartAccepted(state);
-        FirstLive();
-        Assert.Equal([1L, 2, 3], Blocks(3));
+        var state = CreateStateWithSamples(30);
+        var uplink = StartAcceptedUplink(state);
+        ExpectFirstLiveSample();
+        Assert.Equal([1L, 2, 3], ExpectBlocks(3));
         Accept(uplink, window: 0);
         uplink.Tell(state.Latest!, _aggregate.Ref);
         _aggregate.ExpectMsg<LiveSample>();
-        Pass(TimeSpan.FromSeconds(20));
+        AdvanceTime(TimeSpan.FromSeconds(20));
         _aggregate.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
         Accept(uplink, acked: 1);
-        Assert.Equal([2L, 3], Blocks(2));
+        Assert.Equal([2L, 3], ExpectBlocks(2));
         AwaitAssert(() => Assert.Equal([UplinkReport.Accepted], _reports));
         _registry.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
     }
 
     [Fact]
-    public void When_the_seeds_side_ends_it_says_hello_again()
+    public void Resends_hello_when_the_remote_actor_terminates()
     {
-        var uplink = StartAccepted(Samples.Agent());
+        var uplink = StartAcceptedUplink(Samples.CreateAgentState());
         AwaitAssert(() => Assert.Contains(UplinkReport.Accepted, _reports));
         Sys.Stop(_aggregate.Ref);
         AwaitAssert(() => Assert.Contains(UplinkReport.Lost, _reports));
-        Pass(TimeSpan.FromMilliseconds(500));
+        AdvanceTime(TimeSpan.FromMilliseconds(500));
         _registry.ExpectMsg<NodeHello>();
     }
 
     [Fact]
-    public void A_refusal_is_reported_and_asked_again_only_after_a_pause()
+    public void Reports_a_refusal_and_retries_after_a_delay()
     {
-        var uplink = Start(Samples.Agent());
+        var uplink = StartUplink(Samples.CreateAgentState());
         _registry.ExpectMsg<NodeHello>();
         uplink.Tell(new HelloRefused { Reason = HelloRefusal.NameTaken, Text = "n1 is taken; use --name" }, _registry.Ref);
         AwaitAssert(() => Assert.Equal([UplinkReport.Refused], _reports));
-        Pass(TimeSpan.FromSeconds(4));
+        AdvanceTime(TimeSpan.FromSeconds(4));
         _registry.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
-        Pass(TimeSpan.FromSeconds(2));
+        AdvanceTime(TimeSpan.FromSeconds(2));
         _registry.ExpectMsg<NodeHello>();
     }
 
     [Fact]
-    public void A_seed_that_does_not_answer_is_left_for_the_next_one()
+    public void Fails_over_to_the_next_seed_when_hellos_are_unanswered()
     {
         var other = CreateTestProbe("other");
-        var uplink = Start(Samples.Agent(), _registry.Ref.Path.ToString(), other.Ref.Path.ToString());
+        var uplink = StartUplink(Samples.CreateAgentState(), _registry.Ref.Path.ToString(), other.Ref.Path.ToString());
         for (var hello = 0; hello < 3; hello++)
         {
             _registry.ExpectMsg<NodeHello>();
-            Pass(TimeSpan.FromSeconds(1.3));
+            AdvanceTime(TimeSpan.FromSeconds(1.3));
         }
 
         other.ExpectMsg<NodeHello>();
@@ -188,9 +189,9 @@ public sealed class UplinkActorTests : TestKit
     }
 
     [Fact]
-    public void A_new_seed_gets_no_sample_from_an_actor_system_that_ends_for_it()
+    public void Reports_SeedReplaced_when_the_seed_incarnation_changes()
     {
-        var uplink = Start(Samples.Agent());
+        var uplink = StartUplink(Samples.CreateAgentState());
         _registry.ExpectMsg<NodeHello>();
         Accept(uplink, seedIncarnation: 1);
         uplink.Tell(new HelloWanted { SeedIncarnation = 2 }, _aggregate.Ref);
@@ -200,11 +201,11 @@ public sealed class UplinkActorTests : TestKit
     }
 
     [Theory]
-    [InlineData(SocketError.ConnectionRefused, UplinkReport.SeedEnded)]
+    [InlineData(SocketError.ConnectionRefused, UplinkReport.SeedTerminated)]
     [InlineData(SocketError.TimedOut, UplinkReport.Accepted)]
-    internal void Only_where_nothing_listens_any_more_has_the_seed_ended(SocketError error, UplinkReport expected)
+    internal void Seed_is_reported_as_stopped_only_when_the_connection_is_refused(SocketError error, UplinkReport expected)
     {
-        var uplink = StartAccepted(Samples.Agent());
+        var uplink = StartAcceptedUplink(Samples.CreateAgentState());
         var address = _registry.Ref.Path.Address;
         uplink.Tell(new AssociationErrorEvent(
             new IOException("no link", new SocketException((int)error)), address, address, inbound: false, LogLevel.ErrorLevel));
@@ -217,36 +218,36 @@ public sealed class UplinkActorTests : TestKit
     [InlineData(true, 5_001, true)]
     [InlineData(true, 2_000, false)]
     [InlineData(false, 5_001, false)]
-    public void A_seed_that_falls_silent_before_it_has_accepted_is_left_if_there_are_others(bool hasOthers, long silentMs, bool leaves)
+    public void Fails_over_when_a_seed_stops_responding_before_accepting_and_others_exist(bool hasOtherSeeds, long silentMs, bool expectFailover)
     {
-        Start(Samples.Agent(), s => s with { HasOthers = hasOthers, AskSeed = () => silentMs });
+        StartUplink(Samples.CreateAgentState(), s => s with { HasPeerSeeds = hasOtherSeeds, PingSeed = () => silentMs });
         _registry.ExpectMsg<NodeHello>();
-        Assert.Equal(leaves, _reports.Contains(UplinkReport.Silent));
+        Assert.Equal(expectFailover, _reports.Contains(UplinkReport.SeedUnresponsive));
     }
 
     [Theory]
-    [InlineData(true, UplinkReport.Silent)]
+    [InlineData(true, UplinkReport.SeedUnresponsive)]
     [InlineData(false, UplinkReport.Accepted)]
-    internal void A_seed_that_ends_before_it_has_accepted_is_left_if_there_are_others(bool hasOthers, UplinkReport first)
+    internal void Fails_over_when_a_seed_stops_before_accepting_and_others_exist(bool hasOtherSeeds, UplinkReport expected)
     {
-        var uplink = Start(Samples.Agent(), s => s with { HasOthers = hasOthers });
+        var uplink = StartUplink(Samples.CreateAgentState(), s => s with { HasPeerSeeds = hasOtherSeeds });
         var (address, refused) = (_registry.Ref.Path.Address, new SocketException((int)SocketError.ConnectionRefused));
         uplink.Tell(new AssociationErrorEvent(refused, address, address, inbound: false, LogLevel.ErrorLevel));
         Accept(uplink);
-        AwaitAssert(() => Assert.Equal(first, _reports.First()));
+        AwaitAssert(() => Assert.Equal(expected, _reports.First()));
     }
 
     [Theory]
     [InlineData(true, 100L, UplinkReport.Unanswered)]
-    [InlineData(true, null, UplinkReport.Silent)]
+    [InlineData(true, null, UplinkReport.SeedUnresponsive)]
     [InlineData(false, null, UplinkReport.Unanswered)]
-    internal void A_seed_that_answers_no_hello_is_left_for_others_only_without_a_link(bool hasOthers, long? silentMs, UplinkReport report)
+    internal void Unanswered_hello_triggers_failover_only_without_a_link_and_with_other_seeds(bool hasOtherSeeds, long? silentMs, UplinkReport report)
     {
-        Start(Samples.Agent(), s => s with { HasOthers = hasOthers, AskSeed = () => silentMs });
+        StartUplink(Samples.CreateAgentState(), s => s with { HasPeerSeeds = hasOtherSeeds, PingSeed = () => silentMs });
         for (var hello = 0; hello < 3; hello++)
         {
             _registry.ExpectMsg<NodeHello>();
-            Pass(TimeSpan.FromSeconds(1.3));
+            AdvanceTime(TimeSpan.FromSeconds(1.3));
         }
 
         _registry.ExpectMsg<NodeHello>();
@@ -254,58 +255,58 @@ public sealed class UplinkActorTests : TestKit
     }
 
     [Fact]
-    public void A_new_schema_is_announced_before_its_first_sample_and_only_once()
+    public void Announces_a_new_schema_once_before_its_first_sample()
     {
-        var state = Samples.Agent();
-        var uplink = StartAccepted(state);
-        var schema = Samples.Schema(3, "new");
-        uplink.Tell(new TakenSample(schema, Samples.At(1, 1, 2, 3)));
-        uplink.Tell(new TakenSample(schema, Samples.At(2, 1, 2, 3)));
+        var state = Samples.CreateAgentState();
+        var uplink = StartAcceptedUplink(state);
+        var schema = Samples.CreateSchema(3, "new");
+        uplink.Tell(new CollectedSample(schema, Samples.CreateSample(1, 1, 2, 3)));
+        uplink.Tell(new CollectedSample(schema, Samples.CreateSample(2, 1, 2, 3)));
         Assert.Equal(schema.Hash, _aggregate.ExpectMsg<SchemaAnnounced>().Hash);
         Assert.Equal(schema.Hash, _aggregate.ExpectMsg<LiveSample>().SchemaHash);
         _aggregate.ExpectMsg<LiveSample>();
     }
 
     [Fact]
-    public void What_a_seed_asks_to_look_at_is_told_with_the_next_sample_and_anew_after_each_hello()
+    public void Sends_check_results_with_the_next_sample_and_again_after_each_hello()
     {
-        using var looked = new ManualResetEventSlim();
-        using var checks = new ServiceChecks(
+        using var probed = new ManualResetEventSlim();
+        using var checks = new AgentCheckRunner(
             task =>
             {
-                looked.Set();
+                probed.Set();
                 return Task.FromResult(new CheckResult { Check = task.Check, Outcome = CheckOutcome.Good });
             },
             TimeProvider.System);
-        var state = Samples.Agent(checks: checks);
-        var uplink = StartAccepted(state);
+        var state = Samples.CreateAgentState(checks: checks);
+        var uplink = StartAcceptedUplink(state);
         var assigned = new ChecksAssigned();
         assigned.Tasks.Add(new CheckTask { Check = "web", Once = true });
         uplink.Tell(assigned, _aggregate.Ref);
-        Assert.True(looked.Wait(TimeSpan.FromSeconds(20)));
-        AwaitCondition(() => checks.All.Single().Latest is not null, TimeSpan.FromSeconds(20));
-        var sample = state.Latest = new TakenSample(Samples.Schema(1), Samples.At(1, 1));
+        Assert.True(probed.Wait(TimeSpan.FromSeconds(20)));
+        AwaitCondition(() => checks.Checks.Single().LatestResult is not null, TimeSpan.FromSeconds(20));
+        var sample = state.Latest = new CollectedSample(Samples.CreateSchema(1), Samples.CreateSample(1, 1));
         uplink.Tell(sample);
-        FirstLive();
-        var seen = _aggregate.ExpectMsg<ChecksSeen>();
-        Assert.Equal((state.Profile.NodeId, 7UL, "web"), (seen.NodeId, seen.Incarnation, Assert.Single(seen.Results).Check));
+        ExpectFirstLiveSample();
+        var results = _aggregate.ExpectMsg<ChecksSeen>();
+        Assert.Equal((state.Profile.NodeId, 7UL, "web"), (results.NodeId, results.Incarnation, Assert.Single(results.Results).Check));
         uplink.Tell(sample);
         _aggregate.ExpectMsg<LiveSample>();
 
         uplink.Tell(new HelloWanted { SeedIncarnation = 1 }, _aggregate.Ref);
         AwaitAssert(() => Assert.Contains(UplinkReport.Lost, _reports));
         Accept(uplink);
-        FirstLive();
-        Assert.Equal(seen, _aggregate.ExpectMsg<ChecksSeen>());
+        ExpectFirstLiveSample();
+        Assert.Equal(results, _aggregate.ExpectMsg<ChecksSeen>());
     }
 
     [Fact]
-    public void Blocks_that_nobody_acks_end_the_session()
+    public void Ends_the_session_when_block_acknowledgments_time_out()
     {
-        var state = Filled(10);
-        var uplink = StartAccepted(state);
-        FirstLive();
-        Blocks(1);
+        var state = CreateStateWithSamples(10);
+        var uplink = StartAcceptedUplink(state);
+        ExpectFirstLiveSample();
+        ExpectBlocks(1);
         _clock.Advance(TimeSpan.FromSeconds(11));
         uplink.Tell(state.Latest!);
         AwaitAssert(() => Assert.Contains(UplinkReport.Lost, _reports));
@@ -314,28 +315,28 @@ public sealed class UplinkActorTests : TestKit
     [Theory]
     [InlineData(39, 1)]
     [InlineData(41, 2)]
-    public void A_seed_that_was_too_slow_gets_more_time_for_the_next_blocks(int seconds, int losses)
+    public void Ack_timeout_increases_after_a_previous_timeout(int seconds, int expectedLostCount)
     {
-        var state = Filled(10);
-        var uplink = StartAccepted(state);
+        var state = CreateStateWithSamples(10);
+        var uplink = StartAcceptedUplink(state);
         foreach (var wait in new[] { 11, seconds })
         {
             Accept(uplink);
-            Pass(TimeSpan.Zero);
+            AdvanceTime(TimeSpan.Zero);
             _clock.Advance(TimeSpan.FromSeconds(wait));
             uplink.Tell(state.Latest!);
-            Pass(TimeSpan.Zero);
+            AdvanceTime(TimeSpan.Zero);
         }
 
-        Assert.Equal(losses, _reports.Count(r => r == UplinkReport.Lost));
+        Assert.Equal(expectedLostCount, _reports.Count(r => r == UplinkReport.Lost));
     }
 
     [Fact]
-    public void At_the_end_the_open_block_is_sealed_and_the_asker_hears_when_the_seed_has_it()
+    public void Flush_seals_the_open_block_and_completes_when_it_is_acknowledged()
     {
-        var state = Filled(3);
-        var uplink = StartAccepted(state);
-        FirstLive();
+        var state = CreateStateWithSamples(3);
+        var uplink = StartAcceptedUplink(state);
+        ExpectFirstLiveSample();
         uplink.Tell(new FlushOutbox(), TestActor);
         Assert.Equal(3, _aggregate.ExpectMsg<BlockOffered>().Samples);
         ExpectNoMsg(TimeSpan.FromMilliseconds(50));
@@ -344,44 +345,44 @@ public sealed class UplinkActorTests : TestKit
     }
 
     [Fact]
-    public void At_the_end_nobody_waits_for_a_seed_that_is_not_there()
+    public void Flush_completes_immediately_when_no_seed_is_connected()
     {
-        var state = Filled(3);
-        Start(state).Tell(new FlushOutbox(), TestActor);
+        var state = CreateStateWithSamples(3);
+        StartUplink(state).Tell(new FlushOutbox(), TestActor);
         ExpectMsg<Done>();
     }
 
-    private static AgentState Filled(int samples)
+    private static AgentState CreateStateWithSamples(int samples)
     {
-        var state = Samples.Agent();
-        var schema = Samples.Schema();
+        var state = Samples.CreateAgentState();
+        var schema = Samples.CreateSchema();
         for (var s = 1; s <= samples; s++)
         {
-            var sample = Samples.At(s);
+            var sample = Samples.CreateSample(s);
             state.Outbox.Add(schema, sample);
-            state.Latest = new TakenSample(schema, sample);
+            state.Latest = new CollectedSample(schema, sample);
         }
 
         return state;
     }
 
-    private IActorRef StartAccepted(AgentState state)
+    private IActorRef StartAcceptedUplink(AgentState state)
     {
-        var uplink = Start(state);
+        var uplink = StartUplink(state);
         _registry.ExpectMsg<NodeHello>();
         Accept(uplink);
         return uplink;
     }
 
-    private IActorRef Start(AgentState state, params string[] registries) => Start(state, s => s, registries);
+    private IActorRef StartUplink(AgentState state, params string[] registries) => StartUplink(state, s => s, registries);
 
-    private IActorRef Start(AgentState state, Func<UplinkSettings, UplinkSettings> change, params string[] registries)
+    private IActorRef StartUplink(AgentState state, Func<UplinkSettings, UplinkSettings> configure, params string[] registries)
     {
-        var settings = change(new UplinkSettings(registries.Length == 0 ? [_registry.Ref.Path.ToString()] : registries, "akka://x"));
+        var settings = configure(new UplinkSettings(registries.Length == 0 ? [_registry.Ref.Path.ToString()] : registries, "akka://x"));
         TimeProvider clock = _clock;
-        var dice = new Random(1);
+        var random = new Random(1);
         Action<UplinkReport> report = _reports.Enqueue;
-        return _uplink = Sys.ActorOf(Props.Create(() => new UplinkActor(state, settings, clock, dice, report)));
+        return _uplink = Sys.ActorOf(Props.Create(() => new UplinkActor(state, settings, clock, random, report)));
     }
 
     private void Accept(IActorRef uplink, long acked = 0, int window = 16, ulong seedIncarnation = 1)
@@ -391,14 +392,14 @@ public sealed class UplinkActorTests : TestKit
         uplink.Tell(accepted, _aggregate.Ref);
     }
 
-    /// <summary>What follows an acceptance: the columns, then the newest sample.</summary>
-    private LiveSample FirstLive()
+    /// <summary>Expects the messages that follow an accepted hello: the schema and then the latest sample.</summary>
+    private LiveSample ExpectFirstLiveSample()
     {
-        var columns = _aggregate.ExpectMsg<SchemaAnnounced>();
+        var schema = _aggregate.ExpectMsg<SchemaAnnounced>();
         var live = _aggregate.ExpectMsg<LiveSample>();
-        Assert.Equal(columns.Hash, live.SchemaHash);
+        Assert.Equal(schema.Hash, live.SchemaHash);
         return live;
     }
 
-    private List<long> Blocks(int count) => [.. Enumerable.Range(0, count).Select(_ => _aggregate.ExpectMsg<BlockOffered>().Sequence)];
+    private List<long> ExpectBlocks(int count) => [.. Enumerable.Range(0, count).Select(_ => _aggregate.ExpectMsg<BlockOffered>().Sequence)];
 }

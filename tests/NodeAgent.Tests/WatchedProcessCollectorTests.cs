@@ -2,9 +2,9 @@ namespace ClusterMonitor.NodeAgent.Tests;
 
 public sealed class WatchedProcessCollectorTests : IDisposable
 {
-    private readonly string _proc = Directory.CreateTempSubdirectory("watched-").FullName;
+    private readonly string _procRoot = Directory.CreateTempSubdirectory("watched-").FullName;
 
-    public void Dispose() => Directory.Delete(_proc, recursive: true);
+    public void Dispose() => Directory.Delete(_procRoot, recursive: true);
 
     [Theory]
     [InlineData("python3 advertiseserver.py", "python3|advertiseserver.py", true)]
@@ -25,8 +25,8 @@ public sealed class WatchedProcessCollectorTests : IDisposable
     [InlineData("run.sh", "/bin/bash|/opt/app/run.sh", true)]
     [InlineData("sh", "bash|-c|true", false)]
     [InlineData("*", "", false)]
-    public void A_program_is_known_by_its_name_or_its_script(string pattern, string words, bool isIt) =>
-        Assert.Equal(isIt, Line(words).Is(pattern));
+    public void Matches_a_process_by_program_or_script_name(string pattern, string commandLine, bool expected) =>
+        Assert.Equal(expected, ParseCommandLine(commandLine).Matches(pattern));
 
     [Theory]
     [InlineData("tail|-f|/var/log/nginx")]
@@ -39,61 +39,61 @@ public sealed class WatchedProcessCollectorTests : IDisposable
     [InlineData("python3|/usr/bin/supervisorctl|tail|nginx")]
     [InlineData("/opt/browser/browser --type=renderer --open=/usr/sbin/nginx")]
     [InlineData("vsftpd: 10.0.0.9/ann: STOR /files/nginx")]
-    public void Who_only_names_a_program_is_not_it(string words) => Assert.False(Line(words).Is("nginx"));
+    public void Does_not_match_a_program_name_that_appears_only_as_an_argument(string commandLine) => Assert.False(ParseCommandLine(commandLine).Matches("nginx"));
 
     [Fact]
-    public void A_program_is_found_behind_the_longest_class_path()
+    public void Matches_a_main_class_after_a_very_long_class_path()
     {
         var jars = string.Join(':', Enumerable.Range(0, 10_000).Select(n => $"/opt/libs/{n}.jar"));
-        Process(7, $"/usr/bin/java\0-cp\0{jars}\0org.example.Server\0start\0");
+        WriteProcess(7, $"/usr/bin/java\0-cp\0{jars}\0org.example.Server\0start\0");
         var watched = new WatchedCommands();
-        watched.Use(["org.example.Server start"], []);
-        using var collector = new WatchedProcessCollector(_proc, watched);
+        watched.Update(["org.example.Server start"], []);
+        using var collector = new WatchedProcessCollector(_procRoot, watched);
         collector.Read(new CollectorTick(0, TimeSpan.Zero));
-        Assert.Equal([1], Values(collector));
+        Assert.Equal([1], ReadValues(collector));
     }
 
     [Fact]
-    public void There_is_a_column_for_each_command_that_is_asked_for_and_none_when_none_is()
+    public void Reports_one_series_per_watched_command()
     {
-        Process(1, "/sbin/init\0");
-        Process(20, "python3\0advertiseserver.py\0");
-        Process(21, "python3\0advertiseserver.py\0");
+        WriteProcess(1, "/sbin/init\0");
+        WriteProcess(20, "python3\0advertiseserver.py\0");
+        WriteProcess(21, "python3\0advertiseserver.py\0");
         var watched = new WatchedCommands();
-        using var collector = new WatchedProcessCollector(_proc, watched);
+        using var collector = new WatchedProcessCollector(_procRoot, watched);
         collector.Read(new CollectorTick(0, TimeSpan.Zero));
         Assert.Empty(collector.Descriptors);
 
-        watched.Use(["python3 advertiseserver.py", "missing"], []);
+        watched.Update(["python3 advertiseserver.py", "missing"], []);
         collector.Read(new CollectorTick(1, TimeSpan.FromSeconds(1)));
         Assert.Equal(["python3 advertiseserver.py", "missing"], collector.Descriptors.Select(d => d.Attribute("command")));
-        Assert.Equal([2, 0], Values(collector));
+        Assert.Equal([2, 0], ReadValues(collector));
 
-        Directory.Delete(Path.Combine(_proc, "21"), recursive: true);
+        Directory.Delete(Path.Combine(_procRoot, "21"), recursive: true);
         collector.Read(new CollectorTick(2, TimeSpan.FromSeconds(1)));
-        Assert.Equal([1, 0], Values(collector));
+        Assert.Equal([1, 0], ReadValues(collector));
 
-        // A new one is found with the next look at all.
-        Process(22, "missing\0");
+        // A new process is not detected until the next full scan.
+        WriteProcess(22, "missing\0");
         collector.Read(new CollectorTick(3, TimeSpan.FromSeconds(1)));
-        Assert.Equal([1, 0], Values(collector));
+        Assert.Equal([1, 0], ReadValues(collector));
         collector.Read(new CollectorTick(5, TimeSpan.FromSeconds(1)));
-        Assert.Equal([1, 1], Values(collector));
+        Assert.Equal([1, 1], ReadValues(collector));
     }
 
-    private static ProcessCommandLine Line(string words) =>
-        ProcessCommandLine.Parse(Encoding.UTF8.GetBytes(words.Replace('|', '\0') + "\0"));
+    private static ProcessCommandLine ParseCommandLine(string commandLine) =>
+        ProcessCommandLine.Parse(Encoding.UTF8.GetBytes(commandLine.Replace('|', '\0') + "\0"));
 
-    private static long[] Values(WatchedProcessCollector collector)
+    private static long[] ReadValues(WatchedProcessCollector collector)
     {
         var values = new long[collector.Descriptors.Length];
         collector.Write(values);
         return values;
     }
 
-    private void Process(int pid, string cmdline)
+    private void WriteProcess(int pid, string cmdline)
     {
-        Directory.CreateDirectory(Path.Combine(_proc, $"{pid}"));
-        File.WriteAllText(Path.Combine(_proc, $"{pid}", "cmdline"), cmdline);
+        Directory.CreateDirectory(Path.Combine(_procRoot, $"{pid}"));
+        File.WriteAllText(Path.Combine(_procRoot, $"{pid}", "cmdline"), cmdline);
     }
 }

@@ -1,2 +1,2 @@
-// These tests wait more than half of their time: a few at a time, whatever the number of cores.
+// These tests spend more than half of their time waiting, so parallelism is fixed instead of following the core count.
 [assembly: CollectionBehavior(MaxParallelThreads = 4)]

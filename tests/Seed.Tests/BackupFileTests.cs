@@ -2,10 +2,10 @@ using ClusterMonitor.Seed.Care;
 
 namespace ClusterMonitor.Seed.Tests;
 
-/// <summary>Which files of a data folder go into a backup and come out of it.</summary>
-public sealed class BackupFileTests : FolderTest
+/// <summary>Verifies which files in the data directory are backed up and restored.</summary>
+public sealed class BackupFileTests : DataFolderTestBase
 {
-    private static readonly ProgramContext Context = Quiet.Context();
+    private static readonly ProgramContext Context = TestCli.CreateContext();
 
     private static readonly string[] InstalledFiles =
     [
@@ -13,147 +13,147 @@ public sealed class BackupFileTests : FolderTest
         "dashboard/dashboard.pfx", "rules.conf",
     ];
 
-    private DataFolder Seed => new(Path.Combine(Folder.Path, "seed's"));
+    private DataFolder SourceFolder => new(Path.Combine(Folder.Path, "seed's"));
 
-    private DataFolder Other => new(Path.Combine(Folder.Path, "other"));
+    private DataFolder TargetFolder => new(Path.Combine(Folder.Path, "other"));
 
-    private string Backup => Path.Combine(Folder.Path, "file");
+    private string BackupPath => Path.Combine(Folder.Path, "file");
 
     [Fact]
-    public void Files_of_the_seed_are_kept_whatever_their_size_and_large_ones_of_people_are_named()
+    public void Includes_seed_files_of_any_size_and_reports_skipped_large_user_files()
     {
-        MakeDatabase();
-        Add("seed/enrolment.json", 3 << 20);
-        Add("film", 3 << 20);
-        Add("secrets/mail", 9);
-        Assert.Equal([$"{Seed.Path}/film: larger than 1 MiB"], BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context).LeftOut);
+        CreateDatabase();
+        CreateFileOfSize("seed/enrolment.json", 3 << 20);
+        CreateFileOfSize("film", 3 << 20);
+        CreateFileOfSize("secrets/mail", 9);
+        Assert.Equal([$"{SourceFolder.Path}/film: larger than 1 MiB"], BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context).Skipped);
 
-        BackupFile.Restore(Other, Other.SeedDatabase, Backup, Context);
-        Assert.Equal(3 << 20, new FileInfo(Path.Combine(Other.Path, "seed/enrolment.json")).Length);
-        Assert.Equal(9, new FileInfo(Path.Combine(Other.Path, "secrets/mail")).Length);
-        Assert.False(File.Exists(Path.Combine(Other.Path, "film")));
+        BackupFile.Restore(TargetFolder, TargetFolder.SeedDatabaseFile, BackupPath, Context);
+        Assert.Equal(3 << 20, new FileInfo(Path.Combine(TargetFolder.Path, "seed/enrolment.json")).Length);
+        Assert.Equal(9, new FileInfo(Path.Combine(TargetFolder.Path, "secrets/mail")).Length);
+        Assert.False(File.Exists(Path.Combine(TargetFolder.Path, "film")));
     }
 
     [Fact]
-    public void A_folder_that_is_missing_is_named()
+    public void Error_names_the_missing_destination_directory()
     {
-        MakeDatabase();
+        CreateDatabase();
         var missing = Path.Combine(Folder.Path, "usb", "file");
-        var error = Assert.Throws<UserError>(() => BackupFile.Write(Seed, Seed.SeedDatabase, missing, Context));
+        var error = Assert.Throws<UserError>(() => BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, missing, Context));
         Assert.Equal($"there is no folder {Folder.Path}/usb: make it, or name a file in another one", error.Message);
     }
 
     [Fact]
-    public void Locks_in_an_older_backup_do_no_harm()
+    public void Restore_skips_lock_files_in_an_older_backup()
     {
-        MakeBackupWith("seed/enrolment.lock");
-        BackupFile.Restore(Other, Other.SeedDatabase, Backup, Context);
-        Assert.True(File.Exists(Other.SeedDatabase));
-        Assert.False(File.Exists(Path.Combine(Other.Seed, "enrolment.lock")));
+        CreateBackupWithEntry("seed/enrolment.lock");
+        BackupFile.Restore(TargetFolder, TargetFolder.SeedDatabaseFile, BackupPath, Context);
+        Assert.True(File.Exists(TargetFolder.SeedDatabaseFile));
+        Assert.False(File.Exists(Path.Combine(TargetFolder.SeedDirectory, "enrolment.lock")));
     }
 
     [Theory]
     [InlineData("../elsewhere")]
     [InlineData("/tmp/elsewhere")]
     [InlineData("../other-folder/x")]
-    public void A_backup_writes_nothing_outside_of_the_folder(string path)
+    public void Restore_rejects_paths_outside_the_data_directory(string path)
     {
-        MakeBackupWith(path);
-        var error = Assert.Throws<UserError>(() => BackupFile.Restore(Other, Other.SeedDatabase, Backup, Context));
+        CreateBackupWithEntry(path);
+        var error = Assert.Throws<UserError>(() => BackupFile.Restore(TargetFolder, TargetFolder.SeedDatabaseFile, BackupPath, Context));
         Assert.Contains(path, error.Message, StringComparison.Ordinal);
-        Assert.False(File.Exists(Path.GetFullPath(path, Other.Path)));
+        Assert.False(File.Exists(Path.GetFullPath(path, TargetFolder.Path)));
     }
 
     [Fact]
-    public void A_restore_replaces_the_keys_and_settings_of_a_fresh_installation()
+    public void Restore_replaces_the_keys_and_settings_of_a_fresh_installation()
     {
-        MakeDatabase();
-        Install(Seed, "old");
-        BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context);
-        Install(Other, "fresh");
-        Write(Other, "seed/web.json", "fresh");
-        Write(Other, "agents/joined/ca.crt", "old");
-        Write(Other, "notes.txt", "mine");
+        CreateDatabase();
+        WriteInstalledFiles(SourceFolder, "old");
+        BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context);
+        WriteInstalledFiles(TargetFolder, "fresh");
+        WriteFile(TargetFolder, "seed/web.json", "fresh");
+        WriteFile(TargetFolder, "agents/joined/ca.crt", "old");
+        WriteFile(TargetFolder, "notes.txt", "mine");
 
-        BackupFile.Restore(Other, Other.SeedDatabase, Backup, Context);
+        BackupFile.Restore(TargetFolder, TargetFolder.SeedDatabaseFile, BackupPath, Context);
 
-        Assert.All(InstalledFiles, file => Assert.Equal("old", Read(Other, file)));
-        Assert.False(File.Exists(Path.Combine(Other.Seed, "web.json")));
-        Assert.Equal(("old", "mine"), (Read(Other, "agents/joined/ca.crt"), Read(Other, "notes.txt")));
-        var aside = new DataFolder(Assert.Single(Directory.GetDirectories(Other.Path, "before-restore-*")));
-        Assert.All(InstalledFiles, file => Assert.Equal("fresh", Read(aside, file)));
-        Assert.DoesNotContain(FolderFiles.Read(Other, Other.SeedDatabase).Files, f => f.Path.StartsWith('b'));
+        Assert.All(InstalledFiles, file => Assert.Equal("old", ReadFile(TargetFolder, file)));
+        Assert.False(File.Exists(Path.Combine(TargetFolder.SeedDirectory, "web.json")));
+        Assert.Equal(("old", "mine"), (ReadFile(TargetFolder, "agents/joined/ca.crt"), ReadFile(TargetFolder, "notes.txt")));
+        var preRestoreCopy = new DataFolder(Assert.Single(Directory.GetDirectories(TargetFolder.Path, "before-restore-*")));
+        Assert.All(InstalledFiles, file => Assert.Equal("fresh", ReadFile(preRestoreCopy, file)));
+        Assert.DoesNotContain(FolderFiles.Read(TargetFolder, TargetFolder.SeedDatabaseFile).Files, f => f.Path.StartsWith('b'));
     }
 
     [Fact]
-    public void A_restore_into_the_same_installation_keeps_newer_revocations_and_repairs_the_CA_key()
+    public void Restore_into_the_same_installation_keeps_newer_revocations_and_repairs_the_CA_key()
     {
-        MakeDatabase();
-        Install(Seed, "old");
-        BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context);
-        Write(Seed, "seed/enrolment.json", "revoked");
-        Write(Seed, "ca/ca.key", "damaged");
+        CreateDatabase();
+        WriteInstalledFiles(SourceFolder, "old");
+        BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context);
+        WriteFile(SourceFolder, "seed/enrolment.json", "revoked");
+        WriteFile(SourceFolder, "ca/ca.key", "damaged");
 
-        BackupFile.Restore(Seed, Seed.SeedDatabase, Backup, Context);
+        BackupFile.Restore(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context);
 
-        Assert.Equal(("revoked", "old"), (Read(Seed, "seed/enrolment.json"), Read(Seed, "ca/ca.key")));
+        Assert.Equal(("revoked", "old"), (ReadFile(SourceFolder, "seed/enrolment.json"), ReadFile(SourceFolder, "ca/ca.key")));
     }
 
     [Theory]
     [InlineData("ops.url", true)]
     [InlineData("ops.url", false)]
     [InlineData("secrets/mail", false)]
-    public void A_restore_into_another_folder_updates_references_to_its_secrets(string secret, bool originalExists)
+    public void Restore_into_another_directory_updates_secret_references(string secret, bool originalExists)
     {
-        MakeDatabase();
-        Write(Seed, secret, "https://example.org/hook");
-        Write(Seed, "rules.conf", Rules(Seed));
-        BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context);
+        CreateDatabase();
+        WriteFile(SourceFolder, secret, "https://example.org/hook");
+        WriteFile(SourceFolder, "rules.conf", FormatRules(SourceFolder));
+        BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context);
         if (!originalExists)
         {
-            Directory.Delete(Seed.Path, recursive: true);
+            Directory.Delete(SourceFolder.Path, recursive: true);
         }
 
-        BackupFile.Restore(Other, Other.SeedDatabase, Backup, Context);
+        BackupFile.Restore(TargetFolder, TargetFolder.SeedDatabaseFile, BackupPath, Context);
 
-        Assert.Equal(Rules(Other), Read(Other, "rules.conf"));
+        Assert.Equal(FormatRules(TargetFolder), ReadFile(TargetFolder, "rules.conf"));
 
-        string Rules(DataFolder folder) => $"a = \"file:{folder.Path}/{secret}\"\nb = \"file:/run/secrets/token\"\n";
+        string FormatRules(DataFolder folder) => $"a = \"file:{folder.Path}/{secret}\"\nb = \"file:/run/secrets/token\"\n";
     }
 
     [Fact]
-    public void The_size_of_a_link_is_that_of_its_target()
+    public void Applies_the_size_limit_to_the_target_of_a_symbolic_link()
     {
-        MakeDatabase();
+        CreateDatabase();
         File.WriteAllBytes(Path.Combine(Folder.Path, "film"), new byte[3 << 20]);
-        File.CreateSymbolicLink(Path.Combine(Seed.Path, "film"), Path.Combine(Folder.Path, "film"));
-        Assert.Equal([$"{Seed.Path}/film: larger than 1 MiB"], BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context).LeftOut);
+        File.CreateSymbolicLink(Path.Combine(SourceFolder.Path, "film"), Path.Combine(Folder.Path, "film"));
+        Assert.Equal([$"{SourceFolder.Path}/film: larger than 1 MiB"], BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context).Skipped);
     }
 
     [Fact]
-    public async Task A_seed_that_uses_PostgreSQL_backs_up_its_files_and_names_pg_dump()
+    public async Task Backup_with_PostgreSQL_includes_the_files_and_recommends_pg_dump()
     {
-        Install(Seed, "old");
-        Write(Seed, "seed/joined", "monitor.seed.store postgres://monitor@db.example/monitor\n");
+        WriteInstalledFiles(SourceFolder, "old");
+        WriteFile(SourceFolder, "seed/joined", "monitor.seed.store postgres://monitor@db.example/monitor\n");
 
-        var backup = await Quiet.SeedAsync(["backup", Backup, "--data", Seed.Path]);
-        var restore = await Quiet.SeedAsync(["restore", Backup, "--data", Other.Path]);
+        var backup = await TestCli.RunSeedAsync(["backup", BackupPath, "--data", SourceFolder.Path]);
+        var restore = await TestCli.RunSeedAsync(["restore", BackupPath, "--data", TargetFolder.Path]);
 
         Assert.Equal((0, 0), (backup.Code, restore.Code));
         Assert.Contains("pg_dump", backup.Error, StringComparison.Ordinal);
-        Assert.All(InstalledFiles, file => Assert.Equal("old", Read(Other, file)));
-        Assert.False(File.Exists(Other.SeedDatabase));
-        Assert.Contains("PostgreSQL", (await Quiet.SeedAsync(["check", "--data", Seed.Path])).Error, StringComparison.Ordinal);
-        Assert.Contains("nothing to move", (await Quiet.SeedAsync(["move", "--data", Seed.Path])).Error, StringComparison.Ordinal);
+        Assert.All(InstalledFiles, file => Assert.Equal("old", ReadFile(TargetFolder, file)));
+        Assert.False(File.Exists(TargetFolder.SeedDatabaseFile));
+        Assert.Contains("PostgreSQL", (await TestCli.RunSeedAsync(["check", "--data", SourceFolder.Path])).Error, StringComparison.Ordinal);
+        Assert.Contains("nothing to move", (await TestCli.RunSeedAsync(["move", "--data", SourceFolder.Path])).Error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_backup_without_the_config_recognizes_a_moved_history()
+    public async Task Backup_detects_an_external_store_from_the_marker_file()
     {
-        Install(Seed, "old");
-        await File.WriteAllTextAsync(Seed.StoreMarker, "fingerprint");
+        WriteInstalledFiles(SourceFolder, "old");
+        await File.WriteAllTextAsync(SourceFolder.StoreMarkerFile, "fingerprint");
 
-        var backup = await Quiet.SeedAsync(["backup", Backup, "--data", Seed.Path]);
+        var backup = await TestCli.RunSeedAsync(["backup", BackupPath, "--data", SourceFolder.Path]);
 
         Assert.Equal(0, backup.Code);
         Assert.Contains("pg_dump", backup.Error, StringComparison.Ordinal);
@@ -162,109 +162,109 @@ public sealed class BackupFileTests : FolderTest
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_damaged_backup_does_not_replace_the_CA_key(bool truncate)
+    public void Corrupt_backup_does_not_replace_the_CA_key(bool truncate)
     {
-        MakeDatabase();
-        Install(Seed, "old");
-        Write(Seed, "ca/ca.key", "the intact key");
-        BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context);
-        var bytes = File.ReadAllBytes(Backup);
+        CreateDatabase();
+        WriteInstalledFiles(SourceFolder, "old");
+        WriteFile(SourceFolder, "ca/ca.key", "the intact key");
+        BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context);
+        var bytes = File.ReadAllBytes(BackupPath);
         bytes[bytes.AsSpan().IndexOf("the intact key"u8)] ^= (byte)(truncate ? 0 : 1);
-        File.WriteAllBytes(Backup, truncate ? bytes[..^1] : bytes);
+        File.WriteAllBytes(BackupPath, truncate ? bytes[..^1] : bytes);
 
-        var error = Assert.Throws<UserError>(() => BackupFile.Restore(Seed, Seed.SeedDatabase, Backup, Context));
+        var error = Assert.Throws<UserError>(() => BackupFile.Restore(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context));
 
         Assert.Contains("is damaged", error.Message, StringComparison.Ordinal);
-        Assert.Equal("the intact key", Read(Seed, "ca/ca.key"));
+        Assert.Equal("the intact key", ReadFile(SourceFolder, "ca/ca.key"));
     }
 
     [Fact]
     [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
-    public void A_read_only_backup_without_checksums_gives_a_private_writable_database_without_keys()
+    public void Read_only_backup_without_checksums_restores_a_private_writable_database_without_keys()
     {
-        MakeDatabase();
-        Write(Seed, "ca/ca.key", "the private key");
-        BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context);
-        TestJournal.Execute(Backup, "ALTER TABLE backup_file DROP COLUMN sha256");
-        File.SetUnixFileMode(Backup, UnixFileMode.UserRead | UnixFileMode.OtherRead);
-        File.Move(Backup, Backup + ";a=b");
+        CreateDatabase();
+        WriteFile(SourceFolder, "ca/ca.key", "the private key");
+        BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context);
+        TestJournal.Execute(BackupPath, "ALTER TABLE backup_file DROP COLUMN sha256");
+        File.SetUnixFileMode(BackupPath, UnixFileMode.UserRead | UnixFileMode.OtherRead);
+        File.Move(BackupPath, BackupPath + ";a=b");
 
-        BackupFile.Restore(Other, Other.SeedDatabase, Backup + ";a=b", Context);
+        BackupFile.Restore(TargetFolder, TargetFolder.SeedDatabaseFile, BackupPath + ";a=b", Context);
 
-        Assert.Equal(FileModes.OwnerFile, File.GetUnixFileMode(Other.SeedDatabase));
-        Assert.DoesNotContain("the private key", File.ReadAllText(Other.SeedDatabase), StringComparison.Ordinal);
-        Assert.Equal("the private key", Read(Other, "ca/ca.key"));
+        Assert.Equal(FileModes.OwnerFile, File.GetUnixFileMode(TargetFolder.SeedDatabaseFile));
+        Assert.DoesNotContain("the private key", File.ReadAllText(TargetFolder.SeedDatabaseFile), StringComparison.Ordinal);
+        Assert.Equal("the private key", ReadFile(TargetFolder, "ca/ca.key"));
     }
 
     [Fact]
-    public void Folders_past_the_depth_limit_are_named_and_links_to_a_parent_are_skipped()
+    public void Reports_directories_beyond_the_depth_limit_and_skips_links_to_a_parent()
     {
-        Add("1/2/3/4/5/kept", 1);
-        Add("1/2/3/4/5/6/lost", 1);
-        Directory.CreateSymbolicLink(Path.Combine(Seed.Path, "1/up"), "..");
+        CreateFileOfSize("1/2/3/4/5/kept", 1);
+        CreateFileOfSize("1/2/3/4/5/6/lost", 1);
+        Directory.CreateSymbolicLink(Path.Combine(SourceFolder.Path, "1/up"), "..");
 
-        var files = FolderFiles.Read(Seed, Seed.SeedDatabase);
+        var files = FolderFiles.Read(SourceFolder, SourceFolder.SeedDatabaseFile);
 
         Assert.Equal("1/2/3/4/5/kept", Assert.Single(files.Files).Path);
-        Assert.Equal([$"{Seed.Path}/1/2/3/4/5/6: more than 5 folders deep"], files.LeftOut);
+        Assert.Equal([$"{SourceFolder.Path}/1/2/3/4/5/6: more than 5 folders deep"], files.Skipped);
     }
 
     [Theory]
     [InlineData("1/2/3/4/5/6/lost", 1, 1)]
     [InlineData("film", 3 << 20, 0)]
-    public async Task An_incomplete_backup_fails_but_an_excluded_large_file_does_not(string file, int bytes, int exitCode)
+    public async Task Backup_fails_when_incomplete_but_not_when_a_large_file_is_excluded(string file, int bytes, int exitCode)
     {
-        MakeDatabase();
-        Add(file, bytes);
+        CreateDatabase();
+        CreateFileOfSize(file, bytes);
 
-        var backup = await Quiet.SeedAsync(["backup", Backup, "--data", Seed.Path]);
+        var backup = await TestCli.RunSeedAsync(["backup", BackupPath, "--data", SourceFolder.Path]);
 
         Assert.Equal((exitCode, exitCode != 0), (backup.Code, backup.Error.Contains("is incomplete", StringComparison.Ordinal)));
         Assert.Contains("Not in the backup", backup.Error, StringComparison.Ordinal);
-        Assert.True(File.Exists(Backup));
+        Assert.True(File.Exists(BackupPath));
     }
 
     [Fact]
-    public void A_backup_does_not_write_to_the_database()
+    public void Backup_does_not_modify_the_source_database()
     {
-        Seed.Create(Seed.Seed);
-        TestJournal.Execute(Seed.SeedDatabase, "PRAGMA auto_vacuum = INCREMENTAL; CREATE TABLE journal(n INTEGER)");
-        var before = File.ReadAllBytes(Seed.SeedDatabase);
+        SourceFolder.Create(SourceFolder.SeedDirectory);
+        TestJournal.Execute(SourceFolder.SeedDatabaseFile, "PRAGMA auto_vacuum = INCREMENTAL; CREATE TABLE journal(n INTEGER)");
+        var before = File.ReadAllBytes(SourceFolder.SeedDatabaseFile);
 
-        BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context);
+        BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context);
 
-        Assert.Equal(before, File.ReadAllBytes(Seed.SeedDatabase));
-        using var copy = BackupFile.Open(Backup, Microsoft.Data.Sqlite.SqliteOpenMode.ReadOnly);
-        Assert.Equal("2", BackupFile.Text(copy, "PRAGMA auto_vacuum"));
+        Assert.Equal(before, File.ReadAllBytes(SourceFolder.SeedDatabaseFile));
+        using var copy = BackupFile.Open(BackupPath, Microsoft.Data.Sqlite.SqliteOpenMode.ReadOnly);
+        Assert.Equal("2", BackupFile.QueryScalar(copy, "PRAGMA auto_vacuum"));
     }
 
-    private static void Install(DataFolder folder, string content) => Array.ForEach(InstalledFiles, file => Write(folder, file, content));
+    private static void WriteInstalledFiles(DataFolder folder, string content) => Array.ForEach(InstalledFiles, file => WriteFile(folder, file, content));
 
-    private static string Read(DataFolder folder, string file) => File.ReadAllText(Path.Combine(folder.Path, file));
+    private static string ReadFile(DataFolder folder, string file) => File.ReadAllText(Path.Combine(folder.Path, file));
 
-    private static void Write(DataFolder folder, string file, string content)
+    private static void WriteFile(DataFolder folder, string file, string content)
     {
         var path = Path.Combine(folder.Path, file);
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         File.WriteAllText(path, content);
     }
 
-    private void MakeDatabase()
+    private void CreateDatabase()
     {
-        Seed.Create(Seed.Seed);
-        TestJournal.Execute(Seed.SeedDatabase, "CREATE TABLE journal(n INTEGER); CREATE TABLE snapshot(n INTEGER)");
+        SourceFolder.Create(SourceFolder.SeedDirectory);
+        TestJournal.Execute(SourceFolder.SeedDatabaseFile, "CREATE TABLE journal(n INTEGER); CREATE TABLE snapshot(n INTEGER)");
     }
 
-    private void MakeBackupWith(string path)
+    private void CreateBackupWithEntry(string path)
     {
-        MakeDatabase();
-        BackupFile.Write(Seed, Seed.SeedDatabase, Backup, Context);
-        TestJournal.Execute(Backup, $"INSERT INTO backup_file(path, mode, data) VALUES ('{path}', 384, x'00')");
+        CreateDatabase();
+        BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context);
+        TestJournal.Execute(BackupPath, $"INSERT INTO backup_file(path, mode, data) VALUES ('{path}', 384, x'00')");
     }
 
-    private void Add(string file, int bytes)
+    private void CreateFileOfSize(string file, int bytes)
     {
-        var path = Path.Combine(Seed.Path, file);
+        var path = Path.Combine(SourceFolder.Path, file);
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         File.WriteAllBytes(path, new byte[bytes]);
     }

@@ -5,16 +5,16 @@ namespace ClusterMonitor.Seed.Tests;
 
 public sealed class ConfigCommandHandlerTests : TestKit
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     private readonly DataFolder _folder = new(Directory.CreateTempSubdirectory("setup-").FullName);
-    private readonly IActorRef _desk;
+    private readonly IActorRef _handler;
     private readonly TestProbe _peers;
 
     public ConfigCommandHandlerTests()
     {
         _peers = CreateTestProbe();
-        _desk = Desk(HoconObject.Empty);
+        _handler = CreateHandler(HoconObject.Empty);
     }
 
     protected override void AfterAll()
@@ -24,98 +24,98 @@ public sealed class ConfigCommandHandlerTests : TestKit
     }
 
     [Fact]
-    public void A_rule_is_written_behind_what_stands_there_and_no_byte_of_that_changes()
+    public void Appends_a_rule_without_changing_existing_content_and_rejects_a_duplicate()
     {
-        const string Mine = "# mine\r\nrules.disk { metric = system.filesystem.utilization, above = 80% } # no line end";
-        File.WriteAllText(_folder.Rules, Mine);
-        var done = Ask<OperatorDone>(new KeepRule
+        const string ExistingRules = "# mine\r\nrules.disk { metric = system.filesystem.utilization, above = 80% } # no line end";
+        File.WriteAllText(_folder.RulesFile, ExistingRules);
+        var response = Ask<OperatorDone>(new KeepRule
         {
             Name = "cpu-high",
             Rule = "metric = system.cpu.utilization, above = \"90%\", for = 1m",
             Who = "ann@desk",
             Remark = "twice\nyesterday",
         });
-        Assert.Contains("cpu-high is active", done.Text, StringComparison.Ordinal);
-        var text = File.ReadAllText(_folder.Rules);
-        Assert.StartsWith(Mine + "\n", text, StringComparison.Ordinal);
+        Assert.Contains("cpu-high is active", response.Text, StringComparison.Ordinal);
+        var text = File.ReadAllText(_folder.RulesFile);
+        Assert.StartsWith(ExistingRules + "\n", text, StringComparison.Ordinal);
         Assert.Contains("ann@desk by the dashboard: twice yesterday\nrules.cpu-high {", text, StringComparison.Ordinal);
-        Assert.Equal("90%", Assert.IsType<HoconScalar>(HoconFile.Read(_folder.Rules, _ => null).Find("rules.cpu-high.above")).Text);
+        Assert.Equal("90%", Assert.IsType<HoconScalar>(HoconFile.Read(_folder.RulesFile, _ => null).Find("rules.cpu-high.above")).Text);
 
         Assert.Contains(
             "there is rules.cpu-high already",
-            Refused(new KeepRule { Name = "cpu-high", Rule = "metric = a, above = 1" }),
+            GetRejectionText(new KeepRule { Name = "cpu-high", Rule = "metric = a, above = 1" }),
             StringComparison.Ordinal);
-        Assert.Equal(text, File.ReadAllText(_folder.Rules));
+        Assert.Equal(text, File.ReadAllText(_folder.RulesFile));
     }
 
     [Fact]
-    public void Other_seeds_keep_the_same_and_who_is_away_is_named()
+    public void Forwards_a_rule_to_peer_seeds_and_reports_unreachable_ones()
     {
-        var keep = new KeepRule { Name = "cpu-high", Rule = "metric = system.cpu.utilization, above = 1", Who = "ann@desk" };
-        _desk.Tell(new SeedsKnown { Others = { new SeedPlace { Name = "b" }, new SeedPlace { Name = "c" } } });
-        _desk.Tell(new PeerAppeared("b"));
-        _desk.Tell(new PeerAppeared("c"));
-        _desk.Tell(new PeerLost("c"));
-        var text = Ask<OperatorDone>(keep).Text;
+        var request = new KeepRule { Name = "cpu-high", Rule = "metric = system.cpu.utilization, above = 1", Who = "ann@desk" };
+        _handler.Tell(new SeedsKnown { Others = { new SeedPlace { Name = "b" }, new SeedPlace { Name = "c" } } });
+        _handler.Tell(new PeerAppeared("b"));
+        _handler.Tell(new PeerAppeared("c"));
+        _handler.Tell(new PeerLost("c"));
+        var text = Ask<OperatorDone>(request).Text;
         Assert.Contains("b keeps it too. c can't be reached: copy it there", text, StringComparison.Ordinal);
-        Assert.Equal(keep, _peers.ExpectMsg<ToPeers>(Patience).Message);
+        Assert.Equal(request, _peers.ExpectMsg<ToPeers>(Timeout).Message);
     }
 
     [Fact]
-    public void What_another_seed_was_told_is_written_here_and_told_no_further()
+    public void Saves_a_rule_from_a_peer_seed_without_forwarding_it()
     {
-        _desk.Tell(new PeerMessage("b", new KeepRule { Name = "cpu-high", Rule = "metric = a, above = 1", Who = "ann@desk" }));
-        _desk.Tell(new PeerMessage("b", new KeepRule { Name = "cpu-high", Rule = "metric = a, above = 2", Who = "ann@desk" }));
+        _handler.Tell(new PeerMessage("b", new KeepRule { Name = "cpu-high", Rule = "metric = a, above = 1", Who = "ann@desk" }));
+        _handler.Tell(new PeerMessage("b", new KeepRule { Name = "cpu-high", Rule = "metric = a, above = 2", Who = "ann@desk" }));
         AwaitAssert(
-            () => Assert.Equal("1", Assert.IsType<HoconScalar>(HoconFile.Read(_folder.Rules, _ => null).Find("rules.cpu-high.above")).Text),
-            Patience);
+            () => Assert.Equal("1", Assert.IsType<HoconScalar>(HoconFile.Read(_folder.RulesFile, _ => null).Find("rules.cpu-high.above")).Text),
+            Timeout);
         _peers.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
     }
 
     [Fact]
-    public async Task Whoever_tries_a_webhook_reads_the_status_and_not_what_the_server_says()
+    public async Task Webhook_error_includes_the_status_code_but_not_the_response_text()
     {
-        await using var server = HttpDouble.Always("403 Inner words", "INNER-42");
+        await using var server = FakeHttpServer.WithResponse("403 Inner words", "INNER-42");
         var webhook = $"type = webhook, url = \"{server.Url}/\"";
-        var sent = Refused(new TestReceiver { Name = "chat", Receiver = webhook });
-        Assert.EndsWith("the server answered 403", sent, StringComparison.Ordinal);
-        await File.WriteAllTextAsync(_folder.Rules, $"receivers.own {{ {webhook} }}");
-        Assert.EndsWith("the server answered 403", Refused(new TestReceiver { Name = "own" }), StringComparison.Ordinal);
-        Assert.Equal(2, server.Seen.Count);
+        var error = GetRejectionText(new TestReceiver { Name = "chat", Receiver = webhook });
+        Assert.EndsWith("the server answered 403", error, StringComparison.Ordinal);
+        await File.WriteAllTextAsync(_folder.RulesFile, $"receivers.own {{ {webhook} }}");
+        Assert.EndsWith("the server answered 403", GetRejectionText(new TestReceiver { Name = "own" }), StringComparison.Ordinal);
+        Assert.Equal(2, server.Requests.Count);
 
-        // Nor when it is kept: its trouble is shown with alerts.
+        // A saved receiver must also omit the response body, because delivery errors are displayed with alerts.
         Ask<OperatorDone>(new KeepReceiver { Name = "chat", Receiver = webhook, Who = "ann@desk" });
-        var rules = HoconFile.Read(_folder.Rules, _ => null);
-        var kept = ReceiverSet.Read(rules.Find(["receivers"]), Pages.World());
-        var delivery = await kept.ByName["chat"].TryAsync(TestNotification.For("chat", TimeProvider.System, new Random(1)), Pages.World());
-        Assert.Equal("the server answered 403", delivery.Why);
+        var rules = HoconFile.Read(_folder.RulesFile, _ => null);
+        var receivers = ReceiverSet.Read(rules.Find(["receivers"]), NotificationTestData.CreateDependencies());
+        var delivery = await receivers.ByName["chat"].TrySendAsync(TestNotification.Create("chat", TimeProvider.System, new Random(1)), NotificationTestData.CreateDependencies());
+        Assert.Equal("the server answered 403", delivery.Reason);
     }
 
     [Theory]
     [InlineData("type = webhook, url = \"http://127.0.0.1:PORT/\"")]
     [InlineData("type = ntfy, url = \"http://localhost:PORT/\", topic = a")]
     [InlineData("type = email, server = \"127.0.0.1:PORT\", tls = none, from = \"a@b.test\", to = \"a@b.test\"")]
-    public async Task A_receiver_that_is_sent_goes_nowhere_that_checks_of_this_machine_may_not_go(string receiver)
+    public async Task Applies_the_check_egress_policy_to_a_submitted_receiver(string receiver)
     {
-        await using var server = HttpDouble.Always("200 OK");
+        await using var server = FakeHttpServer.WithResponse("200 OK");
         var port = new Uri(server.Url).Port.ToString(System.Globalization.CultureInfo.InvariantCulture);
-        var block = HoconReader.Read("monitor.agent.checks = [10.0.0.0/8]", "test");
-        var desk = Desk(block);
-        var test = new TestReceiver { Name = "it", Receiver = receiver.Replace("PORT", port, StringComparison.Ordinal) };
-        var refused = await desk.Ask<QueryRefused>(test, Patience);
-        Assert.Contains("monitor.agent.checks", refused.Text, StringComparison.Ordinal);
-        Assert.Empty(server.Seen);
+        var config = HoconReader.Read("monitor.agent.checks = [10.0.0.0/8]", "test");
+        var handler = CreateHandler(config);
+        var request = new TestReceiver { Name = "it", Receiver = receiver.Replace("PORT", port, StringComparison.Ordinal) };
+        var rejection = await handler.Ask<QueryRefused>(request, Timeout);
+        Assert.Contains("monitor.agent.checks", rejection.Text, StringComparison.Ordinal);
+        Assert.Empty(server.Requests);
     }
 
     [Theory]
     [InlineData("utf-16")]
     [InlineData("utf-16BE")]
-    public void A_file_goes_on_in_the_letters_in_which_it_was_saved(string encoding)
+    public void Preserves_the_encoding_of_the_rules_file(string encoding)
     {
-        File.WriteAllText(_folder.Rules, "# Größe\r\n", Encoding.GetEncoding(encoding));
+        File.WriteAllText(_folder.RulesFile, "# Größe\r\n", Encoding.GetEncoding(encoding));
         Ask<OperatorDone>(new KeepRule { Name = "cpu-high", Rule = "metric = system.cpu.utilization, above = 1", Remark = "Größe" });
-        Assert.StartsWith("# Größe\r\n\n# ", File.ReadAllText(_folder.Rules), StringComparison.Ordinal);
-        Assert.NotNull(HoconFile.Read(_folder.Rules, _ => null).Find("rules.cpu-high"));
+        Assert.StartsWith("# Größe\r\n\n# ", File.ReadAllText(_folder.RulesFile), StringComparison.Ordinal);
+        Assert.NotNull(HoconFile.Read(_folder.RulesFile, _ => null).Find("rules.cpu-high"));
     }
 
     [Theory]
@@ -123,54 +123,54 @@ public sealed class ConfigCommandHandlerTests : TestKit
     [InlineData("metric = ${HOME}, above = 1", "HOME")]
     [InlineData("include \"/etc/passwd\"", "include")]
     [InlineData("{", "")]
-    public void A_rule_that_means_nothing_changes_nothing(string rule, string complaint)
+    public void Rejects_an_invalid_rule_without_writing_the_file(string rule, string expectedError)
     {
-        Assert.Contains(complaint, Refused(new KeepRule { Name = "odd", Rule = rule }), StringComparison.Ordinal);
-        Assert.False(File.Exists(_folder.Rules));
+        Assert.Contains(expectedError, GetRejectionText(new KeepRule { Name = "odd", Rule = rule }), StringComparison.Ordinal);
+        Assert.False(File.Exists(_folder.RulesFile));
     }
 
     [Fact]
-    public void A_file_that_lies_elsewhere_is_written_there()
+    public void Writes_to_the_target_when_the_rules_file_is_a_symbolic_link()
     {
-        var mine = Path.Combine(_folder.Path, "mine.conf");
-        File.WriteAllText(mine, "# mine\n");
-        File.CreateSymbolicLink(_folder.Rules, mine);
+        var targetPath = Path.Combine(_folder.Path, "mine.conf");
+        File.WriteAllText(targetPath, "# mine\n");
+        File.CreateSymbolicLink(_folder.RulesFile, targetPath);
         Ask<OperatorDone>(new KeepRule { Name = "cpu-high", Rule = "metric = system.cpu.utilization, above = 1" });
-        Assert.Contains("rules.cpu-high", File.ReadAllText(mine), StringComparison.Ordinal);
-        Assert.Equal(mine, new FileInfo(_folder.Rules).LinkTarget);
+        Assert.Contains("rules.cpu-high", File.ReadAllText(targetPath), StringComparison.Ordinal);
+        Assert.Equal(targetPath, new FileInfo(_folder.RulesFile).LinkTarget);
     }
 
     [Fact]
-    public void What_can_not_be_added_is_told_and_changes_nothing()
+    public void Reports_an_error_and_leaves_the_file_unchanged_when_a_rule_cannot_be_appended()
     {
-        const string Braces = "{ rules.disk { metric = system.filesystem.utilization, above = 80% } }\n";
-        File.WriteAllText(_folder.Rules, Braces);
-        var refused = Refused(new KeepRule { Name = "cpu-high", Rule = "metric = system.cpu.utilization, above = 1" });
-        Assert.Contains("rules.conf:4", refused, StringComparison.Ordinal);
-        Assert.DoesNotContain("proposed", refused, StringComparison.Ordinal);
-        Assert.Equal(Braces, File.ReadAllText(_folder.Rules));
+        const string BracedRules = "{ rules.disk { metric = system.filesystem.utilization, above = 80% } }\n";
+        File.WriteAllText(_folder.RulesFile, BracedRules);
+        var rejection = GetRejectionText(new KeepRule { Name = "cpu-high", Rule = "metric = system.cpu.utilization, above = 1" });
+        Assert.Contains("rules.conf:4", rejection, StringComparison.Ordinal);
+        Assert.DoesNotContain("proposed", rejection, StringComparison.Ordinal);
+        Assert.Equal(BracedRules, File.ReadAllText(_folder.RulesFile));
     }
 
     [Fact]
-    public void A_broken_file_is_left_for_its_owner_to_mend()
+    public void Does_not_modify_a_rules_file_with_a_syntax_error()
     {
-        File.WriteAllText(_folder.Rules, "rules {");
+        File.WriteAllText(_folder.RulesFile, "rules {");
         Assert.Contains(
             "rules.conf",
-            Refused(new KeepRule { Name = "cpu-high", Rule = "metric = system.cpu.utilization, above = 1" }),
+            GetRejectionText(new KeepRule { Name = "cpu-high", Rule = "metric = system.cpu.utilization, above = 1" }),
             StringComparison.Ordinal);
-        Assert.Equal("rules {", File.ReadAllText(_folder.Rules));
+        Assert.Equal("rules {", File.ReadAllText(_folder.RulesFile));
     }
 
     [Fact]
-    public void A_receiver_is_tried_before_it_is_kept()
+    public void Tests_a_receiver_both_before_and_after_it_is_saved()
     {
-        const string Nobody = "type = webhook, url = \"http://127.0.0.1:1/x\"";
-        Assert.Contains("127.0.0.1", Refused(new TestReceiver { Name = "ops", Receiver = Nobody }), StringComparison.Ordinal);
-        Assert.False(File.Exists(_folder.Rules));
-        Ask<OperatorDone>(new KeepReceiver { Name = "ops", Receiver = Nobody });
-        Assert.Contains("127.0.0.1", Refused(new TestReceiver { Name = "ops" }), StringComparison.Ordinal);
-        Assert.Contains("there is no receiver", Refused(new TestReceiver { Name = "boss" }), StringComparison.Ordinal);
+        const string UnreachableWebhook = "type = webhook, url = \"http://127.0.0.1:1/x\"";
+        Assert.Contains("127.0.0.1", GetRejectionText(new TestReceiver { Name = "ops", Receiver = UnreachableWebhook }), StringComparison.Ordinal);
+        Assert.False(File.Exists(_folder.RulesFile));
+        Ask<OperatorDone>(new KeepReceiver { Name = "ops", Receiver = UnreachableWebhook });
+        Assert.Contains("127.0.0.1", GetRejectionText(new TestReceiver { Name = "ops" }), StringComparison.Ordinal);
+        Assert.Contains("there is no receiver", GetRejectionText(new TestReceiver { Name = "boss" }), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -179,32 +179,32 @@ public sealed class ConfigCommandHandlerTests : TestKit
     [InlineData("type = webhook, url = \"file:/etc/shadow\"")]
     [InlineData("type = webhook, url = \"https://x.example\", authorization = \"env:TOKEN\"")]
     [InlineData("type = email, to = \"a@example.org\", from = \"b@example.org\", server = \"x.example\", tls-ca = \"/etc/shadow\"")]
-    public void Over_a_link_nobody_runs_programs_or_reads_secrets(string receiver)
+    public void Rejects_remote_receivers_that_run_commands_or_access_files_or_secrets(string receiver)
     {
-        Refused(new KeepReceiver { Name = "ops", Receiver = receiver });
-        Refused(new TestReceiver { Name = "ops", Receiver = receiver });
-        Assert.False(File.Exists(_folder.Rules));
+        GetRejectionText(new KeepReceiver { Name = "ops", Receiver = receiver });
+        GetRejectionText(new TestReceiver { Name = "ops", Receiver = receiver });
+        Assert.False(File.Exists(_folder.RulesFile));
     }
 
     [Fact]
-    public void A_token_is_for_machines_and_lookers_and_needs_the_authority()
+    public void Rejects_token_requests_with_an_operator_role_an_excessive_lifetime_or_no_CA()
     {
-        Assert.Contains("Seed token create", Refused(new MakeToken { Role = "operator", ForMs = 1000 }), StringComparison.Ordinal);
-        Assert.Contains("up to 30 days", Refused(new MakeToken { ForMs = long.MaxValue / 100_000_000 }), StringComparison.Ordinal);
-        Assert.Contains("no seed's data folder", Refused(new MakeToken { ForMs = 1000 }), StringComparison.Ordinal);
+        Assert.Contains("Seed token create", GetRejectionText(new MakeToken { Role = "operator", ForMs = 1000 }), StringComparison.Ordinal);
+        Assert.Contains("up to 30 days", GetRejectionText(new MakeToken { ForMs = long.MaxValue / 100_000_000 }), StringComparison.Ordinal);
+        Assert.Contains("no seed's data folder", GetRejectionText(new MakeToken { ForMs = 1000 }), StringComparison.Ordinal);
     }
 
-    private IActorRef Desk(HoconObject block)
+    private IActorRef CreateHandler(HoconObject config)
     {
-        var settings = SettingsLoader.Load(new Dictionary<string, string>(), block);
-        var needs = new SetupDependencies(_folder, settings, _folder.Rules, _ => null, TimeProvider.System, new Random(1))
+        var settings = SettingsLoader.Load(new Dictionary<string, string>(), config);
+        var dependencies = new SetupDependencies(_folder, settings, _folder.RulesFile, _ => null, TimeProvider.System, new Random(1))
         {
             Peers = _peers.Ref,
         };
-        return Sys.ActorOf(Props.Create(() => new ConfigCommandHandler(needs)));
+        return Sys.ActorOf(Props.Create(() => new ConfigCommandHandler(dependencies)));
     }
 
-    private string Refused(object order) => Ask<QueryRefused>(order).Text;
+    private string GetRejectionText(object request) => Ask<QueryRefused>(request).Text;
 
-    private T Ask<T>(object order) => _desk.Ask<T>(order, Patience).GetAwaiter().GetResult();
+    private T Ask<T>(object request) => _handler.Ask<T>(request, Timeout).GetAwaiter().GetResult();
 }

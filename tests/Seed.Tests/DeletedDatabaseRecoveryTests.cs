@@ -3,25 +3,25 @@ using Microsoft.Data.Sqlite;
 
 namespace ClusterMonitor.Seed.Tests;
 
-/// <summary>Somebody deletes the database while the seed writes it.</summary>
+/// <summary>Tests recovery when the database is deleted while the seed is writing to it.</summary>
 public sealed class DeletedDatabaseRecoveryTests : TestKit
 {
     private readonly DataFolder _folder = new(Directory.CreateTempSubdirectory("lost-database-").FullName);
-    private readonly SqliteConnection _seed;
+    private readonly SqliteConnection _connection;
 
     public DeletedDatabaseRecoveryTests()
     {
-        _folder.Create(_folder.Seed);
-        File.WriteAllText(_folder.Rules, "rules.x { process = x }");
-        _seed = new SqliteConnection($"Data Source={_folder.SeedDatabase};Pooling=False");
-        _seed.Open();
-        Write("PRAGMA journal_mode=WAL; CREATE TABLE journal(n INTEGER); CREATE TABLE snapshot(n INTEGER); INSERT INTO journal VALUES (1)");
+        _folder.Create(_folder.SeedDirectory);
+        File.WriteAllText(_folder.RulesFile, "rules.x { process = x }");
+        _connection = new SqliteConnection($"Data Source={_folder.SeedDatabaseFile};Pooling=False");
+        _connection.Open();
+        ExecuteSql("PRAGMA journal_mode=WAL; CREATE TABLE journal(n INTEGER); CREATE TABLE snapshot(n INTEGER); INSERT INTO journal VALUES (1)");
     }
 
     protected override void Dispose(bool disposing)
     {
         base.Dispose(disposing);
-        _seed.Dispose();
+        _connection.Dispose();
         Directory.Delete(_folder.Path, recursive: true);
     }
 
@@ -29,57 +29,57 @@ public sealed class DeletedDatabaseRecoveryTests : TestKit
     [InlineData("database")]
     [InlineData("folder")]
     [InlineData("everything")]
-    public void What_was_written_before_and_after_is_saved_as_a_backup(string deleted)
+    public void Backup_contains_writes_from_before_and_after_the_deletion(string deleted)
     {
-        using var database = new DeletedDatabaseRecovery(_folder, _folder.SeedDatabase, TimeProvider.System);
-        database.RememberFiles();
-        Write("INSERT INTO journal VALUES (2)");
-        Assert.False(database.IsLost);
-        Assert.Null(database.SaveIfLost());
+        using var recovery = new DeletedDatabaseRecovery(_folder, _folder.SeedDatabaseFile, TimeProvider.System);
+        recovery.CacheFiles();
+        ExecuteSql("INSERT INTO journal VALUES (2)");
+        Assert.False(recovery.IsDeletedOrMoved);
+        Assert.Null(recovery.SaveBackupIfDeleted());
 
         Delete(deleted);
-        Write("INSERT INTO journal VALUES (3)");
-        Assert.True(database.IsLost);
-        var first = database.Save();
-        Write("INSERT INTO journal VALUES (4)");
-        Assert.Equal(first, database.SaveIfLost());
+        ExecuteSql("INSERT INTO journal VALUES (3)");
+        Assert.True(recovery.IsDeletedOrMoved);
+        var backupPath = recovery.SaveBackup();
+        ExecuteSql("INSERT INTO journal VALUES (4)");
+        Assert.Equal(backupPath, recovery.SaveBackupIfDeleted());
 
-        BackupFile.Restore(_folder, _folder.SeedDatabase, first, Quiet.Context());
-        using var restored = BackupFile.Open(_folder.SeedDatabase, SqliteOpenMode.ReadOnly);
-        Assert.Equal("1,2,3,4", BackupFile.Text(restored, "SELECT group_concat(n) FROM journal"));
-        Assert.Equal("rules.x { process = x }", File.ReadAllText(_folder.Rules));
+        BackupFile.Restore(_folder, _folder.SeedDatabaseFile, backupPath, TestCli.CreateContext());
+        using var restored = BackupFile.Open(_folder.SeedDatabaseFile, SqliteOpenMode.ReadOnly);
+        Assert.Equal("1,2,3,4", BackupFile.QueryScalar(restored, "SELECT group_concat(n) FROM journal"));
+        Assert.Equal("rules.x { process = x }", File.ReadAllText(_folder.RulesFile));
     }
 
     [Fact]
-    public void Dashboards_are_told_what_to_do()
+    public void Raises_a_dashboard_warning_with_the_restore_command()
     {
-        using var database = new DeletedDatabaseRecovery(_folder, _folder.SeedDatabase, TimeProvider.System);
+        using var recovery = new DeletedDatabaseRecovery(_folder, _folder.SeedDatabaseFile, TimeProvider.System);
         var fleet = CreateTestProbe("fleet");
-        ICanTell toFleet = fleet.Ref;
-        Sys.ActorOf(Props.Create(() => new DatabaseWatch(database, _folder, toFleet, TimeSpan.FromMilliseconds(20))));
+        ICanTell fleetRef = fleet.Ref;
+        Sys.ActorOf(Props.Create(() => new DatabaseWatch(recovery, _folder, fleetRef, TimeSpan.FromMilliseconds(20))));
         fleet.ExpectNoMsg(TimeSpan.FromMilliseconds(100));
         Delete("database");
-        var told = fleet.FishForMessage<WarningRaised>(w => w.Text.Contains("restore", StringComparison.Ordinal), TimeSpan.FromSeconds(20));
-        Assert.Contains(_folder.SeedDatabase, told.Text, StringComparison.Ordinal);
-        Assert.Contains($"Seed restore {database.SavedTo}", told.Text, StringComparison.Ordinal);
+        var warning = fleet.FishForMessage<WarningRaised>(w => w.Text.Contains("restore", StringComparison.Ordinal), TimeSpan.FromSeconds(20));
+        Assert.Contains(_folder.SeedDatabaseFile, warning.Text, StringComparison.Ordinal);
+        Assert.Contains($"Seed restore {recovery.BackupPath}", warning.Text, StringComparison.Ordinal);
     }
 
-    private void Delete(string what)
+    private void Delete(string scope)
     {
-        foreach (var file in Directory.GetFiles(_folder.Seed))
+        foreach (var file in Directory.GetFiles(_folder.SeedDirectory))
         {
             File.Delete(file);
         }
 
-        if (what != "database")
+        if (scope != "database")
         {
-            Directory.Delete(what == "folder" ? _folder.Seed : _folder.Path, recursive: true);
+            Directory.Delete(scope == "folder" ? _folder.SeedDirectory : _folder.Path, recursive: true);
         }
     }
 
-    private void Write(string sql)
+    private void ExecuteSql(string sql)
     {
-        using var command = _seed.CreateCommand();
+        using var command = _connection.CreateCommand();
         command.CommandText = sql;
         command.ExecuteNonQuery();
     }

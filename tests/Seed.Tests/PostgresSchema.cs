@@ -3,43 +3,44 @@ using Npgsql;
 namespace ClusterMonitor.Seed.Tests;
 
 /// <summary>
-/// A schema of its own in a PostgreSQL server that someone provides:
-/// <c>MONITOR_TEST_POSTGRES="Host=…;Username=…;Password=…;Database=…"</c>. Without one its tests are skipped and say so.
+/// A temporary schema on an external PostgreSQL server, configured with
+/// <c>MONITOR_TEST_POSTGRES="Host=…;Username=…;Password=…;Database=…"</c>. Tests that use the schema are skipped if the variable is not
+/// set.
 /// </summary>
 internal sealed class PostgresSchema : IDisposable
 {
-    public const string Variable = "MONITOR_TEST_POSTGRES";
+    public const string EnvironmentVariableName = "MONITOR_TEST_POSTGRES";
 
-    private readonly string _server = Environment.GetEnvironmentVariable(Variable) ?? "";
+    private readonly string _serverConnectionString = Environment.GetEnvironmentVariable(EnvironmentVariableName) ?? "";
 
-    private readonly string _name = "t" + Guid.NewGuid().ToString("N");
+    private readonly string _schemaName = "t" + Guid.NewGuid().ToString("N");
 
-    public PostgresSchema() => Run($"CREATE SCHEMA {_name}");
+    public PostgresSchema() => Execute($"CREATE SCHEMA {_schemaName}");
 
-    public string ConnectionString => new NpgsqlConnectionStringBuilder(_server) { SearchPath = _name }.ToString();
+    public string ConnectionString => new NpgsqlConnectionStringBuilder(_serverConnectionString) { SearchPath = _schemaName }.ToString();
 
-    /// <summary>For <c>monitor.seed.store</c>.</summary>
+    /// <summary>Gets the URL to use for <c>monitor.seed.store</c>.</summary>
     public string Address
     {
         get
         {
-            var server = new NpgsqlConnectionStringBuilder(_server);
+            var server = new NpgsqlConnectionStringBuilder(_serverConnectionString);
             var parameters = new Dictionary<string, string?>
             {
                 ["host"] = server.Host,
                 ["port"] = server.Port.ToString(CultureInfo.InvariantCulture),
                 ["user"] = server.Username,
                 ["password"] = server.Password,
-                ["search_path"] = _name,
+                ["search_path"] = _schemaName,
             };
             return $"postgres:///{server.Database}?"
                 + string.Join('&', parameters.Where(p => p.Value is not null).Select(p => $"{p.Key}={Uri.EscapeDataString(p.Value!)}"));
         }
     }
 
-    public void Dispose() => Run($"DROP SCHEMA {_name} CASCADE");
+    public void Dispose() => Execute($"DROP SCHEMA {_schemaName} CASCADE");
 
-    public void Run(string sql)
+    public void Execute(string sql)
     {
         using var connection = new NpgsqlConnection(ConnectionString + ";Pooling=false");
         connection.Open();

@@ -4,17 +4,17 @@ using Microsoft.Data.Sqlite;
 
 namespace ClusterMonitor.Seed.Tests;
 
-/// <summary>A whole seed within the test's process, on a port and a data folder of its own.</summary>
-public sealed class SeedHostTests : FolderTest
+/// <summary>Runs a complete seed in process, with a dedicated port and data directory.</summary>
+public sealed class SeedHostTests : DataFolderTestBase
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     private readonly StringWriter _log = new();
-    private int _starts;
+    private int _startCount;
 
     private async Task<SeedHost> StartAsync(int port = 0, string connection = "")
     {
-        Folder.Create(Folder.Seed);
+        Folder.Create(Folder.SeedDirectory);
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["MONITOR_SEED_PORT"] = port.ToString(System.Globalization.CultureInfo.InvariantCulture),
@@ -27,112 +27,112 @@ public sealed class SeedHostTests : FolderTest
         }
 
         var settings = SettingsLoader.Load(environment, HoconObject.Empty);
-        var options = new SeedOptions(settings, Folder, "seed-1", TimeProvider.System, new Random(++_starts));
-        var context = Quiet.Context(error: TextWriter.Synchronized(_log));
+        var options = new SeedOptions(settings, Folder, "seed-1", TimeProvider.System, new Random(++_startCount));
+        var context = TestCli.CreateContext(error: TextWriter.Synchronized(_log));
         return await SeedHost.StartAsync(options, ProgramLog.ToStandardError(context, settings));
     }
 
     [Fact]
-    public async Task A_start_takes_as_long_as_it_needs_and_the_log_tells_that_it_goes_on()
+    public async Task Startup_has_no_timeout_and_logs_progress()
     {
-        var notes = new List<string>();
+        var logMessages = new List<string>();
         var started = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var outcome = SeedHost.AwaitStartAsync(started.Task, new HastyTime(), note =>
+        var outcome = SeedHost.WaitForStartupAsync(started.Task, new FastTimerProvider(), message =>
         {
-            notes.Add(note);
-            if (notes.Count == 5)
+            logMessages.Add(message);
+            if (logMessages.Count == 5)
             {
                 started.SetResult("the disk is full");
             }
         });
-        Assert.Equal("the disk is full", await outcome.WaitAsync(Patience));
-        Assert.All(notes, note => Assert.StartsWith("still starting", note, StringComparison.Ordinal));
+        Assert.Equal("the disk is full", await outcome.WaitAsync(Timeout));
+        Assert.All(logMessages, message => Assert.StartsWith("still starting", message, StringComparison.Ordinal));
     }
 
-    /// <summary>Every wait is over at once.</summary>
-    private sealed class HastyTime : TimeProvider
+    /// <summary>A time provider whose timers first fire after 1 ms, regardless of the due time.</summary>
+    private sealed class FastTimerProvider : TimeProvider
     {
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
             base.CreateTimer(callback, state, TimeSpan.FromMilliseconds(1), period);
     }
 
     [Fact]
-    public async Task A_seed_serves_dashboards_when_it_has_started_and_knows_its_nodes_when_it_starts_again()
+    public async Task Serves_dashboards_after_startup_and_has_a_new_incarnation_after_a_restart()
     {
         var first = await StartAsync();
-        var welcome = await first.Door.Ask<DashboardWelcome>(new DashboardHello { Who = "test" }, Patience);
+        var welcome = await first.RequestRouter.Ask<DashboardWelcome>(new DashboardHello { Who = "test" }, Timeout);
         Assert.Equal("seed-1", welcome.Seed.Name);
         Assert.Equal(first.Address.ToString(), welcome.Seed.Address);
         await first.StopAsync();
 
         var second = await StartAsync();
-        var frame = await second.Door.Ask<FleetFrame>(new FleetPull(), Patience);
+        var frame = await second.RequestRouter.Ask<FleetFrame>(new FleetPull(), Timeout);
         Assert.NotEqual(welcome.SeedIncarnation, frame.SeedIncarnation);
         await second.StopAsync();
     }
 
     [Fact]
-    public async Task An_agent_that_says_hello_is_shown_and_can_be_asked_about()
+    public async Task Registered_node_can_be_queried_and_is_restored_after_a_restart()
     {
         var seed = await StartAsync();
-        Assert.IsType<HelloAccepted>(await HelloFrom(seed));
-        var detail = await seed.Door.Ask<NodeDetail>(new NodeQuery { Node = "b" }, Patience);
+        Assert.IsType<HelloAccepted>(await SendHelloAsync(seed));
+        var detail = await seed.RequestRouter.Ask<NodeDetail>(new NodeQuery { Node = "b" }, Timeout);
         Assert.Equal("b", detail.Node.Identity.Name);
         Assert.NotEmpty(detail.Transitions);
-        var events = await seed.Door.Ask<EventsAnswer>(new EventsQuery { ToMs = long.MaxValue }, Patience);
+        var events = await seed.RequestRouter.Ask<EventsAnswer>(new EventsQuery { ToMs = long.MaxValue }, Timeout);
         Assert.Contains(events.Transitions, t => t.Name == "b" && t.To == AvailabilityJoining);
         await seed.StopAsync();
 
-        var again = await StartAsync();
-        var frame = await again.Door.Ask<FleetFrame>(new FleetPull(), Patience);
+        var restarted = await StartAsync();
+        var frame = await restarted.RequestRouter.Ask<FleetFrame>(new FleetPull(), Timeout);
         Assert.Equal("b", Assert.Single(frame.Nodes).Identity.Name);
         Assert.Equal(AvailabilityUnknown, frame.Nodes[0].Standing.State);
-        await again.StopAsync();
+        await restarted.StopAsync();
     }
 
     [Fact]
-    public async Task A_seed_whose_data_folder_was_deleted_leaves_a_backup_with_which_it_goes_on()
+    public async Task Writes_a_restorable_backup_on_stop_when_the_data_directory_was_deleted()
     {
         var seed = await StartAsync();
-        Assert.IsType<HelloAccepted>(await HelloFrom(seed));
+        Assert.IsType<HelloAccepted>(await SendHelloAsync(seed));
         Directory.Delete(Folder.Path, recursive: true);
-        var saved = await seed.StopAsync();
+        var backupPath = await seed.StopAsync();
 
-        BackupFile.Restore(Folder, Folder.SeedDatabase, saved!, Quiet.Context());
-        var again = await StartAsync();
-        var frame = await again.Door.Ask<FleetFrame>(new FleetPull(), Patience);
+        BackupFile.Restore(Folder, Folder.SeedDatabaseFile, backupPath!, TestCli.CreateContext());
+        var restarted = await StartAsync();
+        var frame = await restarted.RequestRouter.Ask<FleetFrame>(new FleetPull(), Timeout);
         Assert.Equal("b", Assert.Single(frame.Nodes).Identity.Name);
-        Assert.Null(await again.StopAsync());
+        Assert.Null(await restarted.StopAsync());
     }
 
     [Fact]
-    public async Task After_a_clean_stop_the_database_file_is_complete_without_its_log()
+    public async Task Database_file_is_complete_without_its_WAL_after_a_clean_stop()
     {
         var seed = await StartAsync();
-        Assert.IsType<HelloAccepted>(await HelloFrom(seed));
+        Assert.IsType<HelloAccepted>(await SendHelloAsync(seed));
         await seed.StopAsync();
 
         using var copy = new SeedHostTests();
-        copy.Folder.Create(copy.Folder.Seed);
-        File.Copy(Folder.SeedDatabase, copy.Folder.SeedDatabase);
-        var again = await copy.StartAsync();
-        var frame = await again.Door.Ask<FleetFrame>(new FleetPull(), Patience);
-        await again.StopAsync();
+        copy.Folder.Create(copy.Folder.SeedDirectory);
+        File.Copy(Folder.SeedDatabaseFile, copy.Folder.SeedDatabaseFile);
+        var restarted = await copy.StartAsync();
+        var frame = await restarted.RequestRouter.Ask<FleetFrame>(new FleetPull(), Timeout);
+        await restarted.StopAsync();
         Assert.Equal("b", Assert.Single(frame.Nodes).Identity.Name);
     }
 
     [Fact]
-    public async Task The_database_may_lie_elsewhere()
+    public async Task Uses_the_database_path_from_the_connection_string()
     {
         var file = Path.Combine(Folder.Path, "elsewhere.db");
         var seed = await StartAsync(connection: $"Data Source={file}");
         await seed.StopAsync();
         Assert.True(File.Exists(file));
-        Assert.False(File.Exists(Folder.SeedDatabase));
+        Assert.False(File.Exists(Folder.SeedDatabaseFile));
     }
 
-    [FactWith(PostgresSchema.Variable)]
-    public async Task Two_seeds_that_start_on_one_empty_server_at_once_make_its_tables_once()
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task Concurrent_seeds_create_the_PostgreSQL_tables_without_conflicts()
     {
         using var server = new PostgresSchema();
         using var other = new SeedHostTests();
@@ -158,7 +158,7 @@ public sealed class SeedHostTests : FolderTest
     }
 
     [Fact]
-    public async Task A_port_in_use_is_one_line_with_the_remedy()
+    public async Task Port_in_use_error_names_the_port_and_the_option()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -169,21 +169,21 @@ public sealed class SeedHostTests : FolderTest
     }
 
     [Fact]
-    public async Task A_database_that_is_none_is_refused_and_left_alone()
+    public async Task Rejects_a_file_that_is_not_a_database_and_leaves_it_unchanged()
     {
-        Folder.Create(Folder.Seed);
+        Folder.Create(Folder.SeedDirectory);
         var content = string.Concat(Enumerable.Repeat("this is no database\n", 500));
-        await File.WriteAllTextAsync(Folder.SeedDatabase, content);
+        await File.WriteAllTextAsync(Folder.SeedDatabaseFile, content);
         var error = await Assert.ThrowsAsync<UserError>(() => StartAsync());
-        Assert.Contains(Folder.SeedDatabase, error.Message, StringComparison.Ordinal);
-        Assert.Equal(content, await File.ReadAllTextAsync(Folder.SeedDatabase));
+        Assert.Contains(Folder.SeedDatabaseFile, error.Message, StringComparison.Ordinal);
+        Assert.Equal(content, await File.ReadAllTextAsync(Folder.SeedDatabaseFile));
     }
 
     [Fact]
-    public async Task A_database_that_lacks_its_end_is_refused_with_the_remedy()
+    public async Task Rejects_a_truncated_database_and_suggests_restoring_a_backup()
     {
-        Folder.Create(Folder.Seed);
-        await using (var connection = new SqliteConnection($"Data Source={Folder.SeedDatabase};Pooling=False"))
+        Folder.Create(Folder.SeedDirectory);
+        await using (var connection = new SqliteConnection($"Data Source={Folder.SeedDatabaseFile};Pooling=False"))
         {
             await connection.OpenAsync();
             await using var command = connection.CreateCommand();
@@ -191,55 +191,55 @@ public sealed class SeedHostTests : FolderTest
             await command.ExecuteNonQueryAsync();
         }
 
-        await using (var file = File.OpenWrite(Folder.SeedDatabase))
+        await using (var file = File.OpenWrite(Folder.SeedDatabaseFile))
         {
             file.SetLength(20_000);
         }
 
-        var error = await Assert.ThrowsAsync<UserError>(() => StartAsync().WaitAsync(Patience));
+        var error = await Assert.ThrowsAsync<UserError>(() => StartAsync().WaitAsync(Timeout));
         Assert.Contains("the database is damaged", error.Message, StringComparison.Ordinal);
         Assert.Contains("restore a backup", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void One_data_folder_has_one_seed_and_tells_where_it_is()
+    public void Data_directory_lock_is_exclusive_and_publishes_the_seed_address()
     {
-        Folder.Create(Folder.Seed);
-        Folder.Create(Folder.Dashboard);
-        using (var first = SeedLock.TryTake(Folder, out _))
+        Folder.Create(Folder.SeedDirectory);
+        Folder.Create(Folder.DashboardDirectory);
+        using (var first = SeedLock.TryAcquire(Folder, out _))
         {
             Assert.NotNull(first);
-            first.Tell(new HostPort("127.0.0.1", 4053));
-            Assert.Null(SeedLock.TryTake(Folder, out var running));
+            first.WriteAddress(new HostPort("127.0.0.1", 4053));
+            Assert.Null(SeedLock.TryAcquire(Folder, out var running));
             Assert.Equal(new HostPort("127.0.0.1", 4053), running);
         }
 
-        using var next = SeedLock.TryTake(Folder, out _);
+        using var next = SeedLock.TryAcquire(Folder, out _);
         Assert.NotNull(next);
-        Assert.Equal(new HostPort("127.0.0.1", 4053), SeedLock.WhereIs(Folder));
-        Assert.Equal("127.0.0.1:4053\n", File.ReadAllText(Folder.DashboardAddress));
+        Assert.Equal(new HostPort("127.0.0.1", 4053), SeedLock.ReadAddress(Folder));
+        Assert.Equal("127.0.0.1:4053\n", File.ReadAllText(Folder.DashboardAddressFile));
     }
 
     [Theory]
     [InlineData(0, 0, null)]
     [InlineData(1, 0, "Stop the seed? Connected: agent a0")]
     [InlineData(5, 1, "Stop the seed? Connected: agents a0, a1, a2 and 2 more; viewer v0")]
-    public void The_question_before_the_end_names_who_would_notice(int agents, int viewers, string? question) =>
-        Assert.Equal(question, QuitPrompt.Question(new ConnectedPeers(
+    public void Quit_prompt_lists_connected_agents_and_viewers(int agents, int viewers, string? expectedPrompt) =>
+        Assert.Equal(expectedPrompt, QuitPrompt.Create(new ConnectedPeers(
             [.. Enumerable.Range(0, agents).Select(i => "a" + i)], [.. Enumerable.Range(0, viewers).Select(i => "v" + i)])));
 
-    /// <summary>What an agent is answered; what it is to look at may come before that.</summary>
-    private static async Task<object> HelloFrom(SeedHost seed)
+    /// <summary>Sends an agent hello and returns the response, skipping any check assignments that arrive first.</summary>
+    private static async Task<object> SendHelloAsync(SeedHost seed)
     {
         using var agent = Inbox.Create(seed.System);
         var hello = new NodeHello { NodeId = "3f0c9a52", Name = "b", Incarnation = 7, StartedMs = 1_000, Schema = new SchemaAnnounced() };
         seed.System.ActorSelection("/user/nodes").Tell(hello, agent.Receiver);
-        object answer;
+        object response;
         do
         {
-            answer = await agent.ReceiveAsync(Patience);
+            response = await agent.ReceiveAsync(Timeout);
         }
-        while (answer is ChecksAssigned);
-        return answer;
+        while (response is ChecksAssigned);
+        return response;
     }
 }

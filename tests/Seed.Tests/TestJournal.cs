@@ -3,13 +3,13 @@ using Microsoft.Data.Sqlite;
 
 namespace ClusterMonitor.Seed.Tests;
 
-/// <summary>An actor system whose journal is a database in a folder; a restart is the next system in the same folder.</summary>
+/// <summary>Configures actor systems with a SQL journal. To simulate a restart, create another system on the same database.</summary>
 internal static class TestJournal
 {
-    /// <summary>The database is <c>journal.db</c>.</summary>
-    public static ActorSystemSetup Setup(string folder) => Setup("SQLite.MS", $"Data Source={folder}/journal.db");
+    /// <summary>Creates a setup that uses the SQLite database <c>journal.db</c> in the given directory.</summary>
+    public static ActorSystemSetup CreateSetup(string folder) => CreateSetup("SQLite.MS", $"Data Source={folder}/journal.db");
 
-    /// <summary>Changes a database beside the programs that have it open.</summary>
+    /// <summary>Executes SQL on a separate connection, so the database may be open elsewhere.</summary>
     public static void Execute(string file, string sql)
     {
         using var connection = BackupFile.Open(file, SqliteOpenMode.ReadWriteCreate);
@@ -18,8 +18,7 @@ internal static class TestJournal
         command.ExecuteNonQuery();
     }
 
-    /// <summary>The database of a connection string.</summary>
-    public static ActorSystemSetup Setup(string provider, string connection) => MonitorSystem.Setup(ConfigurationFactory.ParseString($$"""
+    public static ActorSystemSetup CreateSetup(string provider, string connection) => MonitorSystem.CreateSetup(ConfigurationFactory.ParseString($$"""
         akka.loggers = []
         akka.stdout-loglevel = OFF
         akka.loglevel = INFO

@@ -2,15 +2,15 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Tidy;
 
-/// <summary>Documents point at what exists.</summary>
+/// <summary>Verifies that links and paths in the documentation refer to existing files.</summary>
 public sealed class DocumentTests
 {
-    private static readonly Regex Link = new(@"\]\((?<to>[^)\s]+)\)");
-    private static readonly Regex Quoted = new("`(?<text>[^`\n]+)`");
-    private static readonly Regex PlainPath = new(@"^[\w./-]+$");
+    private static readonly Regex LinkPattern = new(@"\]\((?<to>[^)\s]+)\)");
+    private static readonly Regex InlineCodePattern = new("`(?<text>[^`\n]+)`");
+    private static readonly Regex PathPattern = new(@"^[\w./-]+$");
 
-    /// <summary>The first part of a path that makes it one of the house, rather than of the reader's machine.</summary>
-    private static readonly string[] Rooms =
+    /// <summary>The first path segments that identify a repository path, as opposed to a path on the reader's machine.</summary>
+    private static readonly string[] TopLevelDirectories =
     [
         "Client", "Hosting", "Messages", "NodeAgent", "Seed", "Tui", "hocon", "tests", "docs", "bench", "packaging", ".ci",
     ];
@@ -19,34 +19,34 @@ public sealed class DocumentTests
 
     [Theory]
     [MemberData(nameof(Documents))]
-    public void Every_link_of_a_document_leads_somewhere(string document)
+    public void Relative_links_point_to_existing_files(string document)
     {
         var folder = Path.GetDirectoryName(document)!;
-        var broken = Link.Matches(Repository.Read(document))
+        var broken = LinkPattern.Matches(Repository.Read(document))
             .Select(m => m.Groups["to"].Value.Split('#')[0])
-            .Where(to => to.Length > 0 && !to.Contains("://", StringComparison.Ordinal))
-            .Where(to => !Repository.Exists(Path.Combine(folder, to)));
-        Findings.None(broken);
+            .Where(target => target.Length > 0 && !target.Contains("://", StringComparison.Ordinal))
+            .Where(target => !Repository.Exists(Path.Combine(folder, target)));
+        Violations.AssertNone(broken);
     }
 
     [Theory]
     [MemberData(nameof(Documents))]
-    public void Every_path_that_a_document_names_exists(string document)
+    public void Repository_paths_in_inline_code_exist(string document)
     {
-        var broken = Quoted.Matches(Repository.Read(document))
+        var broken = InlineCodePattern.Matches(Repository.Read(document))
             .SelectMany(m => m.Groups["text"].Value.Split(' '))
             .Select(word => word.TrimEnd('/', ',', ';', ':'))
-            .Where(word => word.Contains('/') && Rooms.Contains(word.Split('/')[0]) && PlainPath.IsMatch(word))
+            .Where(word => word.Contains('/') && TopLevelDirectories.Contains(word.Split('/')[0]) && PathPattern.IsMatch(word))
             .Where(path => !Repository.Exists(path));
-        Findings.None(broken);
+        Violations.AssertNone(broken);
     }
 
     [Fact]
-    public void Every_page_stands_in_the_reading_order()
+    public void Every_page_is_listed_in_the_docs_index()
     {
-        var order = Repository.Read("docs/README.md");
+        var index = Repository.Read("docs/README.md");
         var pages = Repository.Files.Where(f => f.StartsWith("docs/", StringComparison.Ordinal)
             && f.EndsWith(".md", StringComparison.Ordinal) && f != "docs/README.md");
-        Findings.None(pages.Where(p => !order.Contains($"({Path.GetFileName(p)})", StringComparison.Ordinal)));
+        Violations.AssertNone(pages.Where(p => !index.Contains($"({Path.GetFileName(p)})", StringComparison.Ordinal)));
     }
 }

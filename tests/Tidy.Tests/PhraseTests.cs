@@ -17,11 +17,11 @@ public sealed class PhraseTests
     ];
 
     [Fact]
-    public void No_phrase_is_odd() => Findings.None(
+    public void No_phrase_is_odd() => Violations.AssertNone(
         from file in Repository.Files
         where !file.StartsWith("tests/", StringComparison.Ordinal)
         where Path.GetExtension(file) is ".cs" or ".js" or ".proto" or ".conf" or ".md"
-        from line in Repository.Lines(file).Select((text, index) => (Text: text, Number: index + 1))
+        from line in Repository.ReadLines(file).Select((text, index) => (Text: text, Number: index + 1))
         from odd in Odd
         where Regex.IsMatch(line.Text, odd.Phrase)
         select $"{file}:{line.Number}: \"{Regex.Match(line.Text, odd.Phrase).Value.Trim()}\" (better: {odd.Better})");

@@ -2,21 +2,21 @@ using System.Diagnostics;
 
 namespace ClusterMonitor.Tidy;
 
-/// <summary>Tests <c>.ci/lint-scripts</c> on a work tree of its own.</summary>
+/// <summary>Tests <c>.ci/lint-scripts</c> in a temporary work tree.</summary>
 public sealed class ScriptLintTests : IDisposable
 {
-    private readonly string _tree = Directory.CreateTempSubdirectory("lint-").FullName;
+    private readonly string _workTree = Directory.CreateTempSubdirectory("lint-").FullName;
 
-    public void Dispose() => Directory.Delete(_tree, recursive: true);
+    public void Dispose() => Directory.Delete(_workTree, recursive: true);
 
     [Fact]
     public void Every_exempt_script_exists() =>
-        Findings.None(Repository.Lines(".ci/linters/exempt.txt").Where(line => !line.StartsWith('#') && !Repository.Exists(line)));
+        Violations.AssertNone(Repository.ReadLines(".ci/linters/exempt.txt").Where(line => !line.StartsWith('#') && !Repository.Exists(line)));
 
     [FactWith("MONITOR_TEST_LINTERS git")]
-    public async Task New_scripts_are_checked_and_exempt_ones_are_not()
+    public async Task New_scripts_are_linted_and_exempt_scripts_are_skipped()
     {
-        await RunAsync("git", "init", "--quiet", _tree);
+        await RunAsync("git", "init", "--quiet", _workTree);
         Write("Seed/Web/Page/api.js", "export function untyped(value) { return value; }");
         Write("Seed/Web/Page/new.js", "import { untyped } from './api.js';\ndocument.title = untyped('a');");
         Write("bench/cluster.py", "import os\ndef untyped(value): return value");
@@ -24,7 +24,7 @@ public sealed class ScriptLintTests : IDisposable
         Write("tests/helper.py", "def untyped(value):\n    return value");
         Write("tests/helper.js", "export function untyped(value) { return value; }");
         Write("packaging/build.sh", "#!/bin/sh\necho $1");
-        var (exitCode, output) = await RunAsync(Path.Combine(Clone.Root, ".ci/lint-scripts"), _tree);
+        var (exitCode, output) = await RunAsync(Path.Combine(RepositoryPaths.Root, ".ci/lint-scripts"), _workTree);
         Assert.True(exitCode == 0, output);
 
         Write("tests/unused.js", "const unused = 1;");
@@ -32,7 +32,7 @@ public sealed class ScriptLintTests : IDisposable
         Write("tests/unused.py", "import os");
         Write("bench/untyped.py", "def untyped(value):\n    return value");
         Write("packaging/unquoted", "#!/bin/sh\necho $1");
-        (exitCode, output) = await RunAsync(Path.Combine(Clone.Root, ".ci/lint-scripts"), _tree);
+        (exitCode, output) = await RunAsync(Path.Combine(RepositoryPaths.Root, ".ci/lint-scripts"), _workTree);
         Assert.Equal(1, exitCode);
         Assert.All(["ESLint", "tsc", "ruff", "mypy", "ShellCheck"], linter => Assert.Contains($"FAIL  {linter}", output));
         Assert.All(["no-unused-vars", "TS7006", "F401", "no-untyped-def", "SC2086"], rule => Assert.Contains(rule, output));
@@ -48,7 +48,7 @@ public sealed class ScriptLintTests : IDisposable
 
     private void Write(string path, string text)
     {
-        var file = new FileInfo(Path.Combine(_tree, path));
+        var file = new FileInfo(Path.Combine(_workTree, path));
         file.Directory!.Create();
         File.WriteAllText(file.FullName, text + "\n");
     }

@@ -2,45 +2,45 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Tidy;
 
-/// <summary>A setting that nobody reads is a lie in the reference.</summary>
+/// <summary>Verifies that the reference config and the settings read by the code are consistent.</summary>
 public sealed class SettingTests
 {
-    private static readonly Regex Key = new("\"(?<key>monitor(\\.[a-z][a-z0-9-]*)+)\"");
-    private static readonly Regex Reading = new("[sS]ettings\\.[A-Z][A-Za-z]*\\(\"(?<key>monitor[^\"]*)\"");
-    private static readonly Regex Option = new("\\.(Option|List|Flag)\\(\"--");
+    private static readonly Regex KeyPattern = new("\"(?<key>monitor(\\.[a-z][a-z0-9-]*)+)\"");
+    private static readonly Regex SettingReadPattern = new("[sS]ettings\\.[A-Z][A-Za-z]*\\(\"(?<key>monitor[^\"]*)\"");
+    private static readonly Regex OptionPattern = new("\\.(Option|List|Flag)\\(\"--");
 
     [Fact]
-    public void Every_setting_is_read_by_a_program()
+    public void Every_reference_setting_is_read_by_the_code()
     {
-        var read = Repository.Sources
+        var usedKeys = Repository.Sources
             .Where(f => !f.StartsWith("tests/", StringComparison.Ordinal) && !f.StartsWith("Actors/", StringComparison.Ordinal))
-            .SelectMany(Repository.Lines)
-            .Where(line => !Option.IsMatch(line)) // an option sets it; that is not yet a use
-            .SelectMany(line => Key.Matches(line).Select(m => m.Groups["key"].Value))
+            .SelectMany(Repository.ReadLines)
+            .Where(line => !OptionPattern.IsMatch(line)) // options only set a key
+            .SelectMany(line => KeyPattern.Matches(line).Select(m => m.Groups["key"].Value))
             .ToHashSet(StringComparer.Ordinal);
-        Findings.None(Settings().Where(key => !read.Contains(key)));
+        Violations.AssertNone(GetReferenceKeys().Where(key => !usedKeys.Contains(key)));
     }
 
     [Fact]
-    public void Every_setting_that_a_program_reads_is_in_the_reference()
+    public void Every_setting_read_by_the_code_is_in_the_reference_config()
     {
-        var known = Settings().ToHashSet(StringComparer.Ordinal);
-        var unknown = Repository.Sources
+        var documentedKeys = GetReferenceKeys().ToHashSet(StringComparer.Ordinal);
+        var undocumentedKeys = Repository.Sources
             .Where(f => !f.StartsWith("tests/", StringComparison.Ordinal))
-            .SelectMany(f => Reading.Matches(Repository.Read(f)).Select(m => m.Groups["key"].Value))
-            .Where(key => !known.Contains(key) && !known.Any(k => k.StartsWith(key + ".", StringComparison.Ordinal)));
-        Findings.None(unknown.Distinct());
+            .SelectMany(f => SettingReadPattern.Matches(Repository.Read(f)).Select(m => m.Groups["key"].Value))
+            .Where(key => !documentedKeys.Contains(key) && !documentedKeys.Any(k => k.StartsWith(key + ".", StringComparison.Ordinal)));
+        Violations.AssertNone(undocumentedKeys.Distinct());
     }
 
     /// <summary>
-    /// The keys of the reference files, by their layout: a name and a brace, or a name and a value, each on a line of its own.
+    /// Returns the keys in the reference config files. Each section header, closing brace and key-value pair must be on its own line.
     /// </summary>
-    private static IEnumerable<string> Settings()
+    private static IEnumerable<string> GetReferenceKeys()
     {
         foreach (var file in Repository.Files.Where(f => f.EndsWith(".reference.conf", StringComparison.Ordinal)))
         {
             var path = new Stack<string>();
-            foreach (var line in Repository.Lines(file).Select(l => l.Trim()).Where(l => l.Length > 0 && l[0] != '#'))
+            foreach (var line in Repository.ReadLines(file).Select(l => l.Trim()).Where(l => l.Length > 0 && l[0] != '#'))
             {
                 if (line == "}")
                 {

@@ -3,29 +3,29 @@ namespace ClusterMonitor.Tui.Tests;
 public sealed class ActionSessionTests
 {
     [Fact]
-    public void An_order_that_waited_for_a_lost_seed_is_dropped()
+    public void Drops_a_pending_action_when_the_seed_responds_too_late()
     {
-        var time = new ManualTime(DateTimeOffset.UnixEpoch);
-        var talk = new ActionSession(new DoAction { Node = "web-3", Verb = "restart", Target = "nginx.service" }, time);
-        Assert.IsType<ActionsQuery>(talk.Request);
+        var time = new ManualTimeProvider(DateTimeOffset.UnixEpoch);
+        var session = new ActionSession(new DoAction { Node = "web-3", Verb = "restart", Target = "nginx.service" }, time);
+        Assert.IsType<ActionsQuery>(session.NextMessage);
         time.Now += TimeSpan.FromMinutes(10);
-        talk.Take(new ActionsAllowed { Ticket = 7 });
-        Assert.Null(talk.Request);
-        Assert.Contains("nothing was done", talk.Problem);
+        session.HandleResponse(new ActionsAllowed { Ticket = 7 });
+        Assert.Null(session.NextMessage);
+        Assert.Contains("nothing was done", session.Error);
     }
 
     [Fact]
-    public void The_outcome_of_an_action_replaces_its_beginning_among_the_events()
+    public void The_result_of_an_action_replaces_its_start_entry_in_the_event_log()
     {
         var log = new EventLog();
-        var begun = new MachineAction { Id = 7, Word = new() { Who = "ann", TimeMs = 5 }, Node = "a", Verb = "run", Target = "backup" };
-        var later = new MachineAction(begun) { Id = 8, Word = new() { Who = "bob", TimeMs = 9 }, EndedMs = 10, Outcome = "done" };
-        Assert.Equal(2, log.Take(Of(begun, later)).Count);
-        Assert.Equal(5, log.AskForActions(0, 100).FromMs);
-        Assert.Single(log.Take(Of(new MachineAction(begun) { EndedMs = 20, ExitCode = 2, Outcome = "exit code 2" }, later)));
+        var started = new MachineAction { Id = 7, Word = new() { Who = "ann", TimeMs = 5 }, Node = "a", Verb = "run", Target = "backup" };
+        var later = new MachineAction(started) { Id = 8, Word = new() { Who = "bob", TimeMs = 9 }, EndedMs = 10, Outcome = "done" };
+        Assert.Equal(2, log.Append(CreateResponse(started, later)).Count);
+        Assert.Equal(5, log.CreateActionsQuery(0, 100).FromMs);
+        Assert.Single(log.Append(CreateResponse(new MachineAction(started) { EndedMs = 20, ExitCode = 2, Outcome = "exit code 2" }, later)));
         Assert.Equal(["bob ran backup on a: done", "ann could not run backup on a: exit code 2"], log.Lines.Select(l => l.Reason));
-        Assert.Equal(9, log.AskForActions(0, 100).FromMs);
+        Assert.Equal(9, log.CreateActionsQuery(0, 100).FromMs);
 
-        static AlertsAnswer Of(params MachineAction[] actions) => new() { Deeds = { actions.Select(a => new AlertDeed { Action = a }) } };
+        static AlertsAnswer CreateResponse(params MachineAction[] actions) => new() { Deeds = { actions.Select(a => new AlertDeed { Action = a }) } };
     }
 }

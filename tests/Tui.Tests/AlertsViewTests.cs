@@ -1,27 +1,27 @@
 namespace ClusterMonitor.Tui.Tests;
 
-public sealed class AlertsViewTests : PageTest
+public sealed class AlertsViewTests : ViewTestBase
 {
     public AlertsViewTests()
     {
-        _state.Alerts.Apply(SampleAlerts.Frame());
+        _state.Alerts.Apply(SampleAlerts.CreateFrame());
         _state.ShowView<AlertsView>();
     }
 
     [Fact]
-    public void Each_alert_is_on_one_shelf()
+    public void Each_alert_belongs_to_exactly_one_category()
     {
-        var shelves = SampleAlerts.Frame().Alerts.ToLookup(AlertListState.ShelfOf, a => a.Id);
+        var categories = SampleAlerts.CreateFrame().Alerts.ToLookup(AlertListState.GetCategory, a => a.Id);
 
-        Assert.Equal(["a17", "a18", "a12", "", "a3"], shelves[AlertCategory.Firing]);
-        Assert.Equal(["a9"], shelves[AlertCategory.Acknowledged]);
-        Assert.Equal(["a15", "a16"], shelves[AlertCategory.Silenced]);
+        Assert.Equal(["a17", "a18", "a12", "", "a3"], categories[AlertCategory.Firing]);
+        Assert.Equal(["a9"], categories[AlertCategory.Acknowledged]);
+        Assert.Equal(["a15", "a16"], categories[AlertCategory.Silenced]);
     }
 
     [Fact]
-    public void What_is_worst_and_newest_comes_first_and_pending_ones_last()
+    public void Sorts_by_severity_and_recency_with_pending_alerts_last()
     {
-        var text = Shown;
+        var text = ScreenText;
 
         Assert.True(text.IndexOf("a18", StringComparison.Ordinal) < text.IndexOf("a17", StringComparison.Ordinal));
         Assert.True(text.IndexOf("a12", StringComparison.Ordinal) < text.IndexOf("swap-storm", StringComparison.Ordinal));
@@ -29,179 +29,179 @@ public sealed class AlertsViewTests : PageTest
     }
 
     [Fact]
-    public void A_acknowledges_the_selected_one_and_again_takes_it_back()
+    public void Key_A_toggles_acknowledgment_of_the_selected_alert()
     {
         Press('a');
-        Assert.Equal(new AckAlert { Id = "a18" }, Asked());
+        Assert.Equal(new AckAlert { Id = "a18" }, DequeueRequest());
 
         Press(Key.CursorRight);
         Press('a');
-        Assert.Equal(new AckAlert { Id = "a9", Undo = true }, Asked());
+        Assert.Equal(new AckAlert { Id = "a9", Undo = true }, DequeueRequest());
     }
 
     [Fact]
-    public void M_asks_for_how_long_and_why()
+    public void Key_M_prompts_for_a_silence_duration_and_reason()
     {
         Press('m');
         Type("2h moving the rack\n");
-        Assert.Equal(new SetSilence { AlertId = "a18", ForMs = 7_200_000, Why = "moving the rack" }, Asked());
+        Assert.Equal(new SetSilence { AlertId = "a18", ForMs = 7_200_000, Why = "moving the rack" }, DequeueRequest());
 
         Press('m');
         Type("soon\n");
-        Assert.Empty(_state.Requests);
-        Assert.Contains("for how long?", Shown, StringComparison.Ordinal);
+        Assert.Empty(_state.PendingCommands);
+        Assert.Contains("for how long?", ScreenText, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void The_selected_alerts_metric_is_drawn_beside_its_words()
+    public void Shows_a_chart_for_the_metric_of_the_selected_alert()
     {
         Press(Key.CursorDown);
-        var alert = _state.Alerts.Alerts.Single(a => _state.Questions().Any(q => q.Key == $"curve {a.Id}"));
-        var query = AlertCurve.Query(alert, SampleFleet.Now.ToUnixTimeMilliseconds())!;
+        var alert = _state.Alerts.Alerts.Single(a => _state.GetRequests().Any(q => q.Key == $"curve {a.Id}"));
+        var query = AlertCurve.CreateQuery(alert, SampleFleet.Now.ToUnixTimeMilliseconds())!;
         Assert.Equal(("id-2", "/var"), (query.Node, query.Selectors[0].Attributes["mountpoint"]));
-        var answer = new HistoryAnswer { FromMs = query.FromMs, ToMs = query.ToMs, StepMs = query.StepMs };
-        answer.Series.Add(new HistorySeries { Unit = "1" });
+        var response = new HistoryAnswer { FromMs = query.FromMs, ToMs = query.ToMs, StepMs = query.StepMs };
+        response.Series.Add(new HistorySeries { Unit = "1" });
         for (var ms = query.FromMs; ms < query.ToMs; ms += query.StepMs)
         {
-            answer.Series[0].Add(ms, 0.93, 0.93, 0.93);
+            response.Series[0].Add(ms, 0.93, 0.93, 0.93);
         }
 
-        Assert.DoesNotContain("system.filesystem", Shown, StringComparison.Ordinal);
-        _state.AlertCurve.Take(alert.Id, answer);
-        Assert.Contains("system.filesystem.utilization", Shown, StringComparison.Ordinal);
+        Assert.DoesNotContain("system.filesystem", ScreenText, StringComparison.Ordinal);
+        _state.AlertCurve.Load(alert.Id, response);
+        Assert.Contains("system.filesystem.utilization", ScreenText, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void U_ends_the_silence_of_the_selected_one()
+    public void Key_U_ends_the_silence_of_the_selected_alert()
     {
         Press('u');
-        Assert.Contains("no silence holds", Shown, StringComparison.Ordinal);
+        Assert.Contains("no silence holds", ScreenText, StringComparison.Ordinal);
         Press(Key.CursorRight);
         Press(Key.CursorRight);
         Press(Key.End);
         Press('u');
-        Assert.Equal(new EndSilence { Id = "s2" }, Asked());
+        Assert.Equal(new EndSilence { Id = "s2" }, DequeueRequest());
     }
 
     [Fact]
-    public void What_is_pending_can_not_be_acknowledged_and_says_so()
+    public void Acknowledging_a_pending_alert_shows_an_error()
     {
         Press(Key.End);
         Press('a');
 
-        Assert.Empty(_state.Requests);
-        Assert.Contains("it is pending", Shown, StringComparison.Ordinal);
+        Assert.Empty(_state.PendingCommands);
+        Assert.Contains("it is pending", ScreenText, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_refusal_is_shown_until_the_next_key()
+    public void A_rejection_is_shown_until_the_next_key_press()
     {
-        _state.Ask(new AckAlert { Id = "a17" });
-        _state.Requests.Dequeue().Answered(new QueryRefused { Text = "this needs an operator's certificate" });
-        Assert.Contains("this needs an operator's certificate", Shown, StringComparison.Ordinal);
+        _state.SendCommand(new AckAlert { Id = "a17" });
+        _state.PendingCommands.Dequeue().OnResponse(new QueryRefused { Text = "this needs an operator's certificate" });
+        Assert.Contains("this needs an operator's certificate", ScreenText, StringComparison.Ordinal);
         Press(Key.CursorDown);
-        Assert.DoesNotContain("this needs", Shown, StringComparison.Ordinal);
+        Assert.DoesNotContain("this needs", ScreenText, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Enter_opens_the_node_as_it_is_and_t_as_it_was_when_it_fired()
+    public void Enter_opens_the_node_live_and_T_opens_it_at_the_firing_time()
     {
         Press(Key.Enter);
         Assert.Equal("id-12", _state.Node.Id);
-        Assert.Null(_state.Past.AtMs);
+        Assert.Null(_state.History.AtMs);
 
         _state.ShowView<AlertsView>();
         Press('t');
-        Assert.Equal(SampleFleet.Now.ToUnixTimeMilliseconds() - 131_000 + 10_000, _state.Past.AtMs!.Value, 1_000.0);
+        Assert.Equal(SampleFleet.Now.ToUnixTimeMilliseconds() - 131_000 + 10_000, _state.History.AtMs!.Value, 1_000.0);
     }
 
     [Fact]
-    public void Enter_on_the_alert_of_a_service_opens_the_service()
+    public void Enter_on_a_check_alert_opens_the_check()
     {
-        var frame = SampleAlerts.Frame(version: 2);
+        var frame = SampleAlerts.CreateFrame(version: 2);
         frame.Alerts[1].NodeId = "service:shop";
         frame.Alerts[1].Node = "shop";
         _state.Alerts.Apply(frame);
         Press(Key.Enter);
-        var question = _state.Questions().Single(q => q.Request is ChecksPull);
-        question.Answered(new ChecksFrame { Full = true, Services = { Service("api"), Service("shop") } });
-        Assert.Contains("- shop on web-1 -", Shown, StringComparison.Ordinal);
+        var request = _state.GetRequests().Single(q => q.Request is ChecksPull);
+        request.OnResponse(new ChecksFrame { Full = true, Services = { CreateCheck("api"), CreateCheck("shop") } });
+        Assert.Contains("- shop on web-1 -", ScreenText, StringComparison.Ordinal);
 
-        static ServiceInfo Service(string name) => new() { Name = name, Machine = "web-1", Standing = new NodeStanding() };
+        static ServiceInfo CreateCheck(string name) => new() { Name = name, Machine = "web-1", Standing = new NodeStanding() };
     }
 
     [Fact]
-    public void The_filter_looks_at_names_rules_texts_and_labels()
+    public void The_filter_matches_alert_labels()
     {
         Press('/');
         Type("rack=a2\n");
-        var text = Shown;
+        var text = ScreenText;
 
         Assert.Contains("a17", text, StringComparison.Ordinal);
         Assert.DoesNotContain("a18", text, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void What_was_is_wanted_only_while_it_is_looked_at()
+    public void Queries_alert_history_only_while_the_view_is_active()
     {
-        Assert.Contains(_state.Questions(), q => q.Request is AlertsQuery);
+        Assert.Contains(_state.GetRequests(), q => q.Request is AlertsQuery);
         _state.ShowView<NodesView>();
-        Assert.DoesNotContain(_state.Questions(), q => q.Request is AlertsQuery);
+        Assert.DoesNotContain(_state.GetRequests(), q => q.Request is AlertsQuery);
     }
 
     [Fact]
-    public void After_a_frame_that_does_not_follow_everything_is_asked_for()
+    public void Requests_a_full_frame_after_a_delta_from_another_seed_incarnation()
     {
-        Assert.NotEqual(0ul, Pull().SeedIncarnation);
+        Assert.NotEqual(0ul, GetPullRequest().SeedIncarnation);
         Assert.False(_state.Alerts.Apply(new AlertsFrame { SeedIncarnation = 78, Version = 2 }));
-        Assert.Equal((0ul, 0L), (Pull().SeedIncarnation, Pull().KnownVersion));
+        Assert.Equal((0ul, 0L), (GetPullRequest().SeedIncarnation, GetPullRequest().KnownVersion));
 
-        AlertsPull Pull() => _state.Questions().Select(q => q.Request).OfType<AlertsPull>().Single();
+        AlertsPull GetPullRequest() => _state.GetRequests().Select(q => q.Request).OfType<AlertsPull>().Single();
     }
 
     [Fact]
-    public void Changes_and_removals_are_applied_and_the_selection_stays()
+    public void Applies_changes_and_removals_and_keeps_the_selection()
     {
         Press(Key.CursorDown);
-        var change = new AlertsFrame
+        var delta = new AlertsFrame
         {
             SeedIncarnation = 77,
             Version = 2,
             Removed = { "swap-storm/id-9/" },
             Counts = new AlertCounts { Critical = 1 },
         };
-        change.Alerts.Add(SampleAlerts.Frame().Alerts[1].Clone());
-        change.Alerts[0].State = AlertState.Resolved;
-        _state.Alerts.Apply(change);
+        delta.Alerts.Add(SampleAlerts.CreateFrame().Alerts[1].Clone());
+        delta.Alerts[0].State = AlertState.Resolved;
+        _state.Alerts.Apply(delta);
         Press('a');
 
-        Assert.Equal("a17", ((AckAlert)Asked()).Id);
-        Assert.DoesNotContain("swap-storm", Shown, StringComparison.Ordinal);
+        Assert.Equal("a17", ((AckAlert)DequeueRequest()).Id);
+        Assert.DoesNotContain("swap-storm", ScreenText, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_silence_is_for_the_alert_that_was_selected_when_it_was_begun()
+    public void A_silence_applies_to_the_alert_selected_when_the_prompt_opened()
     {
         Press('m');
-        var change = new AlertsFrame { SeedIncarnation = 77, Version = 2, Counts = new AlertCounts { Critical = 1 } };
-        change.Alerts.Add(SampleAlerts.Frame().Alerts[1].Clone());
-        change.Alerts[0].State = AlertState.Resolved;
-        _state.Alerts.Apply(change);
-        _ = Shown;
+        var delta = new AlertsFrame { SeedIncarnation = 77, Version = 2, Counts = new AlertCounts { Critical = 1 } };
+        delta.Alerts.Add(SampleAlerts.CreateFrame().Alerts[1].Clone());
+        delta.Alerts[0].State = AlertState.Resolved;
+        _state.Alerts.Apply(delta);
+        _ = ScreenText;
         Type("2h moving the rack\n");
-        Assert.Equal("a18", ((SetSilence)Asked()).AlertId);
+        Assert.Equal("a18", ((SetSilence)DequeueRequest()).AlertId);
     }
 
     [Fact]
-    public void Nodes_and_header_carry_marks_of_what_fires()
+    public void The_header_and_node_rows_show_markers_for_firing_alerts()
     {
         _state.ShowView<NodesView>();
-        var lines = Shown.Split('\n');
+        var lines = ScreenText.Split('\n');
 
         Assert.Contains("!2  *1", lines[0], StringComparison.Ordinal);
         Assert.Contains(lines, l => l.Contains("!gpu-a002.hall1", StringComparison.Ordinal));
         Assert.Contains(lines, l => l.Contains(" gpu-a008.hall1", StringComparison.Ordinal));
     }
 
-    private object Asked() => _state.Requests.Dequeue().Request;
+    private object DequeueRequest() => _state.PendingCommands.Dequeue().Request;
 }

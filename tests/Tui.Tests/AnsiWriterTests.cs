@@ -8,73 +8,73 @@ namespace ClusterMonitor.Tui.Tests;
 public sealed class AnsiWriterTests
 {
     [Fact]
-    public void What_the_terminal_shows_after_any_frames_is_what_was_drawn() =>
-        Check.One(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(300), Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed => Replay(seed)));
+    public void The_terminal_matches_the_screen_after_any_sequence_of_frames() =>
+        Check.One(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(300), Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed => ReplayRandomFrames(seed)));
 
     [FactWith("tmux")]
-    public void Tmux_shows_what_was_drawn()
+    public void Tmux_output_matches_the_screen()
     {
-        var dice = new Random(20261121);
+        var random = new Random(20261121);
         var screen = new Screen(64, 18);
-        var writer = new AnsiWriter(ColourDepth.Xterm256, utf8: true);
+        var writer = new AnsiWriter(ColorDepth.Xterm256, utf8: true);
         for (var frame = 0; frame < 40; frame++)
         {
-            RandomScreens.Scribble(screen, dice, undisputed: true);
-            writer.Frame(screen);
+            RandomScreens.DrawRandom(screen, random, portableOnly: true);
+            writer.WriteFrame(screen);
         }
 
-        Assert.Equal(screen.Dump(trimRight: true).TrimEnd('\n'), TmuxScreen.Show(writer.Bytes, 64, 18).TrimEnd('\n'));
+        Assert.Equal(screen.Dump(trimRight: true).TrimEnd('\n'), TmuxScreen.Render(writer.Bytes, 64, 18).TrimEnd('\n'));
     }
 
     [Fact]
-    public void A_frame_that_changes_nothing_is_no_bytes()
+    public void An_unchanged_frame_writes_no_bytes()
     {
         var screen = new Screen(20, 5);
-        screen.Text(3, 2, "数据 x", new Style(Rgb.Hex(0xFF0000)));
-        var writer = new AnsiWriter(ColourDepth.Xterm256, utf8: true);
-        Assert.True(writer.Frame(screen));
+        screen.DrawText(3, 2, "数据 x", new Style(Rgb.FromHex(0xFF0000)));
+        var writer = new AnsiWriter(ColorDepth.Xterm256, utf8: true);
+        Assert.True(writer.WriteFrame(screen));
         writer.Reset();
 
-        Assert.False(writer.Frame(screen));
+        Assert.False(writer.WriteFrame(screen));
         Assert.Equal(0, writer.Bytes.Length);
     }
 
     [Fact]
-    public void One_changed_cell_is_a_few_bytes_in_a_synchronized_frame()
+    public void A_single_cell_change_writes_a_minimal_synchronized_update()
     {
         var screen = new Screen(80, 24);
-        screen.Text(0, 7, new string('x', 80), default);
-        var writer = new AnsiWriter(ColourDepth.Xterm256, utf8: true);
-        writer.Frame(screen);
+        screen.DrawText(0, 7, new string('x', 80), default);
+        var writer = new AnsiWriter(ColorDepth.Xterm256, utf8: true);
+        writer.WriteFrame(screen);
         writer.Reset();
         screen.Put(40, 7, 'y', default);
-        writer.Frame(screen);
+        writer.WriteFrame(screen);
 
         Assert.Equal("\e[?2026h\e[8;41Hy\e[?2026l", Encoding.UTF8.GetString(writer.Bytes));
     }
 
     [Fact]
-    public void The_cursor_is_placed_anew_after_a_wide_or_doubtful_glyph()
+    public void Repositions_the_cursor_after_a_wide_or_ambiguous_width_glyph()
     {
         foreach (var text in new[] { "数", "e\u0301", "❤️", "ש" })
         {
             var screen = new Screen(20, 1);
-            var x = screen.Text(0, 0, text, default);
+            var x = screen.DrawText(0, 0, text, default);
             screen.Put(x, 0, 'z', default);
-            var writer = new AnsiWriter(ColourDepth.None, utf8: true);
-            writer.Frame(screen);
+            var writer = new AnsiWriter(ColorDepth.None, utf8: true);
+            writer.WriteFrame(screen);
 
             Assert.Contains($"{text}\e[1;{x + 1}Hz", Encoding.UTF8.GetString(writer.Bytes));
         }
     }
 
     [Fact]
-    public void Without_utf8_nothing_but_ascii_is_sent()
+    public void Writes_only_ASCII_when_UTF8_is_disabled()
     {
         var screen = new Screen(30, 1);
-        screen.Text(0, 0, "é数e\u0301●", default);
-        var writer = new AnsiWriter(ColourDepth.None, utf8: false);
-        writer.Frame(screen);
+        screen.DrawText(0, 0, "é数e\u0301●", default);
+        var writer = new AnsiWriter(ColorDepth.None, utf8: false);
+        writer.WriteFrame(screen);
 
         Assert.DoesNotContain(writer.Bytes.ToArray(), b => b >= 0x80);
     }
@@ -85,71 +85,71 @@ public sealed class AnsiWriterTests
     [InlineData(0x00FF00, 46, 2)]
     [InlineData(0xFFFFFF, 231, 15)]
     [InlineData(0x000000, 16, 0)]
-    public void Colours_become_the_nearest_of_the_palette(int rgb, int of256, int of16)
+    public void Maps_colors_to_the_nearest_palette_entry(int rgb, int expected256, int expected16)
     {
-        Assert.Equal(of256, Palette.To256(Rgb.Hex((uint)rgb)));
-        Assert.Equal(of16, Palette.To16(Rgb.Hex((uint)rgb)));
+        Assert.Equal(expected256, Palette.ToXterm256(Rgb.FromHex((uint)rgb)));
+        Assert.Equal(expected16, Palette.ToAnsi16(Rgb.FromHex((uint)rgb)));
     }
 
-    private static void Replay(int seed)
+    private static void ReplayRandomFrames(int seed)
     {
-        var dice = new Random(seed);
-        var depth = (ColourDepth)dice.Next(4);
-        var screen = new Screen(dice.Next(1, 40), dice.Next(1, 9));
+        var random = new Random(seed);
+        var depth = (ColorDepth)random.Next(4);
+        var screen = new Screen(random.Next(1, 40), random.Next(1, 9));
         var writer = new AnsiWriter(depth, utf8: true);
         var terminal = new EmulatedTerminal(screen.Width, screen.Height);
-        for (var frame = dice.Next(1, 9); frame > 0; frame--)
+        for (var frame = random.Next(1, 9); frame > 0; frame--)
         {
-            if (dice.Next(10) == 0)
+            if (random.Next(10) == 0)
             {
-                screen.Resize(dice.Next(1, 40), dice.Next(1, 9));
+                screen.Resize(random.Next(1, 40), random.Next(1, 9));
                 terminal = new EmulatedTerminal(screen.Width, screen.Height);
                 writer.Invalidate();
             }
 
-            RandomScreens.Scribble(screen, dice);
+            RandomScreens.DrawRandom(screen, random);
             writer.Reset();
-            writer.Frame(screen);
+            writer.WriteFrame(screen);
             terminal.Feed(writer.Bytes);
-            AssertSame(screen, terminal, depth, seed);
+            AssertTerminalMatches(screen, terminal, depth, seed);
         }
     }
 
-    private static void AssertSame(Screen screen, EmulatedTerminal terminal, ColourDepth depth, int seed)
+    private static void AssertTerminalMatches(Screen screen, EmulatedTerminal terminal, ColorDepth depth, int seed)
     {
-        Assert.True(screen.Dump() == terminal.Text(), $"seed {seed}:\n{screen.Dump()}\nbecame\n{terminal.Text()}");
+        Assert.True(screen.Dump() == terminal.GetText(), $"seed {seed}:\n{screen.Dump()}\nbecame\n{terminal.GetText()}");
         var palette = new Palette(depth);
         for (var y = 0; y < screen.Height; y++)
         {
             for (var x = 0; x < screen.Width; x++)
             {
-                var (cell, spot) = (screen[x, y], terminal.At(x, y));
+                var (cell, actual) = (screen[x, y], terminal.GetCell(x, y));
                 if (cell.Grapheme == Graphemes.RightHalf)
                 {
                     continue;
                 }
 
-                // On a blank neither foreground nor weight can be seen.
+                // The foreground color and font weight of a blank cell are not visible.
                 var style = cell.Attribute!.Value;
-                var (foreground, background) = (Rgb.Of(style.Foreground), Rgb.Of(style.Background));
-                var ink = cell.Grapheme != " " || (style.Style & (TextStyle.Underline | TextStyle.Reverse)) != 0;
+                var (foreground, background) = (Rgb.From(style.Foreground), Rgb.From(style.Background));
+                var isVisible = cell.Grapheme != " " || (style.Style & (TextStyle.Underline | TextStyle.Reverse)) != 0;
                 Assert.True(
-                    Name(background) == spot.Background,
-                    $"seed {seed}: background at {x},{y}: {Name(background)} became {spot.Background}");
+                    FormatColor(background) == actual.Background,
+                    $"seed {seed}: background at {x},{y}: {FormatColor(background)} became {actual.Background}");
                 Assert.True(
-                    !ink || Name(foreground) == spot.Foreground,
-                    $"seed {seed}: foreground at {x},{y}: {Name(foreground)} became {spot.Foreground}");
+                    !isVisible || FormatColor(foreground) == actual.Foreground,
+                    $"seed {seed}: foreground at {x},{y}: {FormatColor(foreground)} became {actual.Foreground}");
                 Assert.True(
-                    !ink || Attributes(style.Style) == spot.Attributes,
-                    $"seed {seed}: attributes at {x},{y}: {style.Style} became {spot.Attributes}");
+                    !isVisible || FormatAttributes(style.Style) == actual.Attributes,
+                    $"seed {seed}: attributes at {x},{y}: {style.Style} became {actual.Attributes}");
             }
         }
 
-        string Name(uint colour) => colour == Rgb.Default || depth == ColourDepth.None ? ""
-            : depth == ColourDepth.TrueColour ? $"#{colour & 0xFFFFFF:x6}"
-            : $"{palette.IndexOf(colour)}";
+        string FormatColor(uint color) => color == Rgb.Default || depth == ColorDepth.None ? ""
+            : depth == ColorDepth.TrueColor ? $"#{color & 0xFFFFFF:x6}"
+            : $"{palette.IndexOf(color)}";
 
-        static string Attributes(TextStyle attributes) => string.Join(',',
+        static string FormatAttributes(TextStyle attributes) => string.Join(',',
             new[] { (TextStyle.Bold, 1), (TextStyle.Faint, 2), (TextStyle.Italic, 3), (TextStyle.Underline, 4), (TextStyle.Reverse, 7) }
                 .Where(a => (attributes & a.Item1) != 0)
                 .Select(a => a.Item2));

@@ -3,7 +3,7 @@ namespace ClusterMonitor.Tui.Tests;
 public sealed class ChartSeriesTests
 {
     [Fact]
-    public void A_chart_goes_on_from_history_with_live_values_and_counts_no_second_twice()
+    public void Merges_history_and_live_values_without_duplicates()
     {
         var series = new ChartSeries();
         series.Reset(TimeSpan.FromSeconds(1));
@@ -18,28 +18,28 @@ public sealed class ChartSeriesTests
         series.Load(history);
         series.Append(105_100, 5, TimeSpan.FromMinutes(1));
         var columns = new double[6];
-        series.Sample(columns, TimeSpan.FromSeconds(6), 105_500);
+        series.Resample(columns, TimeSpan.FromSeconds(6), 105_500);
 
         Assert.Equal([0, 1, 2, 3, 4, 5], columns);
     }
 
     [Fact]
-    public void Steps_without_samples_stay_gaps_and_silence_moves_the_chart_on()
+    public void Missing_samples_are_gaps_and_the_chart_scrolls_without_new_data()
     {
         var series = new ChartSeries();
         series.Reset(TimeSpan.FromSeconds(1));
         series.Append(100_000, 1, TimeSpan.FromMinutes(1));
         series.Append(102_000, 3, TimeSpan.FromMinutes(1));
         var columns = new double[4];
-        series.Sample(columns, TimeSpan.FromSeconds(4), 102_500);
+        series.Resample(columns, TimeSpan.FromSeconds(4), 102_500);
         Assert.Equal([double.NaN, 1, double.NaN, 3], columns);
 
-        series.Sample(columns, TimeSpan.FromSeconds(4), 120_000);
+        series.Resample(columns, TimeSpan.FromSeconds(4), 120_000);
         Assert.All(columns, c => Assert.True(double.IsNaN(c)));
     }
 
     [Fact]
-    public void Several_steps_in_a_column_are_averaged()
+    public void Averages_multiple_steps_in_one_column()
     {
         var series = new ChartSeries();
         series.Reset(TimeSpan.FromSeconds(1));
@@ -49,7 +49,7 @@ public sealed class ChartSeriesTests
         }
 
         var columns = new double[4];
-        series.Sample(columns, TimeSpan.FromSeconds(8), 88_000);
+        series.Resample(columns, TimeSpan.FromSeconds(8), 88_000);
         Assert.Equal([0.5, 2.5, 4.5, 6.5], columns);
     }
 }

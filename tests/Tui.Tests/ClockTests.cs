@@ -7,13 +7,13 @@ public sealed class ClockTests
     [InlineData("SSH_CONNECTION", 0, "18:04:02 UTC")]
     [InlineData("SSH_CONNECTION", 60, "19:04:02 UTC+1")]
     [InlineData("SUDO_USER", -210, "14:34:02 UTC-03:30")]
-    public void The_zone_is_named_to_who_may_be_in_another(string variable, int minutes, string expected)
+    public void Shows_the_time_zone_in_SSH_and_sudo_sessions(string variable, int minutes, string expected)
     {
-        var clock = new Clock(new Zone(TimeSpan.FromMinutes(minutes))) { NamesZone = CurrentUser.IsElsewhere(n => n == variable ? "x" : null) };
-        Assert.Equal(expected, clock.Zoned(clock.SeedNowMs, new char[Quantity.BufferSize]).ToString());
+        var clock = new Clock(new FixedOffsetTimeProvider(TimeSpan.FromMinutes(minutes))) { ShowTimeZone = CurrentUser.MayBeRemote(n => n == variable ? "x" : null) };
+        Assert.Equal(expected, clock.FormatTimeWithZone(clock.SeedNowMs, new char[Quantity.BufferSize]).ToString());
     }
 
-    private sealed class Zone(TimeSpan offset) : TimeProvider
+    private sealed class FixedOffsetTimeProvider(TimeSpan offset) : TimeProvider
     {
         public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.CreateCustomTimeZone("here", offset, "here", "here");
 

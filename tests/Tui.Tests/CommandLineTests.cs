@@ -1,11 +1,11 @@
 namespace ClusterMonitor.Tui.Tests;
 
-public sealed class CommandLineTests : PageTest
+public sealed class CommandLineTests : ViewTestBase
 {
-    public CommandLineTests() => _state.Alerts.Apply(SampleAlerts.Frame());
+    public CommandLineTests() => _state.Alerts.Apply(SampleAlerts.CreateFrame());
 
     [Fact]
-    public void A_few_letters_and_tab_open_a_node()
+    public void Tab_completes_commands_and_node_names()
     {
         Type(":no");
         Press(Key.Tab);
@@ -21,15 +21,15 @@ public sealed class CommandLineTests : PageTest
     }
 
     [Fact]
-    public void A_silence_says_what_for_how_long_and_why()
+    public void The_silence_command_parses_target_duration_and_reason()
     {
         var name = _state.Nodes.Rows[0].Name;
-        Run($"silence {name} 2h moving the rack");
-        var silence = Assert.IsType<SetSilence>(Assert.Single(_state.Requests).Request);
+        RunCommand($"silence {name} 2h moving the rack");
+        var silence = Assert.IsType<SetSilence>(Assert.Single(_state.PendingCommands).Request);
         Assert.Equal((name, 7_200_000, "moving the rack"), (silence.Node, silence.ForMs, silence.Why));
 
-        Run("silence rack=a1 30m");
-        Assert.Equal("a1", Assert.IsType<SetSilence>(_state.Requests.Last().Request).Labels["rack"]);
+        RunCommand("silence rack=a1 30m");
+        Assert.Equal("a1", Assert.IsType<SetSilence>(_state.PendingCommands.Last().Request).Labels["rack"]);
     }
 
     [Theory]
@@ -42,46 +42,46 @@ public sealed class CommandLineTests : PageTest
     [InlineData("theme plaid", "there is no theme plaid")]
     [InlineData("top nonsense", "there is no column nonsense")]
     [InlineData("quiit", "did you mean quit")]
-    public void What_makes_no_sense_is_said_and_the_line_stays(string command, string complaint)
+    public void An_invalid_command_shows_an_error_and_keeps_the_input(string command, string expectedError)
     {
-        Run(command);
-        Assert.Contains(complaint, _state.Prompt!.Complaint, StringComparison.Ordinal);
+        RunCommand(command);
+        Assert.Contains(expectedError, _state.Prompt!.Error, StringComparison.Ordinal);
         Assert.Equal(command, _state.Prompt.Text);
-        Assert.Empty(_state.Requests);
+        Assert.Empty(_state.PendingCommands);
     }
 
     [Fact]
-    public void A_time_a_metric_and_a_range_are_gone_to()
+    public void Commands_select_the_time_metric_and_range()
     {
-        Run("at 17:30");
-        Assert.Equal(new DateTimeOffset(2026, 11, 21, 17, 30, 0, TimeSpan.Zero).ToUnixTimeMilliseconds(), _state.Past.AtMs);
-        Run("now");
-        Assert.Null(_state.Past.AtMs);
-        Run("top system.disk.io{direction=read}");
-        Run("zoom 24h");
-        var query = Assert.IsType<TopQuery>(_state.View.Questions(_state).Single().Request);
+        RunCommand("at 17:30");
+        Assert.Equal(new DateTimeOffset(2026, 11, 21, 17, 30, 0, TimeSpan.Zero).ToUnixTimeMilliseconds(), _state.History.AtMs);
+        RunCommand("now");
+        Assert.Null(_state.History.AtMs);
+        RunCommand("top system.disk.io{direction=read}");
+        RunCommand("zoom 24h");
+        var query = Assert.IsType<TopQuery>(_state.View.GetRequests(_state).Single().Request);
         Assert.Equal(
             ("system.disk.io", "read", 86_400_000),
             (query.Selector.Metric, query.Selector.Attributes["direction"], query.ToMs - query.FromMs - 1));
     }
 
     [Fact]
-    public void Every_page_and_every_key_of_the_page_has_a_word()
+    public void Views_and_view_key_bindings_are_available_as_commands()
     {
-        var words = PaletteCommands.All(_state).Select(w => w.Name).ToList();
-        Assert.Empty(_state.Views.Select(v => v.Name).Except(words));
+        var commandNames = PaletteCommands.GetAll(_state).Select(w => w.Name).ToList();
+        Assert.Empty(_state.Views.Select(v => v.Name).Except(commandNames));
         Assert.False(_state.Nodes.Descending);
-        Run("reverse");
+        RunCommand("reverse");
         Assert.True(_state.Nodes.Descending);
-        Run("warn-me");
+        RunCommand("warn-me");
         Assert.IsType<RuleForm>(_state.Form);
     }
 
     [Fact]
-    public void The_arrow_up_brings_back_what_was_typed_before()
+    public void Arrow_keys_navigate_the_command_history()
     {
-        Run("zoom 1h");
-        Run("events");
+        RunCommand("zoom 1h");
+        RunCommand("events");
         Type(":");
         Press(Key.CursorUp);
         Press(Key.CursorUp);
@@ -91,7 +91,7 @@ public sealed class CommandLineTests : PageTest
     }
 
     [Fact]
-    public void A_line_is_edited_in_its_middle()
+    public void Supports_editing_in_the_middle_of_the_input()
     {
         Type("/web 数据");
         Press(Key.Home);
@@ -105,37 +105,37 @@ public sealed class CommandLineTests : PageTest
     }
 
     [Fact]
-    public void What_a_person_chose_is_there_again()
+    public void Preferences_round_trip_through_HOCON()
     {
-        Run("theme contrast");
-        Run("zoom 6h");
-        Run("filter gpu");
-        _state.Nodes.SortBy(NodeColumn.Of(SummaryColumn.Cpu));
-        var kept = Preferences.Read(Hocon.HoconReader.Read(_state.Preferences().ToHocon(), "kept"));
-        var next = SampleFleet.Unknown(new ManualTime(SampleFleet.Now));
-        next.Recall(kept);
-        Assert.Equal(_state.Preferences(), next.Preferences());
-        Assert.Equal((Colours.Contrast.Selection, true), (next.Theme.Selection, next.Nodes.Descending));
+        RunCommand("theme contrast");
+        RunCommand("zoom 6h");
+        RunCommand("filter gpu");
+        _state.Nodes.SortBy(NodeColumn.FromSummary(SummaryColumn.Cpu));
+        var saved = Preferences.Read(Hocon.HoconReader.Read(_state.GetPreferences().ToHocon(), "kept"));
+        var restored = SampleFleet.CreateUnconnectedState(new ManualTimeProvider(SampleFleet.Now));
+        restored.RestorePreferences(saved);
+        Assert.Equal(_state.GetPreferences(), restored.GetPreferences());
+        Assert.Equal((ThemeColors.HighContrast.Selection, true), (restored.Theme.Selection, restored.Nodes.Descending));
     }
 
     [Fact]
-    public async Task Choices_are_kept_in_a_file_and_a_broken_one_is_said()
+    public async Task Preferences_are_saved_to_a_file_and_a_corrupt_file_is_reported()
     {
         var folder = Directory.CreateTempSubdirectory("tui-preferences-").FullName;
         try
         {
-            Assert.Null(PreferencesFile.For(_ => null));
-            var file = PreferencesFile.For(name => name == "HOME" ? folder : null)!;
-            Assert.Equal(new Preferences(), file.Read(out var problem));
-            Assert.Equal("", problem);
-            Assert.Equal("", file.Keep(new Preferences { Filter = "a \"b\" ${c}" }));
-            await file.Flush();
-            Assert.Equal("a \"b\" ${c}", PreferencesFile.For(_ => folder + "/.local/state")!.Read(out _).Filter);
+            Assert.Null(PreferencesFile.Locate(_ => null));
+            var file = PreferencesFile.Locate(name => name == "HOME" ? folder : null)!;
+            Assert.Equal(new Preferences(), file.Read(out var error));
+            Assert.Equal("", error);
+            Assert.Equal("", file.Save(new Preferences { Filter = "a \"b\" ${c}" }));
+            await file.FlushAsync();
+            Assert.Equal("a \"b\" ${c}", PreferencesFile.Locate(_ => folder + "/.local/state")!.Read(out _).Filter);
 
             var path = Path.Combine(folder, ".local/state/clustermonitor/dashboard.conf");
             await File.WriteAllTextAsync(path, "filter = {");
-            Assert.Equal(new Preferences(), file.Read(out problem));
-            Assert.Contains("dashboard.conf", problem, StringComparison.Ordinal);
+            Assert.Equal(new Preferences(), file.Read(out error));
+            Assert.Contains("dashboard.conf", error, StringComparison.Ordinal);
         }
         finally
         {
@@ -143,7 +143,7 @@ public sealed class CommandLineTests : PageTest
         }
     }
 
-    private void Run(string command)
+    private void RunCommand(string command)
     {
         Press(Key.Esc);
         Type($":{command}\n");

@@ -4,12 +4,12 @@ using System.Text;
 namespace ClusterMonitor.Tui.Tests;
 
 /// <summary>
-/// Just enough of a terminal to check what the writer sends: cursor moves, erasing, colours, printing. It knows nothing of the
-/// writer's state; what it does not understand is an error.
+/// A minimal terminal emulator for verifying ANSI output. It supports cursor movement, erasing, colors and printing, shares no state with
+/// the writer, and throws on unsupported sequences.
 /// </summary>
 internal sealed class EmulatedTerminal
 {
-    private readonly Spot[] _spots;
+    private readonly TerminalCell[] _cells;
     private int _x;
     private int _y;
     private string _foreground = "";
@@ -19,24 +19,24 @@ internal sealed class EmulatedTerminal
     public EmulatedTerminal(int width, int height)
     {
         (Width, Height) = (width, height);
-        _spots = new Spot[width * height];
-        Array.Fill(_spots, Spot.Empty);
+        _cells = new TerminalCell[width * height];
+        Array.Fill(_cells, TerminalCell.Empty);
     }
 
     public int Width { get; }
 
     public int Height { get; }
 
-    public Spot At(int x, int y) => _spots[(y * Width) + x];
+    public TerminalCell GetCell(int x, int y) => _cells[(y * Width) + x];
 
-    public string Text()
+    public string GetText()
     {
         var text = new StringBuilder();
         for (var y = 0; y < Height; y++)
         {
             for (var x = 0; x < Width; x++)
             {
-                text.Append(At(x, y).Text);
+                text.Append(GetCell(x, y).Text);
             }
 
             text.Append('\n');
@@ -53,7 +53,7 @@ internal sealed class EmulatedTerminal
             switch (text[i])
             {
                 case '\e':
-                    i = Sequence(text, i);
+                    i = ParseControlSequence(text, i);
                     break;
                 case '\r':
                     _x = 0;
@@ -86,17 +86,17 @@ internal sealed class EmulatedTerminal
         {
             var length = StringInfo.GetNextTextElementLength(text);
             var cluster = text[..length];
-            var columns = Client.Width.OfCluster(cluster);
+            var columns = Client.DisplayWidth.GetGraphemeWidth(cluster);
             Assert.True(columns is 1 or 2, $"cluster U+{(int)cluster[0]:X4} of width {columns} on the wire");
 
-            // No wrapping: the last column is written again and again.
+            // Auto-wrap is disabled, so text past the right margin overwrites the last column.
             var x = Math.Min(_x, Width - columns);
-            Break(x);
-            Break(x + columns - 1);
-            Set(x, cluster.ToString());
+            ClearWideGlyph(x);
+            ClearWideGlyph(x + columns - 1);
+            SetCell(x, cluster.ToString());
             if (columns == 2)
             {
-                Set(x + 1, "");
+                SetCell(x + 1, "");
             }
 
             _x = Math.Min(Width - 1, x + columns);
@@ -104,25 +104,25 @@ internal sealed class EmulatedTerminal
         }
     }
 
-    /// <summary>Whoever writes over half of a wide glyph destroys the other half.</summary>
-    private void Break(int x)
+    /// <summary>Overwriting either half of a wide glyph erases the other half.</summary>
+    private void ClearWideGlyph(int x)
     {
-        var spot = _spots[(_y * Width) + x];
-        if (spot.Text.Length == 0 && x > 0)
+        var cell = _cells[(_y * Width) + x];
+        if (cell.Text.Length == 0 && x > 0)
         {
-            _spots[(_y * Width) + x - 1] = _spots[(_y * Width) + x - 1] with { Text = " " };
-            _spots[(_y * Width) + x] = spot with { Text = " " };
+            _cells[(_y * Width) + x - 1] = _cells[(_y * Width) + x - 1] with { Text = " " };
+            _cells[(_y * Width) + x] = cell with { Text = " " };
         }
-        else if (x + 1 < Width && _spots[(_y * Width) + x + 1].Text.Length == 0)
+        else if (x + 1 < Width && _cells[(_y * Width) + x + 1].Text.Length == 0)
         {
-            _spots[(_y * Width) + x + 1] = _spots[(_y * Width) + x + 1] with { Text = " " };
+            _cells[(_y * Width) + x + 1] = _cells[(_y * Width) + x + 1] with { Text = " " };
         }
     }
 
-    private void Set(int x, string text) =>
-        _spots[(_y * Width) + x] = new Spot(text, _foreground, _background, string.Join(',', _attributes));
+    private void SetCell(int x, string text) =>
+        _cells[(_y * Width) + x] = new TerminalCell(text, _foreground, _background, string.Join(',', _attributes));
 
-    private int Sequence(string text, int i)
+    private int ParseControlSequence(string text, int i)
     {
         Assert.Equal('[', text[i + 1]);
         var end = i + 2;
@@ -149,18 +149,18 @@ internal sealed class EmulatedTerminal
                 Assert.InRange(_x, 0, Width - 1);
                 break;
             case 'J' when parameters[0] == 2:
-                Array.Fill(_spots, Spot.Empty with { Background = _background });
+                Array.Fill(_cells, TerminalCell.Empty with { Background = _background });
                 break;
             case 'K' when parameters[0] == 0:
-                Break(_x);
+                ClearWideGlyph(_x);
                 for (var x = _x; x < Width; x++)
                 {
-                    _spots[(_y * Width) + x] = Spot.Empty with { Background = _background };
+                    _cells[(_y * Width) + x] = TerminalCell.Empty with { Background = _background };
                 }
 
                 break;
             case 'm':
-                Rendition(parameters);
+                ApplySgr(parameters);
                 break;
             case 'h' or 'l' when body == "?2026":
                 break;
@@ -171,7 +171,7 @@ internal sealed class EmulatedTerminal
         return end + 1;
     }
 
-    private void Rendition(int[] parameters)
+    private void ApplySgr(int[] parameters)
     {
         for (var i = 0; i < parameters.Length; i++)
         {
@@ -184,10 +184,10 @@ internal sealed class EmulatedTerminal
                     _attributes = [.. _attributes, parameters[i]];
                     break;
                 case 38:
-                    _foreground = Colour(parameters, ref i);
+                    _foreground = ParseColor(parameters, ref i);
                     break;
                 case 48:
-                    _background = Colour(parameters, ref i);
+                    _background = ParseColor(parameters, ref i);
                     break;
                 case 39:
                     _foreground = "";
@@ -207,17 +207,17 @@ internal sealed class EmulatedTerminal
         }
     }
 
-    private static string Colour(int[] parameters, ref int i)
+    private static string ParseColor(int[] parameters, ref int i)
     {
-        var rgb = parameters[i + 1] == 2;
-        var colour = rgb ? $"#{parameters[i + 2]:x2}{parameters[i + 3]:x2}{parameters[i + 4]:x2}" : $"{parameters[i + 2]}";
-        i += rgb ? 4 : 2;
-        return colour;
+        var isRgb = parameters[i + 1] == 2;
+        var color = isRgb ? $"#{parameters[i + 2]:x2}{parameters[i + 3]:x2}{parameters[i + 4]:x2}" : $"{parameters[i + 2]}";
+        i += isRgb ? 4 : 2;
+        return color;
     }
 
-    /// <summary>One column: its glyph ("" for the right half of a wide one), colours and attributes.</summary>
-    public sealed record Spot(string Text, string Foreground, string Background, string Attributes)
+    /// <summary>A single terminal cell. The text is empty for the right half of a wide glyph.</summary>
+    public sealed record TerminalCell(string Text, string Foreground, string Background, string Attributes)
     {
-        public static Spot Empty { get; } = new(" ", "", "", "");
+        public static TerminalCell Empty { get; } = new(" ", "", "", "");
     }
 }

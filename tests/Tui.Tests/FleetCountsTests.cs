@@ -3,45 +3,45 @@ namespace ClusterMonitor.Tui.Tests;
 public sealed class FleetCountsTests
 {
     [Fact]
-    public void The_kept_tally_is_that_of_a_new_walk_after_any_frame()
+    public void Cached_counts_match_a_full_recount_after_every_frame()
     {
-        var (dice, fleet) = (new Random(1), new FleetState());
+        var (random, fleet) = (new Random(1), new FleetState());
         for (var round = 0; round < 3_000; round++)
         {
-            var frame = new FleetFrame { Full = dice.Next(50) == 0, Seed = new SeedInfo { Version = $"0.{round / 100 % 2}.0" } };
-            var node = new FleetNode { NodeId = $"n{dice.Next(4)}" };
-            switch (dice.Next(3))
+            var frame = new FleetFrame { Full = random.Next(50) == 0, Seed = new SeedInfo { Version = $"0.{round / 100 % 2}.0" } };
+            var node = new FleetNode { NodeId = $"n{random.Next(4)}" };
+            switch (random.Next(3))
             {
                 case 0:
-                    node.Identity = new NodeIdentity { Name = node.NodeId, AgentVersion = $"0.{dice.Next(2)}.0" };
-                    node.Identity.Labels["rack"] = $"r{dice.Next(2)}";
+                    node.Identity = new NodeIdentity { Name = node.NodeId, AgentVersion = $"0.{random.Next(2)}.0" };
+                    node.Identity.Labels["rack"] = $"r{random.Next(2)}";
                     break;
                 case 1:
-                    var state = dice.Next(2) == 0 ? AvailabilityUp : AvailabilityDown;
-                    node.Standing = new NodeStanding { State = state, SinceMs = dice.Next(3) };
+                    var state = random.Next(2) == 0 ? AvailabilityUp : AvailabilityDown;
+                    node.Standing = new NodeStanding { State = state, SinceMs = random.Next(3) };
                     break;
                 default:
-                    frame.Removed.Add(dice.Next(5) == 0 ? $"n{dice.Next(4)}" : "nobody");
+                    frame.Removed.Add(random.Next(5) == 0 ? $"n{random.Next(4)}" : "nobody");
                     break;
             }
 
             frame.Nodes.Add(node);
             fleet.Apply(frame);
-            Assert.Equal(Text(new FleetCounts(fleet)), Text(fleet.Tally));
+            Assert.Equal(Format(new FleetCounts(fleet)), Format(fleet.Counts));
         }
     }
 
     [Fact]
-    public void New_numbers_cause_no_walk_through_all_nodes()
+    public void Metric_updates_do_not_trigger_a_recount()
     {
         var node = new FleetNode { NodeId = "n", Standing = new NodeStanding { State = AvailabilityUp } };
-        var fleet = FleetState.Of(new FleetFrame { Full = true, Nodes = { node } });
-        var before = fleet.Tally;
-        var standing = new NodeStanding { State = AvailabilityUp, ClockSkewMs = 300 };
-        var change = new FleetNode { NodeId = "n", Standing = standing, Vitals = new NodeVitals { Cpu = 1 } };
+        var fleet = FleetState.From(new FleetFrame { Full = true, Nodes = { node } });
+        var before = fleet.Counts;
+        var status = new NodeStanding { State = AvailabilityUp, ClockSkewMs = 300 };
+        var change = new FleetNode { NodeId = "n", Standing = status, Vitals = new NodeVitals { Cpu = 1 } };
         fleet.Apply(new FleetFrame { Nodes = { change } });
-        Assert.Same(before, fleet.Tally);
+        Assert.Same(before, fleet.Counts);
     }
 
-    private static string Text(FleetCounts t) => $"{t.CountOf(AvailabilityUp)} {t.Away} {t.Strangers} {t.One} {t.Where} {t.SinceMs}";
+    private static string Format(FleetCounts t) => $"{t.GetCount(AvailabilityUp)} {t.Unavailable} {t.VersionMismatches} {t.UnavailableNodeName} {t.CommonLabel} {t.SinceMs}";
 }

@@ -9,21 +9,21 @@ public sealed class FleetMapTests
     [InlineData(1000, 116, 34, null)]
     [InlineData(1000, 116, 34, "role")]
     [InlineData(5000, 38, 4, "nobody has this")]
-    public void Each_node_has_a_place_of_its_own_and_is_found_there(int nodes, int width, int height, string? label)
+    public void Each_node_has_a_unique_position_that_maps_back_to_its_tile(int nodes, int width, int height, string? label)
     {
-        var map = Map(nodes, label);
+        var map = CreateMap(nodes, label);
         map.Fit(width, height);
-        var places = Enumerable.Range(0, nodes).Select(map.PlaceOf).ToList();
-        Assert.Equal(nodes, places.Distinct().Count());
-        Assert.All(places, (place, tile) => Assert.Equal(tile, map.TileAt(place.Column, place.Line)));
-        Assert.All(places, p => Assert.InRange(map.Indent + ((p.Column + 1) * map.TileWidth), 1, width));
-        Assert.Equal(map.Lines, places.Max(p => p.Line) + 1);
+        var positions = Enumerable.Range(0, nodes).Select(map.GetPosition).ToList();
+        Assert.Equal(nodes, positions.Distinct().Count());
+        Assert.All(positions, (position, tile) => Assert.Equal(tile, map.GetTileAt(position.Column, position.Line)));
+        Assert.All(positions, p => Assert.InRange(map.Indent + ((p.Column + 1) * map.TileWidth), 1, width));
+        Assert.Equal(map.LineCount, positions.Max(p => p.Line) + 1);
     }
 
     [Fact]
-    public void Tiles_are_as_large_as_they_can_be_when_all_are_seen()
+    public void Uses_the_largest_tile_width_that_fits_all_nodes()
     {
-        var map = Map(1000, null);
+        var map = CreateMap(1000, null);
         map.Fit(116, 34);
         Assert.Equal(3, map.TileWidth);
         map.Fit(116, 35);
@@ -33,16 +33,16 @@ public sealed class FleetMapTests
     }
 
     [Fact]
-    public void Up_and_down_lead_over_gaps_and_never_out_of_the_map()
+    public void Vertical_movement_skips_gaps_and_stays_within_the_map()
     {
-        var map = Map(26, "rack");
+        var map = CreateMap(26, "rack");
         map.Fit(116, 34);
         for (var tile = 0; tile < 26; tile++)
         {
-            var (column, line) = map.PlaceOf(tile);
-            var below = map.PlaceOf(map.Move(tile, 1));
+            var (column, line) = map.GetPosition(tile);
+            var below = map.GetPosition(map.Move(tile, 1));
             Assert.True(
-                below.Line > line && below.Column <= column || map.Move(tile, 1) == tile && line == map.Lines - 1,
+                below.Line > line && below.Column <= column || map.Move(tile, 1) == tile && line == map.LineCount - 1,
                 $"{tile}: {line} to {below}");
         }
 
@@ -50,18 +50,18 @@ public sealed class FleetMapTests
     }
 
     [Fact]
-    public void Groups_are_in_the_order_of_their_values_and_those_without_the_label_have_one_too()
+    public void Groups_are_sorted_by_label_value_and_include_unlabeled_nodes()
     {
-        var map = Map(26, "rack");
+        var map = CreateMap(26, "rack");
         Assert.Equal(["a0", "a1", "a2", "a3"], map.Groups.Select(g => g.Value));
         Assert.Equal(26, map.Groups.Sum(g => g.Count));
-        Assert.Equal([""], Map(3, "nobody has this").Groups.Select(g => g.Value));
+        Assert.Equal([""], CreateMap(3, "nobody has this").Groups.Select(g => g.Value));
     }
 
-    private static FleetMap Map(int nodes, string? label)
+    private static FleetMap CreateMap(int nodes, string? label)
     {
         var fleet = new FleetState();
-        fleet.Apply(SampleFleet.Frame(nodes));
+        fleet.Apply(SampleFleet.CreateFrame(nodes));
         var map = new FleetMap();
         map.Arrange(fleet.Rows, label);
         return map;

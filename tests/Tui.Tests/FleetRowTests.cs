@@ -5,7 +5,7 @@ namespace ClusterMonitor.Tui.Tests;
 public sealed class FleetRowTests
 {
     [Fact]
-    public void A_row_takes_every_number_of_a_change_also_a_zero()
+    public void Apply_copies_every_metric_including_zero_values()
     {
         var vitals = new NodeVitals();
         foreach (var field in NodeVitals.Descriptor.Fields.InFieldNumberOrder())
@@ -19,7 +19,7 @@ public sealed class FleetRowTests
             });
         }
 
-        var row = FleetRow.Of(new FleetNode { Vitals = vitals });
+        var row = FleetRow.From(new FleetNode { Vitals = vitals });
         Assert.Equal(vitals, row.Vitals);
         row.Apply(new FleetNode { Vitals = new NodeVitals() });
         Assert.Equal(new NodeVitals(), row.Vitals);

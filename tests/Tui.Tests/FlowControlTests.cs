@@ -7,47 +7,47 @@ public sealed class FlowControlTests
     private readonly FlowControl _flow = new();
 
     [Fact]
-    public void The_next_frame_waits_for_the_answer_to_the_one_before()
+    public void The_next_frame_waits_until_the_previous_one_is_acknowledged()
     {
-        _flow.Asked(Start);
-        Assert.False(_flow.MayDraw(Start));
-        _flow.Answered();
-        Assert.True(_flow.MayDraw(Start));
+        _flow.OnRequestSent(Start);
+        Assert.False(_flow.CanDraw(Start));
+        _flow.OnResponseReceived();
+        Assert.True(_flow.CanDraw(Start));
     }
 
     [Fact]
-    public void An_answer_that_does_not_come_holds_a_frame_for_five_seconds_at_most()
+    public void A_missing_acknowledgment_delays_a_frame_by_at_most_five_seconds()
     {
-        _flow.Asked(Start);
-        _flow.Answered();
-        _flow.Asked(Start);
-        Assert.False(_flow.MayDraw(Start.AddSeconds(4.9)));
-        Assert.Equal(TimeSpan.FromSeconds(0.5), _flow.Remaining(Start.AddSeconds(4.5)));
-        Assert.True(_flow.MayDraw(Start.AddSeconds(5)));
+        _flow.OnRequestSent(Start);
+        _flow.OnResponseReceived();
+        _flow.OnRequestSent(Start);
+        Assert.False(_flow.CanDraw(Start.AddSeconds(4.9)));
+        Assert.Equal(TimeSpan.FromSeconds(0.5), _flow.GetRemainingTime(Start.AddSeconds(4.5)));
+        Assert.True(_flow.CanDraw(Start.AddSeconds(5)));
     }
 
     [Fact]
-    public void A_terminal_that_never_answers_is_soon_not_asked_any_more()
+    public void Stops_requesting_acknowledgments_after_three_timeouts()
     {
         var now = Start;
         for (var i = 0; i < 3; i++)
         {
-            Assert.True(_flow.Asks);
-            _flow.Asked(now);
-            now += FlowControl.FirstPatience;
-            Assert.True(_flow.MayDraw(now));
+            Assert.True(_flow.IsEnabled);
+            _flow.OnRequestSent(now);
+            now += FlowControl.InitialResponseTimeout;
+            Assert.True(_flow.CanDraw(now));
         }
 
-        Assert.False(_flow.Asks);
-        Assert.True(_flow.MayDraw(now));
-        Assert.False(_flow.Waiting);
+        Assert.False(_flow.IsEnabled);
+        Assert.True(_flow.CanDraw(now));
+        Assert.False(_flow.IsAwaitingResponse);
     }
 
     [Fact]
-    public void A_late_answer_brings_the_question_back()
+    public void A_late_acknowledgment_enables_flow_control_again()
     {
-        A_terminal_that_never_answers_is_soon_not_asked_any_more();
-        _flow.Answered();
-        Assert.True(_flow.Asks);
+        Stops_requesting_acknowledgments_after_three_timeouts();
+        _flow.OnResponseReceived();
+        Assert.True(_flow.IsEnabled);
     }
 }

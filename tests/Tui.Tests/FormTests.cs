@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Tui.Tests;
 
-/// <summary>Forms in the library's own loop, typed into as on a terminal.</summary>
-public sealed class FormTests : WindowTest
+/// <summary>Tests forms in the Terminal.Gui main loop with simulated keyboard input.</summary>
+public sealed class FormTests : WindowTestBase
 {
     public FormTests()
         : base(100, 30)
@@ -9,20 +9,20 @@ public sealed class FormTests : WindowTest
     }
 
     [Fact]
-    public void A_rule_is_replayed_over_the_last_day_before_it_is_kept()
+    public void A_rule_is_replayed_over_the_last_24_hours_before_it_is_saved()
     {
         Type("w");
-        Assert.Contains("tell me when", Text);
-        Assert.Contains("a rule", Text);
-        var replay = Asked<ReplayQuery>();
+        Assert.Contains("tell me when", ScreenText);
+        Assert.Contains("a rule", ScreenText);
+        var replay = GetActiveRequest<ReplayQuery>();
         Assert.Equal(86_400_000, replay.ToMs - replay.FromMs);
 
-        // From the metric over above to the limit.
+        // Move past the metric and comparison fields, then clear the threshold field.
         Type("\r\r\u0015");
         Type("75%");
-        replay = Asked<ReplayQuery>();
+        replay = GetActiveRequest<ReplayQuery>();
         Assert.Contains("above = \"75%\"", replay.Rule, StringComparison.Ordinal);
-        Answer(
+        Respond(
             replay,
             new ReplayAnswer
             {
@@ -30,63 +30,63 @@ public sealed class FormTests : WindowTest
                 Total = 2,
                 Firings = { new ReplayedFiring { Node = "db-1" }, new ReplayedFiring { Node = "db-1" } },
             });
-        Assert.Contains("would have called 2 times", Text);
+        Assert.Contains("would have called 2 times", ScreenText);
 
-        // Over the other fields to the first button.
+        // Tab past the remaining fields to the first button.
         Type("\t\t\t\t\t\r");
-        var keep = _toSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<KeepRule>().Single();
-        Assert.Equal(("cpu-above-75", replay.Rule), (keep.Name, keep.Rule));
-        Answer(keep, new OperatorDone { Text = "rule cpu-above-75 holds" });
-        Assert.Contains("cpu-above-75 holds", Text);
+        var save = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<KeepRule>().Single();
+        Assert.Equal(("cpu-above-75", replay.Rule), (save.Name, save.Rule));
+        Respond(save, new OperatorDone { Text = "rule cpu-above-75 holds" });
+        Assert.Contains("cpu-above-75 holds", ScreenText);
         Type("\r");
-        Assert.Contains("who is told", Text); // the next button had the focus
+        Assert.Contains("who is told", ScreenText); // focus moved to the next button
         _window.NewKeyDownEvent(Key.Esc);
-        Assert.DoesNotContain("tell me when", Text);
+        Assert.DoesNotContain("tell me when", ScreenText);
     }
 
     [Fact]
-    public void What_is_typed_into_a_form_does_nothing_to_the_page_and_control_c_still_quits()
+    public void Form_input_does_not_reach_the_view_and_Ctrl_C_still_quits()
     {
         Type(":receiver\r");
-        Assert.Contains("who is told", Text);
+        Assert.Contains("who is told", ScreenText);
         Type("\tq7?");
-        Assert.Contains("q7?", Text);
+        Assert.Contains("q7?", ScreenText);
         Assert.Equal("nodes", _state.View.Name);
-        Assert.Empty(_asked);
+        Assert.Empty(_invokedCallbacks);
         Type("\u0003");
-        Assert.Equal(["quit"], _asked);
+        Assert.Equal(["quit"], _invokedCallbacks);
     }
 
     [Fact]
-    public void Who_would_be_missed_is_asked_before_it_ends_and_enter_alone_ends_nothing()
+    public void The_quit_form_requires_explicit_confirmation()
     {
-        foreach (var (keys, quits) in new[] { ("\r", false), ("n", false), ("\ty", true) })
+        foreach (var (keys, shouldQuit) in new[] { ("\r", false), ("n", false), ("\ty", true) })
         {
             _state.Form = new QuitForm("3 agents are connected.");
             _window.Post(_ => { });
-            Assert.Contains("3 agents are connected.", Text);
+            Assert.Contains("3 agents are connected.", ScreenText);
             Type(keys);
-            Assert.Equal((quits, quits), (_asked.Count > 0, _state.Form is not null));
+            Assert.Equal((shouldQuit, shouldQuit), (_invokedCallbacks.Count > 0, _state.Form is not null));
         }
     }
 
     [Fact]
-    public void Forms_are_written_in_letters_that_every_terminal_has()
+    public void Form_text_contains_only_ASCII()
     {
         foreach (var form in new Form[]
         {
-            new RuleForm(MetricChoice.Of(SummaryColumn.Cpu), 0.5, "1"),
+            new RuleForm(MetricChoice.FromColumn(SummaryColumn.Cpu), 0.5, "1"),
             new ReceiverForm(_state),
             new TokenForm(),
             new QuitForm("really?"),
         })
         {
-            var words = form.Fields
+            var texts = form.Fields
                 .SelectMany(f => f.Options.Append(f.Label).Append(f.Text).Append(f.Hint))
-                .Concat(form.Acts.Select(a => a.Name))
+                .Concat(form.Actions.Select(a => a.Name))
                 .Append(form.Title)
-                .Append(form.Word.Text);
-            Assert.All(words, text => Assert.True(System.Text.Ascii.IsValid(text), text));
+                .Append(form.Message.Text);
+            Assert.All(texts, text => Assert.True(System.Text.Ascii.IsValid(text), text));
         }
     }
 
@@ -94,16 +94,16 @@ public sealed class FormTests : WindowTest
     [InlineData(40, 10)]
     [InlineData(80, 24)]
     [InlineData(200, 60)]
-    public void The_field_that_is_filled_in_is_always_in_sight(int width, int height)
+    public void The_focused_field_is_visible_at_every_screen_size(int width, int height)
     {
         _app.Driver!.SetScreenSize(width, height);
         Type("w");
         for (var i = 0; i < 6; i++)
         {
-            Assert.Contains(((RuleForm)_state.Form!).Fields[i].Label, Text, StringComparison.Ordinal);
+            Assert.Contains(((RuleForm)_state.Form!).Fields[i].Label, ScreenText, StringComparison.Ordinal);
             Type("\t");
         }
 
-        Assert.Contains("keep this rule", Text);
+        Assert.Contains("keep this rule", ScreenText);
     }
 }

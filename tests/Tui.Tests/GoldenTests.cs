@@ -3,65 +3,65 @@ using System.Runtime.CompilerServices;
 namespace ClusterMonitor.Tui.Tests;
 
 /// <summary>
-/// Every view at every size and glyph tier against a text file. <c>UPDATE_GOLDEN=1 dotnet test tests/Tui.Tests</c> writes them anew;
-/// <c>SCREENSHOTS=DIR</c> also writes each with its colours, as lines of SGR text, which <c>cat</c> shows.
+/// Compares every view at each size and glyph tier with a golden file. Run <c>UPDATE_GOLDEN=1 dotnet test tests/Tui.Tests</c> to regenerate
+/// the files. Set <c>SCREENSHOTS=DIR</c> to also write colored ANSI screenshots that can be viewed with <c>cat</c>.
 /// </summary>
 public sealed class GoldenTests
 {
     private static readonly (string Name, Action<AppState>[] Steps)[] Scenes =
     [
-        ("nodes", [s => SampleFleet.Tell(s, 11)]),
+        ("nodes", [s => SampleFleet.LoadNodeData(s, 11)]),
         ("nodes-filtered", [s => s.Nodes.FilterText = "gpu !state:up"]),
 
-        // As for somebody who looks for the first time.
-        ("nodes-few", [s => s.Recall(new Preferences()), s => SampleFleet.Tell(s, 0)]),
-        ("map", [Show<MapView>, s => SampleFleet.Tell(s, 11)]),
+        // Uses the default preferences of a first-time user.
+        ("nodes-few", [s => s.RestorePreferences(new Preferences()), s => SampleFleet.LoadNodeData(s, 0)]),
+        ("map", [Show<MapView>, s => SampleFleet.LoadNodeData(s, 11)]),
         ("map-thousand", [Show<MapView>]),
         ("map-groups", [Show<MapView>, Type("g")]),
         ("nodes-connecting", []),
         ("nodes-empty", []),
-        ("nodes-stale", [s => s.Disconnected("connection refused")]),
-        ("nodes-past", [s => SampleFleet.LookBack(s, 26)]),
+        ("nodes-stale", [s => s.OnDisconnected("connection refused")]),
+        ("nodes-past", [s => SampleFleet.TravelToPast(s, 26)]),
         ("nodes-past-unknown",
         [
-            s => s.TravelTo(SampleFleet.Now.AddDays(-3).ToUnixTimeMilliseconds()),
-            s => s.Take(SampleFleet.At(s.Past.AtMs!.Value, 0)),
+            s => s.SeekTo(SampleFleet.Now.AddDays(-3).ToUnixTimeMilliseconds()),
+            s => s.Apply(SampleFleet.CreateFleetAt(s.History.AtMs!.Value, 0)),
         ]),
         ("nodes-past-lost",
         [
-            s => SampleFleet.LookBack(s, 26),
-            s => s.Travel(-60_000),
-            s => s.Past.Refuse(s.Past.AtMs!.Value, "the seed did not answer"),
-            s => s.Disconnected("connection refused"),
+            s => SampleFleet.TravelToPast(s, 26),
+            s => s.SeekBy(-60_000),
+            s => s.History.SetError(s.History.AtMs!.Value, "the seed did not answer"),
+            s => s.OnDisconnected("connection refused"),
         ]),
         ("nodes-time", [Type("t20.15\n")]),
         ("node", [s => SampleFleet.OpenNode(s, 2)]),
-        ("node-past", [s => SampleFleet.LookBack(s, 26, open: 2)]),
+        ("node-past", [s => SampleFleet.TravelToPast(s, 26, open: 2)]),
         ("node-hardware", [SampleHardware.Open]),
         ("node-30d", [s => s.Node.Zoom(100), s => SampleFleet.OpenNode(s, 2)]),
         ("node-down", [s => SampleFleet.OpenNode(s, 5)]),
         ("node-evidence", [s => SampleFleet.OpenNode(s, 7), Type("e")]),
-        ("top", [s => SampleFleet.Top(s, 26)]),
+        ("top", [s => SampleFleet.OpenTopView(s, 26)]),
         ("top-asking", [Show<TopView>]),
-        ("events", [Show<EventsView>, s => s.Events.Take(SampleFleet.Events())]),
-        ("nodes-alerts", [Fire]),
-        ("nodes-worst-first", [Fire, s => s.Nodes.SortBy(NodeColumn.State, descending: false)]),
-        ("node-alerts", [Fire, s => SampleFleet.OpenNode(s, 2)]),
-        ("alerts", [Fire, Show<AlertsView>]),
+        ("events", [Show<EventsView>, s => s.Events.Append(SampleFleet.CreateEvents())]),
+        ("nodes-alerts", [ApplySampleAlerts]),
+        ("nodes-worst-first", [ApplySampleAlerts, s => s.Nodes.SortBy(NodeColumn.State, descending: false)]),
+        ("node-alerts", [ApplySampleAlerts, s => SampleFleet.OpenNode(s, 2)]),
+        ("alerts", [ApplySampleAlerts, Show<AlertsView>]),
         ("alerts-history",
-            [Fire, s => s.Alerts.Take(SampleAlerts.Past()), Show<AlertsView>, s => Input.OnKey(s, Key.CursorLeft)]),
+            [ApplySampleAlerts, s => s.Alerts.ApplyHistory(SampleAlerts.CreateHistory()), Show<AlertsView>, s => Input.OnKey(s, Key.CursorLeft)]),
         ("alerts-none", [s => s.Alerts.Apply(new AlertsFrame { SeedIncarnation = 77, Version = 1, Full = true }), Show<AlertsView>]),
-        ("checks", [Show<ChecksView>, SamplePages.Checks]),
-        ("mesh", [Show<MeshView>, SamplePages.Mesh]),
+        ("checks", [Show<ChecksView>, SamplePages.LoadChecks]),
+        ("mesh", [Show<MeshView>, SamplePages.LoadMesh]),
         ("help", [Show<HelpView>]),
         ("command", [Type(":sile")]),
         ("nodes-columns", [Type("c")]),
-        ("compare", [Type("   v"), SamplePages.Compare]),
-        ("containers", [Type("d"), SamplePages.Containers]),
-        ("jobs", [Show<JobsView>, SamplePages.Jobs]),
-        ("actions", [Show<ActionsView>, SampleActions.List]),
-        ("output", [SampleActions.Log]),
-        ("processes", [Type("p"), SamplePages.Processes, Type("v")]),
+        ("compare", [Type("   v"), SamplePages.LoadComparison]),
+        ("containers", [Type("d"), SamplePages.LoadContainers]),
+        ("jobs", [Show<JobsView>, SamplePages.LoadJobs]),
+        ("actions", [Show<ActionsView>, SampleActions.LoadActionList]),
+        ("output", [SampleActions.OpenLog]),
+        ("processes", [Type("p"), SamplePages.LoadProcesses, Type("v")]),
     ];
 
     public static TheoryData<string, int, int, string> Cases()
@@ -85,36 +85,36 @@ public sealed class GoldenTests
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void A_view_looks_as_it_did(string scene, int width, int height, string tier)
+    public void View_matches_the_golden_file(string scene, int width, int height, string tier)
     {
-        var screen = Draw(scene, width, height, new Theme(ColourDepth.None, Enum.Parse<GlyphTier>(tier)));
+        var screen = Draw(scene, width, height, new Theme(ColorDepth.None, Enum.Parse<GlyphTier>(tier)));
         var text = screen.Dump(trimRight: true);
         if (tier == nameof(GlyphTier.Ascii))
         {
             AssertAsciiExceptNames(text);
         }
 
-        var path = Path.Combine(GoldenFolder(), $"{scene}.{width}x{height}.{tier.ToLowerInvariant()}.txt");
+        var path = Path.Combine(GetGoldenDirectory(), $"{scene}.{width}x{height}.{tier.ToLowerInvariant()}.txt");
         if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") is { Length: > 0 })
         {
             File.WriteAllText(path, text);
         }
 
-        Screenshot(scene, width, height, tier);
+        SaveScreenshot(scene, width, height, tier);
         Assert.True(File.Exists(path), $"{path} is missing; UPDATE_GOLDEN=1 writes it");
         Assert.Equal(File.ReadAllText(path), text);
     }
 
     [Fact]
-    public void The_readme_shows_the_dashboard_as_it_is()
+    public void The_README_screenshot_matches_the_dashboard()
     {
-        var screen = Draw("nodes-few", 100, 30, new Theme(ColourDepth.None, GlyphTier.Full)).Dump(trimRight: true);
-        var readme = File.ReadAllText(Path.Combine(GoldenFolder(), "../../../README.md"));
+        var screen = Draw("nodes-few", 100, 30, new Theme(ColorDepth.None, GlyphTier.Full)).Dump(trimRight: true);
+        var readme = File.ReadAllText(Path.Combine(GetGoldenDirectory(), "../../../README.md"));
         if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") is { Length: > 0 })
         {
             var begin = readme.IndexOf("```\n ClusterMonitor ", StringComparison.Ordinal) + 4;
             readme = readme[..begin] + screen + readme[readme.IndexOf("```", begin, StringComparison.Ordinal)..];
-            File.WriteAllText(Path.Combine(GoldenFolder(), "../../../README.md"), readme);
+            File.WriteAllText(Path.Combine(GetGoldenDirectory(), "../../../README.md"), readme);
         }
 
         Assert.Contains(screen, readme, StringComparison.Ordinal);
@@ -128,13 +128,13 @@ public sealed class GoldenTests
     [InlineData(33, 7)]
     [InlineData(500, 4)]
     [InlineData(21, 200)]
-    public void No_size_is_too_odd_for_any_view(int width, int height)
+    public void Every_view_renders_at_extreme_screen_sizes(int width, int height)
     {
         foreach (var (scene, _) in Scenes)
         {
             foreach (var tier in Enum.GetValues<GlyphTier>())
             {
-                var screen = Draw(scene, width, height, new Theme(ColourDepth.TrueColour, tier));
+                var screen = Draw(scene, width, height, new Theme(ColorDepth.TrueColor, tier));
                 Assert.Equal(height, screen.Dump().Split('\n').Length - 1);
             }
         }
@@ -143,20 +143,20 @@ public sealed class GoldenTests
     private static void Show<T>(AppState state)
         where T : IView => state.ShowView<T>();
 
-    private static void Fire(AppState state) => state.Alerts.Apply(SampleAlerts.Frame());
+    private static void ApplySampleAlerts(AppState state) => state.Alerts.Apply(SampleAlerts.CreateFrame());
 
     private static Action<AppState> Type(string keys) => state => SamplePages.Type(state, keys);
 
     private static Screen Draw(string scene, int width, int height, Theme theme)
     {
-        var time = new ManualTime(SampleFleet.Now);
+        var time = new ManualTimeProvider(SampleFleet.Now);
         var state = scene switch
         {
             "nodes-connecting" => new AppState(new Clock(time), "10.0.0.5:4053", theme, ViewCatalog.Pages),
-            "nodes-few" => SampleFleet.State(theme, time, nodes: 4),
-            "map-thousand" => SampleFleet.State(theme, time, nodes: 1000),
-            "nodes-empty" => SampleFleet.State(theme, time, nodes: 0),
-            _ => SampleFleet.State(theme, time),
+            "nodes-few" => SampleFleet.CreateState(theme, time, nodes: 4),
+            "map-thousand" => SampleFleet.CreateState(theme, time, nodes: 1000),
+            "nodes-empty" => SampleFleet.CreateState(theme, time, nodes: 0),
+            _ => SampleFleet.CreateState(theme, time),
         };
         foreach (var step in Scenes.Single(s => s.Name == scene).Steps)
         {
@@ -170,16 +170,16 @@ public sealed class GoldenTests
         return screen;
     }
 
-    /// <summary>Names are as they are; everything that is ours is ASCII.</summary>
+    /// <summary>Node names may contain any character, so only the glyphs drawn by the dashboard are checked.</summary>
     private static void AssertAsciiExceptNames(string text)
     {
-        foreach (var own in "╭─│━●▲▼↑→…·■")
+        foreach (var glyph in "╭─│━●▲▼↑→…·■")
         {
-            Assert.DoesNotContain(own, text);
+            Assert.DoesNotContain(glyph, text);
         }
     }
 
-    private static void Screenshot(string scene, int width, int height, string tier)
+    private static void SaveScreenshot(string scene, int width, int height, string tier)
     {
         if (Environment.GetEnvironmentVariable("SCREENSHOTS") is not { Length: > 0 } folder || tier != nameof(GlyphTier.Full))
         {
@@ -187,12 +187,12 @@ public sealed class GoldenTests
         }
 
         Directory.CreateDirectory(folder);
-        foreach (var depth in new[] { ColourDepth.TrueColour, ColourDepth.Xterm256, ColourDepth.Ansi16 })
+        foreach (var depth in new[] { ColorDepth.TrueColor, ColorDepth.Xterm256, ColorDepth.Ansi16 })
         {
             var screen = Draw(scene, width, height, new Theme(depth, GlyphTier.Full));
-            File.WriteAllText(Path.Combine(folder, $"{scene}.{width}x{height}.{depth}.ansi".ToLowerInvariant()), SgrText.Of(screen, depth));
+            File.WriteAllText(Path.Combine(folder, $"{scene}.{width}x{height}.{depth}.ansi".ToLowerInvariant()), SgrText.Render(screen, depth));
         }
     }
 
-    private static string GoldenFolder([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "Golden");
+    private static string GetGoldenDirectory([CallerFilePath] string sourcePath = "") => Path.Combine(Path.GetDirectoryName(sourcePath)!, "Golden");
 }

@@ -5,10 +5,10 @@ using Terminal.Gui.Input;
 
 namespace ClusterMonitor.Tui.Tests;
 
-public sealed class InputTests : PageTest
+public sealed class InputTests : ViewTestBase
 {
     [Fact]
-    public void Keys_lead_from_view_to_view()
+    public void Navigation_keys_switch_between_views()
     {
         Press(Key.Tab);
         Assert.Equal("node", _state.View.Name);
@@ -26,43 +26,43 @@ public sealed class InputTests : PageTest
     }
 
     [Fact]
-    public void The_list_of_views_has_the_names_that_they_give_themselves() =>
+    public void Catalog_names_match_the_view_names() =>
         Assert.Equal(ViewCatalog.Create().Select(v => v.Name), ViewCatalog.Names);
 
     [Fact]
-    public void The_manual_names_every_key_of_every_page()
+    public void The_manual_documents_every_key_of_every_view()
     {
-        var sections = File.ReadAllText(Path.Combine(Repository(), "docs", "DASHBOARD.md")).Split("\n## ");
-        string Sections(params string[] names) =>
+        var sections = File.ReadAllText(Path.Combine(GetRepositoryRoot(), "docs", "DASHBOARD.md")).Split("\n## ");
+        string GetSections(params string[] names) =>
             string.Concat(sections.Where(s => names.Any(n => s.Split('\n')[0].Split(", ").Contains(n))));
 
         Assert.Empty(
             from view in ViewCatalog.Create()
-            let text = Sections("Every screen", "The past", "Forms", view is MeshView ? "checks" : view.Name)
-            from name in view.Keys.Hints.Concat(view.Keys.Help.SelectMany(line => line.Keys)).SelectMany(k => k.Name.Split(' ')).Distinct()
+            let text = GetSections("Every screen", "The past", "Forms", view is MeshView ? "checks" : view.Name)
+            from name in view.Keys.Hints.Concat(view.Keys.HelpEntries.SelectMany(line => line.Keys)).SelectMany(k => k.Name.Split(' ')).Distinct()
             where !text.Contains($"`{name}`", StringComparison.Ordinal)
             select $"{view.Name}: {name}");
     }
 
     [Fact]
-    public void No_key_of_a_page_is_taken_by_those_that_hold_everywhere()
+    public void View_key_bindings_do_not_conflict_with_global_bindings()
     {
-        static IEnumerable<Key> Bound(KeyMap keys) =>
-            keys.Cast<PageKey>().SelectMany(k => k.Acts).Where(a => a.Act is not null).Select(a => a.Key);
+        static IEnumerable<Key> GetBoundKeys(KeyMap keys) =>
+            keys.Cast<PageKey>().SelectMany(k => k.Bindings).Where(a => a.Act is not null).Select(a => a.Key);
 
-        Assert.Empty(ViewCatalog.Create().SelectMany(v => Bound(v.Keys)).Intersect(Bound(Input.Everywhere)));
+        Assert.Empty(ViewCatalog.Create().SelectMany(v => GetBoundKeys(v.Keys)).Intersect(GetBoundKeys(Input.GlobalKeys)));
     }
 
     [Fact]
-    public void A_click_on_a_key_in_the_last_line_presses_it()
+    public void A_footer_position_maps_to_the_key_shown_there()
     {
-        var theme = new Theme(ColourDepth.None, GlyphTier.Full);
-        Assert.Equal(Key.Enter, Footer.KeyAt(1, 120, _state, theme));
-        Assert.Equal(new Key('/'), Footer.KeyAt("↵ open  ".Length + 1, 120, _state, theme));
+        var theme = new Theme(ColorDepth.None, GlyphTier.Full);
+        Assert.Equal(Key.Enter, Footer.GetKeyAt(1, 120, _state, theme));
+        Assert.Equal(new Key('/'), Footer.GetKeyAt("↵ open  ".Length + 1, 120, _state, theme));
     }
 
     [Fact]
-    public void Enter_opens_the_selected_node_and_comma_and_point_go_on_to_its_neighbours()
+    public void Enter_opens_the_selected_node_and_comma_and_period_move_to_its_neighbors()
     {
         Press(Key.CursorDown);
         Press(Key.Enter);
@@ -76,34 +76,34 @@ public sealed class InputTests : PageTest
     }
 
     [Fact]
-    public void Only_what_is_looked_at_is_wanted()
+    public void Requests_only_the_data_for_the_active_view()
     {
-        Assert.Equal(["fleet", "alerts"], Asked());
+        Assert.Equal(["fleet", "alerts"], GetRequestKeys());
         Press(Key.Enter);
-        Assert.Contains($"node {_state.Nodes.Rows[0].Id}", Asked());
+        Assert.Contains($"node {_state.Nodes.Rows[0].Id}", GetRequestKeys());
         Press('-');
-        Assert.Contains(Asked(), k => k.StartsWith($"chart {_state.Nodes.Rows[0].Id} 0 15m", StringComparison.Ordinal));
+        Assert.Contains(GetRequestKeys(), k => k.StartsWith($"chart {_state.Nodes.Rows[0].Id} 0 15m", StringComparison.Ordinal));
         Press('3');
-        Assert.Equal(["fleet", "alerts", "events", "actions of all nodes"], Asked());
+        Assert.Equal(["fleet", "alerts", "events", "actions of all nodes"], GetRequestKeys());
 
-        string[] Asked() => [.. _state.Questions().Select(q => q.Key)];
+        string[] GetRequestKeys() => [.. _state.GetRequests().Select(q => q.Key)];
     }
 
     [Fact]
-    public void While_a_filter_is_typed_letters_are_letters_and_control_c_still_quits()
+    public void Shortcuts_are_treated_as_text_in_the_filter_but_Ctrl_C_still_quits()
     {
         Type("/q3?");
         Assert.Equal("q3?", _state.Nodes.FilterText);
-        Assert.False(_state.Quit);
+        Assert.False(_state.QuitRequested);
         Press(Key.Esc);
         Assert.Equal("", _state.Nodes.FilterText);
         Press('/');
         Press(Key.C.WithCtrl);
-        Assert.True(_state.Quit);
+        Assert.True(_state.QuitRequested);
     }
 
     [Fact]
-    public void A_character_is_what_is_typed_whichever_key_a_keyboard_has_for_it()
+    public void Shortcuts_match_the_typed_character_on_any_keyboard_layout()
     {
         Press(new Key(KeyCode.D7 | KeyCode.ShiftMask) { ShiftedKeyCode = (KeyCode)'/' });
         Assert.NotNull(_state.Prompt);
@@ -113,7 +113,7 @@ public sealed class InputTests : PageTest
     }
 
     [Fact]
-    public void A_pasted_filter_loses_its_control_characters()
+    public void Strips_control_characters_from_a_pasted_filter()
     {
         Press('/');
         Input.OnPaste(_state, "gpu\u001b[31m\n");
@@ -121,87 +121,87 @@ public sealed class InputTests : PageTest
     }
 
     [Fact]
-    public void What_is_pasted_is_text_in_a_line_and_nothing_elsewhere()
+    public void Paste_inserts_text_in_a_prompt_and_is_ignored_elsewhere()
     {
         Input.OnPaste(_state, "p3?q");
-        Assert.Equal(("nodes", false), (_state.View.Name, _state.Quit));
+        Assert.Equal(("nodes", false), (_state.View.Name, _state.QuitRequested));
         Press('/');
         Input.OnPaste(_state, "web\ndb\n");
         Assert.Equal("web db", _state.Nodes.FilterText);
     }
 
     [Fact]
-    public void A_viewer_is_neither_shown_nor_given_what_only_operators_may_do()
+    public void Operator_keys_are_hidden_and_disabled_for_viewers()
     {
-        var theme = new Theme(ColourDepth.None, GlyphTier.Ascii);
-        var state = new AppState(new Clock(_time), "seed", theme, ViewCatalog.Pages) { MayOperate = false };
+        var theme = new Theme(ColorDepth.None, GlyphTier.Ascii);
+        var state = new AppState(new Clock(_time), "seed", theme, ViewCatalog.Pages) { IsOperator = false };
         state.ShowView<AlertsView>();
-        Assert.DoesNotContain(OperatorKeys.Usable(state), k => k.Word is "acknowledge" or "silence");
+        Assert.DoesNotContain(OperatorKeys.GetAvailableKeys(state), k => k.Label is "acknowledge" or "silence");
         Input.OnKey(state, 'n');
         Assert.Null(state.Form);
-        Assert.Equal((OperatorKeys.Refusal, false), state.Notice);
-        Assert.Contains(OperatorKeys.Usable(_state), k => k.Word == "warn me");
+        Assert.Equal((OperatorKeys.AccessDeniedMessage, false), state.Notice);
+        Assert.Contains(OperatorKeys.GetAvailableKeys(_state), k => k.Label == "warn me");
         state.ShowView<MapView>();
-        Input.OnKey(state, 'a'); // the last line of the map does not name it
+        Input.OnKey(state, 'a'); // not listed in the map footer
         Assert.Null(state.Form);
     }
 
     [Fact]
-    public void A_seed_that_others_use_asks_before_it_quits()
+    public void Quitting_a_seed_that_is_in_use_requires_confirmation()
     {
-        var state = SampleFleet.Unknown(_time, () => new QuitDecision("really?"));
+        var state = SampleFleet.CreateUnconnectedState(_time, () => new QuitDecision("really?"));
         Input.OnKey(state, 'q');
-        Assert.Equal(("really?", false), (state.Form!.Word.Text, state.Quit));
-        state.Form.Acts[0].Run(state);
-        Assert.Equal((null, false), (state.Form, state.Quit));
+        Assert.Equal(("really?", false), (state.Form!.Message.Text, state.QuitRequested));
+        state.Form.Actions[0].Run(state);
+        Assert.Equal((null, false), (state.Form, state.QuitRequested));
         Input.OnKey(state, 'q');
         Input.OnKey(state, Key.C.WithCtrl);
-        Assert.True(state.Quit);
+        Assert.True(state.QuitRequested);
     }
 
     [Fact]
-    public void A_seed_that_falls_silent_leaves_stale_numbers_until_it_speaks_again()
+    public void Data_is_stale_from_a_disconnect_until_the_next_frame()
     {
-        Assert.False(_state.Stale);
-        _state.Disconnected("connection refused");
-        Assert.True(_state.Stale);
-        _state.Take(SampleFleet.NextSecond(26, 1));
-        Assert.False(_state.Stale);
+        Assert.False(_state.IsStale);
+        _state.OnDisconnected("connection refused");
+        Assert.True(_state.IsStale);
+        _state.Apply(SampleFleet.CreateDeltaFrame(26, 1));
+        Assert.False(_state.IsStale);
     }
 
     [Fact]
-    public void Deltas_change_only_what_they_name()
+    public void A_delta_updates_only_the_fields_it_contains()
     {
         var row = _state.Fleet.Find("id-2")!;
         var (name, cpu) = (row.Name, row.Vitals.Cpu);
         var frame = new FleetFrame { SeedIncarnation = 77, Version = 2, TimeMs = _state.Fleet.TimeMs };
         frame.Nodes.Add(new FleetNode { NodeId = "id-2", Standing = new NodeStanding { State = AvailabilityDown } });
-        _state.Take(frame);
+        _state.Apply(frame);
 
         Assert.Equal((name, cpu, AvailabilityDown), (row.Name, row.Vitals.Cpu, row.State));
-        Assert.Equal(2, _state.Fleet.CountOf(AvailabilityDown));
+        Assert.Equal(2, _state.Fleet.GetCount(AvailabilityDown));
     }
 
     [Fact]
-    public void A_delta_of_another_seed_is_refused_and_a_full_frame_forgets_who_is_gone()
+    public void Rejects_a_delta_from_another_seed_and_a_full_frame_removes_missing_nodes()
     {
-        Assert.False(_state.Take(new FleetFrame { SeedIncarnation = 78, Version = 9, TimeMs = 1 }));
+        Assert.False(_state.Apply(new FleetFrame { SeedIncarnation = 78, Version = 9, TimeMs = 1 }));
         Assert.Equal(26, _state.Fleet.Count);
 
-        var full = SampleFleet.Frame(3);
+        var full = SampleFleet.CreateFrame(3);
         full.SeedIncarnation = 78;
-        Assert.True(_state.Take(full));
+        Assert.True(_state.Apply(full));
         Assert.Equal((3, 3), (_state.Fleet.Count, _state.Nodes.Rows.Count));
     }
 
     [Fact]
-    public void A_click_on_a_heading_sorts_on_a_row_selects_and_on_a_tab_switches()
+    public void Mouse_clicks_sort_columns_select_rows_and_switch_tabs()
     {
         var screen = new Screen(120, 40);
         Page.Draw(screen, _state);
         var heading = screen.Dump().Split('\n')[2];
         Click(heading.IndexOf("MEM", StringComparison.Ordinal), 2);
-        Assert.Equal(NodeColumn.Of(SummaryColumn.Find("mem")!), _state.Nodes.SortColumn);
+        Assert.Equal(NodeColumn.FromSummary(SummaryColumn.Find("mem")!), _state.Nodes.SortColumn);
         Click(30, 6);
         Assert.Equal(3, _state.Nodes.SelectedIndex);
         Click(30, 6);
@@ -214,29 +214,29 @@ public sealed class InputTests : PageTest
     }
 
     [Fact]
-    public void An_answer_for_a_node_that_is_no_longer_open_is_dropped()
+    public void Ignores_a_response_for_a_node_that_is_no_longer_open()
     {
         SampleFleet.OpenNode(_state, 2);
-        var late = _state.Node.Questions().First(q => q.Lane == "charts");
+        var staleRequest = _state.Node.GetRequests().First(q => q.QueueName == "charts");
         _state.Node.Open("id-3");
-        _state.Node.Take(SampleFleet.Detail(2));
-        late.Answered(new HistoryAnswer { Series = { SampleFleet.Series(0, _state.Node.Range) } });
+        _state.Node.ApplyDetail(SampleFleet.CreateDetail(2));
+        staleRequest.OnResponse(new HistoryAnswer { Series = { SampleFleet.CreateSeries(0, _state.Node.Range) } });
 
         Assert.Null(_state.Node.Detail);
-        Assert.False(_state.Node.Series[0].Loaded);
+        Assert.False(_state.Node.Series[0].IsLoaded);
     }
 
     [Fact]
-    public void Events_of_the_same_moment_keep_their_order()
+    public void Events_with_the_same_timestamp_keep_their_order()
     {
-        var answer = new EventsAnswer();
-        answer.Transitions.Add(new StateChanged { NodeId = "a", TimeMs = 5, To = AvailabilityJoining });
-        answer.Transitions.Add(new StateChanged { NodeId = "a", TimeMs = 5, To = AvailabilityUp });
-        _state.Events.Take(answer);
-        _state.Events.Take(answer);
+        var response = new EventsAnswer();
+        response.Transitions.Add(new StateChanged { NodeId = "a", TimeMs = 5, To = AvailabilityJoining });
+        response.Transitions.Add(new StateChanged { NodeId = "a", TimeMs = 5, To = AvailabilityUp });
+        _state.Events.Append(response);
+        _state.Events.Append(response);
 
         Assert.Equal([AvailabilityUp, AvailabilityJoining], _state.Events.Lines.Select(l => l.To));
     }
 
-    private static string Repository([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "..", "..");
+    private static string GetRepositoryRoot([CallerFilePath] string sourcePath = "") => Path.Combine(Path.GetDirectoryName(sourcePath)!, "..", "..");
 }

@@ -2,12 +2,12 @@ using Terminal.Gui.Input;
 
 namespace ClusterMonitor.Tui.Tests;
 
-public sealed class NodeListTests : PageTest
+public sealed class NodeListTests : ViewTestBase
 {
     private NodeList List => _state.Nodes;
 
     [Fact]
-    public void Names_are_in_the_order_that_people_expect()
+    public void Sorts_names_in_natural_order()
     {
         string[] names = ["node-10", "node-9", "Node-1", "node-09", "alpha"];
         Array.Sort(names, (a, b) => NaturalOrder.Compare(a, b));
@@ -15,9 +15,9 @@ public sealed class NodeListTests : PageTest
     }
 
     [Fact]
-    public void Numbers_fall_by_default_and_nodes_without_numbers_come_last_either_way()
+    public void Numeric_columns_sort_descending_by_default_with_missing_values_always_last()
     {
-        Sort(NodeColumn.Of(SummaryColumn.Cpu));
+        Sort(NodeColumn.FromSummary(SummaryColumn.Cpu));
         Assert.Equal(List.Rows.Max(r => r.HasNumbers ? r.Vitals.Cpu : 0), List.Rows[0].Vitals.Cpu);
         Assert.False(List.Rows[^1].HasNumbers);
 
@@ -28,40 +28,40 @@ public sealed class NodeListTests : PageTest
     }
 
     [Fact]
-    public void What_needs_somebody_stands_first_for_whoever_has_chosen_no_order()
+    public void The_default_order_puts_down_and_alerting_nodes_first()
     {
-        var state = SampleFleet.Unknown(new ManualTime(SampleFleet.Now));
-        state.Take(SampleFleet.Frame(26));
+        var state = SampleFleet.CreateUnconnectedState(new ManualTimeProvider(SampleFleet.Now));
+        state.Apply(SampleFleet.CreateFrame(26));
         Assert.Equal(AvailabilityDown, state.Nodes.Rows[0].State);
 
-        var well = state.Nodes.Rows.Last(r => r.State == AvailabilityUp);
+        var healthy = state.Nodes.Rows.Last(r => r.State == AvailabilityUp);
         state.Alerts.Apply(new AlertsFrame
         {
             SeedIncarnation = 77,
             Full = true,
-            Alerts = { new AlertInfo { Id = "a1", NodeId = well.Id, State = AlertState.Firing, Severity = Severity.Critical } },
+            Alerts = { new AlertInfo { Id = "a1", NodeId = healthy.Id, State = AlertState.Firing, Severity = Severity.Critical } },
         });
-        state.Take(SampleFleet.NextSecond(26, 1));
-        Assert.Equal(well.Id, state.Nodes.Rows.First(r => r.State == AvailabilityUp).Id);
+        state.Apply(SampleFleet.CreateDeltaFrame(26, 1));
+        Assert.Equal(healthy.Id, state.Nodes.Rows.First(r => r.State == AvailabilityUp).Id);
     }
 
     [Fact]
-    public void Rows_change_places_once_a_second_however_many_frames_it_has()
+    public void Rows_are_reordered_at_most_once_per_second()
     {
-        Sort(NodeColumn.Of(SummaryColumn.Cpu));
+        Sort(NodeColumn.FromSummary(SummaryColumn.Cpu));
         var before = List.Rows.ToArray();
         var frame = new FleetFrame { SeedIncarnation = 77, Version = 2, TimeMs = _state.Fleet.TimeMs + 1 };
         frame.Nodes.Add(new FleetNode { NodeId = List.Rows[9].Id, Vitals = new NodeVitals { TimeMs = 1, Cpu = 2 } });
-        _state.Take(frame);
+        _state.Apply(frame);
         Assert.Equal(before, List.Rows);
 
         frame = new FleetFrame { SeedIncarnation = 77, Version = 3, TimeMs = _state.Fleet.TimeMs + 1000 };
-        _state.Take(frame);
+        _state.Apply(frame);
         Assert.Equal(before[9], List.Rows[0]);
     }
 
     [Fact]
-    public void By_state_what_needs_a_person_comes_first()
+    public void Sorting_by_state_puts_the_most_severe_state_first()
     {
         Sort(NodeColumn.State);
         Assert.Equal(
@@ -71,7 +71,7 @@ public sealed class NodeListTests : PageTest
 
     [Theory]
     [MemberData(nameof(FilterCases.All), MemberType = typeof(FilterCases))]
-    public void A_filter_matches_so_many_nodes(string filter, int count)
+    public void A_filter_matches_the_expected_number_of_nodes(string filter, int count)
     {
         List.FilterText = filter;
         List.Refresh(_state.Fleet);
@@ -79,55 +79,55 @@ public sealed class NodeListTests : PageTest
     }
 
     [Fact]
-    public void The_selection_stays_on_its_node_when_the_order_changes()
+    public void The_selection_follows_its_node_when_the_order_changes()
     {
         List.Select(5);
         var id = List.Selected!.Id;
-        Sort(NodeColumn.Of(SummaryColumn.Cpu));
+        Sort(NodeColumn.FromSummary(SummaryColumn.Cpu));
         Assert.Equal(id, List.Selected!.Id);
         Assert.NotEqual(5, List.SelectedIndex);
     }
 
     [Fact]
-    public void Nobody_selected_means_the_first_whichever_it_is()
+    public void A_selection_on_the_first_row_stays_there_when_the_order_changes()
     {
-        Sort(NodeColumn.Of(SummaryColumn.Cpu));
+        Sort(NodeColumn.FromSummary(SummaryColumn.Cpu));
         Assert.Equal(0, List.SelectedIndex);
         List.Select(5);
         List.Select(0);
-        Sort(NodeColumn.Of(SummaryColumn.Find("load")!));
+        Sort(NodeColumn.FromSummary(SummaryColumn.Find("load")!));
         Assert.Equal(0, List.SelectedIndex);
     }
 
     [Fact]
-    public void A_selected_node_that_goes_away_leaves_the_selection_in_the_list()
+    public void Removing_the_selected_node_keeps_the_selection_in_range()
     {
         List.Select(int.MaxValue);
         var frame = new FleetFrame { SeedIncarnation = 77, Version = 2, TimeMs = _state.Fleet.TimeMs + 1000 };
         frame.Removed.Add(List.Selected!.Id);
-        _state.Take(frame);
+        _state.Apply(frame);
 
         Assert.Equal(25, List.Rows.Count);
         Assert.Equal(24, List.SelectedIndex);
     }
 
     [Fact]
-    public void Moving_stops_at_the_ends_and_the_view_follows()
+    public void The_selection_is_clamped_and_scrolled_into_view()
     {
-        List.Move(-3);
+        List.MoveSelection(-3);
         Assert.Equal(0, List.SelectedIndex);
-        List.Move(1000);
-        List.Place(new Rect(0, 0, 80, 10));
+        List.MoveSelection(1000);
+        List.SetBounds(new Rect(0, 0, 80, 10));
         Assert.Equal((25, 16), (List.SelectedIndex, List.RowOffset));
         List.Select(12);
-        List.Place(new Rect(0, 0, 80, 10));
+        List.SetBounds(new Rect(0, 0, 80, 10));
         Assert.Equal(12, List.RowOffset);
     }
 
     [Fact]
-    public void The_wheel_moves_the_view_and_drags_the_selection_only_at_its_edge()
+    public void The_mouse_wheel_scrolls_and_moves_the_selection_only_at_the_viewport_edge()
     {
-        List.Place(new Rect(0, 0, 80, 10));
+        List.SetBounds(new Rect(0, 0, 80, 10));
         List.Select(4);
         List.OnMouse(new Mouse { Flags = MouseFlags.WheeledDown });
         Assert.Equal((3, 4), (List.RowOffset, List.SelectedIndex));

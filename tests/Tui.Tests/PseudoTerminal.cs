@@ -2,7 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace ClusterMonitor.Tui.Tests;
 
-/// <summary>Both ends of a pty: <see cref="Slave"/> is what a program has, <see cref="Master"/> what a terminal emulator has.</summary>
+/// <summary>
+/// A pseudoterminal pair. The program under test uses <see cref="Slave"/>, and the test acts as the terminal emulator on
+/// <see cref="Master"/>.
+/// </summary>
 internal sealed partial class PseudoTerminal : IDisposable
 {
     public PseudoTerminal(int width, int height)
@@ -20,8 +23,8 @@ internal sealed partial class PseudoTerminal : IDisposable
 
     public int Slave { get; }
 
-    /// <summary>The attributes as stty -g would print them.</summary>
-    public unsafe string Attributes()
+    /// <summary>Returns the terminal attributes in the format of <c>stty -g</c>.</summary>
+    public unsafe string GetSttyAttributes()
     {
         var termios = stackalloc byte[Libc.TermiosSize];
         Assert.Equal(0, Libc.GetAttributes(Slave, termios));
@@ -36,11 +39,11 @@ internal sealed partial class PseudoTerminal : IDisposable
         }
     }
 
-    /// <summary>What the program has written, as soon as there is something; empty after the time-out.</summary>
-    public unsafe byte[] Receive(int milliseconds)
+    /// <summary>Returns the program output as soon as any is available, or an empty array on timeout.</summary>
+    public unsafe byte[] Receive(int timeoutMs)
     {
         var poll = new Libc.PollDescriptor { Descriptor = Master, Events = Libc.PollIn };
-        if (Libc.Poll(&poll, 1, milliseconds) <= 0)
+        if (Libc.Poll(&poll, 1, timeoutMs) <= 0)
         {
             return [];
         }

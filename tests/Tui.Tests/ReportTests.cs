@@ -3,15 +3,15 @@ using ClusterMonitor.Hosting;
 
 namespace ClusterMonitor.Tui.Tests;
 
-/// <summary>What scripts read: the shapes are a contract.</summary>
+/// <summary>Tests the CLI output formats. Scripts parse this output, so the formats are a public contract.</summary>
 public sealed class ReportTests
 {
     [Fact]
-    public void Attributes_in_braces_are_of_one_metric_and_those_of_the_option_of_the_others()
+    public void Inline_metric_attributes_take_precedence_over_the_option()
     {
         string[] option = ["device=eth0"];
-        var own = MetricSelectors.Parse("system.disk.io{device=sda, direction=read}", option);
-        Assert.Equal(("system.disk.io", "sda", "read"), (own.Metric, own.Attributes["device"], own.Attributes["direction"]));
+        var selector = MetricSelectors.Parse("system.disk.io{device=sda, direction=read}", option);
+        Assert.Equal(("system.disk.io", "sda", "read"), (selector.Metric, selector.Attributes["device"], selector.Attributes["direction"]));
         Assert.Equal("eth0", MetricSelectors.Parse("system.network.io", option).Attributes["device"]);
         Assert.Contains(
             "system.disk.io",
@@ -20,30 +20,30 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void Status_has_these_members_in_this_order()
+    public void Status_JSON_has_the_expected_properties_in_order()
     {
-        using var json = JsonDocument.Parse(Status());
-        Assert.Equal(["time", "seed", "nodes"], Names(json.RootElement));
-        Assert.Equal(["name", "address", "version"], Names(json.RootElement.GetProperty("seed")));
+        using var json = JsonDocument.Parse(GetStatusJson());
+        Assert.Equal(["time", "seed", "nodes"], GetPropertyNames(json.RootElement));
+        Assert.Equal(["name", "address", "version"], GetPropertyNames(json.RootElement.GetProperty("seed")));
         var node = json.RootElement.GetProperty("nodes")[0];
         Assert.Equal(
             [
                 "name", "id", "address", "state", "since", "reason", "last_sample", "incarnation", "labels", "agent_version", "os",
                 "metrics", "availability",
             ],
-            Names(node));
+            GetPropertyNames(node));
         Assert.Equal(
             ["cpu", "mem", "swap", "disk", "rx_bytes_per_s", "tx_bytes_per_s", "read_bytes_per_s", "write_bytes_per_s", "load1", "updates"],
-            Names(node.GetProperty("metrics")));
-        Assert.Equal(["1h", "24h", "7d", "30d"], Names(node.GetProperty("availability")));
+            GetPropertyNames(node.GetProperty("metrics")));
+        Assert.Equal(["1h", "24h", "7d", "30d"], GetPropertyNames(node.GetProperty("availability")));
         Assert.Equal("2026-11-21T18:04:02.250Z", json.RootElement.GetProperty("time").GetString());
         Assert.Equal("10.0.0.5:4053", json.RootElement.GetProperty("seed").GetProperty("address").GetString());
     }
 
     [Fact]
-    public void Metrics_are_null_of_a_node_that_is_neither_up_nor_suspect_and_where_there_is_none()
+    public void Metrics_are_null_when_missing_or_when_the_node_is_neither_up_nor_suspect()
     {
-        using var json = JsonDocument.Parse(Status());
+        using var json = JsonDocument.Parse(GetStatusJson());
         var nodes = json.RootElement.GetProperty("nodes").EnumerateArray().ToDictionary(n => n.GetProperty("id").GetString()!, n => n);
         Assert.All(nodes["id-5"].GetProperty("metrics").EnumerateObject(), m => Assert.Equal(JsonValueKind.Null, m.Value.ValueKind));
         Assert.Equal(JsonValueKind.Number, nodes["id-7"].GetProperty("metrics").GetProperty("cpu").ValueKind);
@@ -53,11 +53,11 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void History_is_points_of_time_min_avg_max()
+    public void History_JSON_points_contain_time_min_avg_and_max()
     {
-        var series = Series();
-        var answer = new HistoryAnswer { Node = "web-1", StepMs = 10_000 };
-        var text = Json.Text(new SeriesDto(answer, series));
+        var series = CreateSeries();
+        var response = new HistoryAnswer { Node = "web-1", StepMs = 10_000 };
+        var text = Json.Serialize(new SeriesDto(response, series));
         Assert.Equal(
             "{\"node\":\"web-1\",\"metric\":\"system.network.io\",\"attributes\":{\"device\":\"eth0\",\"direction\":\"receive\"},"
                 + "\"unit\":\"By/s\",\"step_s\":10,\"points\":[[1000,1,1.5,2],[21000,3,3,null]]}",
@@ -65,18 +65,18 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void History_as_csv_has_a_header_and_reads_back_the_same()
+    public void History_CSV_has_a_header_and_one_row_per_point()
     {
         using var output = new StringWriter();
-        Copy(new HistoryCsvWriter(output, many: false));
+        WriteHistory(new HistoryCsvWriter(output, isMultiSeries: false));
         Assert.Equal("time_ms,min,avg,max\r\n1000,1,1.5,2\r\n21000,3,3,NaN\r\n", output.ToString());
     }
 
     [Fact]
-    public void Many_series_as_csv_say_which_they_are()
+    public void Multi_series_CSV_includes_node_metric_and_attribute_columns()
     {
         using var output = new StringWriter();
-        Copy(new HistoryCsvWriter(output, many: true), "web,\"1\"");
+        WriteHistory(new HistoryCsvWriter(output, isMultiSeries: true), "web,\"1\"");
         Assert.Equal(
             "time_ms,node,metric,attributes,min,avg,max\r\n"
             + "1000,\"web,\"\"1\"\"\",system.network.io,device=eth0 direction=receive,1,1.5,2\r\n"
@@ -85,25 +85,25 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void A_history_in_parts_is_one_object_of_json_and_a_table_of_all_of_them()
+    public void Paged_history_is_one_JSON_object_or_one_JSON_line_per_page()
     {
         using var output = new StringWriter();
-        Copy(new HistoryJsonWriter(output, new MetricSelector()), parts: 3);
+        WriteHistory(new HistoryJsonWriter(output, new MetricSelector()), pageCount: 3);
         using var json = JsonDocument.Parse(output.ToString());
-        Assert.Equal(["node", "metric", "attributes", "unit", "step_s", "points"], Names(json.RootElement));
+        Assert.Equal(["node", "metric", "attributes", "unit", "step_s", "points"], GetPropertyNames(json.RootElement));
         Assert.Equal(6, json.RootElement.GetProperty("points").GetArrayLength());
 
         using var lines = new StringWriter();
-        Copy(new HistoryJsonLinesWriter(lines), parts: 3);
+        WriteHistory(new HistoryJsonLinesWriter(lines), pageCount: 3);
         Assert.Equal(3, lines.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
     }
 
     [Fact]
-    public void A_table_that_nobody_would_read_is_refused_with_what_to_do_instead()
+    public void An_oversized_table_is_rejected_with_a_hint_to_use_CSV()
     {
         using var output = new StringWriter();
-        var context = Context(output);
-        var error = Assert.Throws<UsageError>(() => Copy(new HistoryTableWriter(context), parts: 10_001));
+        var context = CreateContext(output);
+        var error = Assert.Throws<UsageError>(() => WriteHistory(new HistoryTableWriter(context), pageCount: 10_001));
         Assert.Contains("--csv", error.Message);
     }
 
@@ -115,25 +115,25 @@ public sealed class ReportTests
     [InlineData("web-1", "DB-1,WEB-*", true)]
     [InlineData("web-1", "eb*", false)]
     [InlineData("web-1", "db-1,", false)]
-    public void Nodes_are_meant_by_name_or_pattern(string name, string pattern, bool meant) =>
-        Assert.Equal(meant, HistoryCommand.IsMeant(name, pattern));
+    public void Selects_nodes_by_name_or_pattern(string name, string pattern, bool expected) =>
+        Assert.Equal(expected, HistoryCommand.MatchesPattern(name, pattern));
 
     [Fact]
-    public void A_node_is_found_in_any_letter_case_and_where_two_differ_by_that_the_one_that_is_meant()
+    public void Node_lookup_is_case_insensitive_and_prefers_an_exact_match()
     {
-        var (fleet, frame) = (new FleetState(), SampleFleet.Frame(2));
+        var (fleet, frame) = (new FleetState(), SampleFleet.CreateFrame(2));
         (frame.Nodes[0].Identity.Name, frame.Nodes[1].Identity.Name) = ("WEB-1", "web-1");
         fleet.Apply(frame);
         Assert.Equal(["WEB-1", "web-1", "WEB-1"], new[] { "WEB-1", "web-1", "Web-1" }.Select(name => fleet.FindByName(name)!.Name));
     }
 
     [Fact]
-    public void The_top_is_one_object()
+    public void Top_results_serialize_as_one_JSON_object()
     {
-        var query = new TopQuery { Selector = Series().Selector, By = TopBy.Max };
-        var answer = new TopAnswer { FromMs = 1000, ToMs = 61_000, StepMs = 1000, Unit = "By/s", Nodes = 3, NodesWithout = 1 };
-        answer.Entries.Add(new TopEntry { NodeId = "id-1", Node = "web-1", Mean = 1.5, Min = 1, Max = 2, Last = 1, MaxMs = 5000 });
-        var text = Json.Text(new TopDto(query, answer));
+        var query = new TopQuery { Selector = CreateSeries().Selector, By = TopBy.Max };
+        var response = new TopAnswer { FromMs = 1000, ToMs = 61_000, StepMs = 1000, Unit = "By/s", Nodes = 3, NodesWithout = 1 };
+        response.Entries.Add(new TopEntry { NodeId = "id-1", Node = "web-1", Mean = 1.5, Min = 1, Max = 2, Last = 1, MaxMs = 5000 });
+        var text = Json.Serialize(new TopDto(query, response));
         Assert.Equal(
             "{\"metric\":\"system.network.io\",\"attributes\":{\"device\":\"eth0\",\"direction\":\"receive\"},\"unit\":\"By/s\","
             + "\"from\":\"1970-01-01T00:00:01.000Z\",\"to\":\"1970-01-01T00:01:01.000Z\",\"step_s\":1,\"by\":\"max\",\"lowest\":false,"
@@ -144,19 +144,19 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void An_event_is_one_line()
+    public void An_event_serializes_as_one_line_with_control_characters_escaped()
     {
-        var line = new EventLine(1_000, "id", "evil\u001b\n", AvailabilityUp, AvailabilitySuspect, "its link \"broke\"", Refused: false);
+        var line = new EventLine(1_000, "id", "evil\u001b\n", AvailabilityUp, AvailabilitySuspect, "its link \"broke\"", IsRejected: false);
         Assert.Equal(
             "{\"time\":\"1970-01-01T00:00:01.000Z\",\"node\":\"evil\\u001B\\n\",\"from\":\"up\",\"to\":\"suspect\",\"reason\":\"its link "
                 + "\\\"broke\\\"\"}",
-            Json.Text(new EventDto(line)));
+            Json.Serialize(new EventDto(line)));
     }
 
     [Fact]
-    public void Changes_of_services_stand_among_those_of_nodes_and_say_so()
+    public void Check_events_are_merged_with_node_events_and_flagged()
     {
-        var answer = new EventsAnswer
+        var response = new EventsAnswer
         {
             Transitions = { new StateChanged { NodeId = "id", Name = "web", TimeMs = 2_000, To = AvailabilityUp } },
             Services =
@@ -178,16 +178,16 @@ public sealed class ReportTests
                     + "\"reason\":\"refused\",\"service\":true}",
                 "{\"time\":\"1970-01-01T00:00:02.000Z\",\"node\":\"web\",\"from\":\"none\",\"to\":\"up\",\"reason\":\"\"}",
             ],
-            new EventLog().Take(answer).Select(line => Json.Text(new EventDto(line))));
+            new EventLog().Append(response).Select(line => Json.Serialize(new EventDto(line))));
     }
 
     [Fact]
-    public void In_a_pipe_the_status_is_plain_columns_without_control_characters()
+    public void Piped_status_output_is_plain_text_without_escape_sequences()
     {
         using var output = new StringWriter();
-        var context = Context(output);
+        var context = CreateContext(output);
         var fleet = new FleetState();
-        fleet.Apply(SampleFleet.Frame(26));
+        fleet.Apply(SampleFleet.CreateFrame(26));
         ReportTables.WriteStatus(context, fleet, new Clock(context.Time));
 
         var lines = output.ToString().Split(Environment.NewLine);
@@ -200,11 +200,11 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void Status_says_what_the_cluster_thinks_of_each_member()
+    public void Status_includes_the_cluster_membership_state_of_each_member()
     {
         using var output = new StringWriter();
-        var context = Context(output);
-        var (fleet, frame) = (new FleetState(), SampleFleet.Frame(2));
+        var context = CreateContext(output);
+        var (fleet, frame) = (new FleetState(), SampleFleet.CreateFrame(2));
         frame.Nodes[0].Identity.Address = "akka.ssl.tcp://clustermonitor@10.0.0.5:4053";
         frame.Members.Add(new ClusterMember
         {
@@ -228,7 +228,7 @@ public sealed class ReportTests
             output.ToString(),
             StringComparison.Ordinal);
 
-        using var json = JsonDocument.Parse(Json.Text(new FleetDto(fleet)));
+        using var json = JsonDocument.Parse(Json.Serialize(new FleetDto(fleet)));
         Assert.Equal(
             "{\"address\":\"10.0.0.5:4053\",\"status\":\"up\",\"roles\":[\"agent\"],\"reachable\":false}",
             json.RootElement.GetProperty("members")[0].GetRawText());
@@ -239,8 +239,8 @@ public sealed class ReportTests
     [InlineData(86_400, 60)]
     [InlineData(30 * 86_400, 1800)]
     [InlineData(3650.0 * 86_400, 604_800)]
-    public void A_long_time_gets_a_longer_step(double seconds, int step) =>
-        Assert.Equal(TimeSpan.FromSeconds(step), HistoryCommand.DefaultStep((long)seconds * 1000));
+    public void The_default_step_grows_with_the_time_range(double seconds, int step) =>
+        Assert.Equal(TimeSpan.FromSeconds(step), HistoryCommand.GetDefaultStep((long)seconds * 1000));
 
     [Theory]
     [InlineData("120x40", true)]
@@ -250,25 +250,25 @@ public sealed class ReportTests
     [InlineData("120x40x2", false)]
     [InlineData("-3x4", false)]
     [InlineData("99999x4", false)]
-    public void A_size_is_columns_x_rows(string text, bool good) =>
-        Assert.Equal(good, Record.Exception(() => FrameCommand.ReadSize(text)) is null);
+    public void Validates_the_columns_x_rows_size_format(string text, bool isValid) =>
+        Assert.Equal(isValid, Record.Exception(() => FrameCommand.ParseSize(text)) is null);
 
-    private static ProgramContext Context(TextWriter output) => new(
-        "Tui", output, output, new ManualTime(SampleFleet.Now), new Random(1), new Dictionary<string, string>(), Terminals.None);
+    private static ProgramContext CreateContext(TextWriter output) => new(
+        "Tui", output, output, new ManualTimeProvider(SampleFleet.Now), new Random(1), new Dictionary<string, string>(), Terminals.None);
 
-    private static void Copy(IHistoryWriter writer, string node = "web-1", int parts = 1)
+    private static void WriteHistory(IHistoryWriter writer, string node = "web-1", int pageCount = 1)
     {
-        for (var i = 0; i < parts; i++)
+        for (var i = 0; i < pageCount; i++)
         {
-            var part = new HistoryAnswer { Node = node, StepMs = 10_000 };
-            part.Series.Add(Series());
-            writer.Write(part);
+            var page = new HistoryAnswer { Node = node, StepMs = 10_000 };
+            page.Series.Add(CreateSeries());
+            writer.Write(page);
         }
 
-        writer.End();
+        writer.Complete();
     }
 
-    private static HistorySeries Series()
+    private static HistorySeries CreateSeries()
     {
         var series = new HistorySeries { Unit = "By/s", Selector = new MetricSelector { Metric = "system.network.io" } };
         series.Selector.Attributes["direction"] = "receive";
@@ -278,12 +278,12 @@ public sealed class ReportTests
         return series;
     }
 
-    private static string Status()
+    private static string GetStatusJson()
     {
         var fleet = new FleetState();
-        fleet.Apply(SampleFleet.Frame(26));
-        return Json.Text(new FleetDto(fleet));
+        fleet.Apply(SampleFleet.CreateFrame(26));
+        return Json.Serialize(new FleetDto(fleet));
     }
 
-    private static string[] Names(JsonElement element) => element.EnumerateObject().Select(p => p.Name).ToArray();
+    private static string[] GetPropertyNames(JsonElement element) => element.EnumerateObject().Select(p => p.Name).ToArray();
 }

@@ -4,7 +4,7 @@ internal static class SampleAlerts
 {
     private static readonly long NowMs = SampleFleet.Now.ToUnixTimeMilliseconds();
 
-    public static AlertsFrame Frame(long version = 1)
+    public static AlertsFrame CreateFrame(long version = 1)
     {
         var frame = new AlertsFrame
         {
@@ -14,7 +14,7 @@ internal static class SampleAlerts
             TimeMs = NowMs,
             Counts = new AlertCounts { Critical = 2, Warning = 1, Acknowledged = 1, Silenced = 2, Pending = 1, Unknown = 1 },
         };
-        frame.Alerts.Add(Alert(
+        frame.Alerts.Add(CreateAlert(
             "a17",
             "filesystem-full",
             2,
@@ -23,13 +23,13 @@ internal static class SampleAlerts
             140_000,
             "system.filesystem.utilization",
             "mountpoint=/var"));
-        frame.Alerts.Add(Alert("a18", "node-unreachable", 12, Severity.Critical, "no heartbeat for 3.1 s (phi 8.4)", 131_000, "", ""));
-        frame.Alerts.Add(Alert(
+        frame.Alerts.Add(CreateAlert("a18", "node-unreachable", 12, Severity.Critical, "no heartbeat for 3.1 s (phi 8.4)", 131_000, "", ""));
+        frame.Alerts.Add(CreateAlert(
             "a12", "cpu-busy", 6, Severity.Warning, "the CPU is 97 % busy for 15 min", 2_400_000, "system.cpu.utilization", ""));
-        frame.Alerts.Add(Alert("", "swap-storm", 9, Severity.Warning, "evil\u001b[31m text\u202E", 20_000, "system.paging.operations", ""));
-        frame.Alerts.Add(Alert(
+        frame.Alerts.Add(CreateAlert("", "swap-storm", 9, Severity.Warning, "evil\u001b[31m text\u202E", 20_000, "system.paging.operations", ""));
+        frame.Alerts.Add(CreateAlert(
             "a3", "interface-errors", 5, Severity.Warning, "eth0 loses 12 frames/s", 8_000_000, "system.network.errors", "device=eth0"));
-        frame.Alerts.Add(Alert(
+        frame.Alerts.Add(CreateAlert(
             "a9",
             "memory-pressure",
             8,
@@ -38,8 +38,8 @@ internal static class SampleAlerts
             900_000,
             "system.linux.psi",
             ""));
-        frame.Alerts.Add(Alert("a15", "clock-skew", 3, Severity.Info, "the clock is 1.7 s ahead", 500_000, "", ""));
-        frame.Alerts.Add(Alert("a16", "cpu-busy", 18, Severity.Warning, "the CPU is 99 % busy", 700_000, "system.cpu.utilization", ""));
+        frame.Alerts.Add(CreateAlert("a15", "clock-skew", 3, Severity.Info, "the clock is 1.7 s ahead", 500_000, "", ""));
+        frame.Alerts.Add(CreateAlert("a16", "cpu-busy", 18, Severity.Warning, "the CPU is 99 % busy", 700_000, "system.cpu.utilization", ""));
         frame.Alerts[3].State = AlertState.Pending;
         frame.Alerts[3].FiredMs = 0;
         frame.Alerts[4].State = AlertState.Unknown;
@@ -58,12 +58,12 @@ internal static class SampleAlerts
         return frame;
     }
 
-    public static AlertsAnswer Past()
+    public static AlertsAnswer CreateHistory()
     {
-        var answer = new AlertsAnswer();
+        var response = new AlertsAnswer();
         for (var i = 0; i < 30; i++)
         {
-            var alert = Alert(
+            var alert = CreateAlert(
                 $"a{i}",
                 i % 2 == 0 ? "node-unreachable" : "filesystem-full",
                 i % 26,
@@ -75,13 +75,13 @@ internal static class SampleAlerts
             alert.State = AlertState.Resolved;
             alert.ResolvedMs = alert.FiredMs + (60_000L * i);
             alert.Ended = "cleared";
-            answer.Alerts.Add(alert);
+            response.Alerts.Add(alert);
         }
 
-        return answer;
+        return response;
     }
 
-    private static AlertInfo Alert(
+    private static AlertInfo CreateAlert(
         string id, string rule, int node, Severity severity, string text, long agoMs, string metric, string attribute)
     {
         var alert = new AlertInfo
@@ -89,7 +89,7 @@ internal static class SampleAlerts
             Id = id,
             Rule = rule,
             NodeId = $"id-{node}",
-            Node = SampleFleet.Node(node).Identity.Name,
+            Node = SampleFleet.CreateNode(node).Identity.Name,
             Severity = severity,
             State = AlertState.Firing,
             Text = text,

@@ -2,27 +2,27 @@ using Google.Protobuf;
 
 namespace ClusterMonitor.Tui.Tests;
 
-/// <summary>A fleet that is always the same: what golden screens are made from.</summary>
+/// <summary>Deterministic fleet data for the golden screens and other dashboard tests.</summary>
 internal static class SampleFleet
 {
     public static readonly DateTimeOffset Now = new(2026, 11, 21, 18, 4, 2, 250, TimeSpan.Zero);
 
     private static readonly long NowMs = Now.ToUnixTimeMilliseconds();
 
-    public static AppState State(Theme theme, TimeProvider? time = null, int nodes = 26)
+    public static AppState CreateState(Theme theme, TimeProvider? time = null, int nodes = 26)
     {
-        var state = new AppState(new Clock(time ?? new ManualTime(Now)), "10.0.0.5:4053", theme, ViewCatalog.Pages);
+        var state = new AppState(new Clock(time ?? new ManualTimeProvider(Now)), "10.0.0.5:4053", theme, ViewCatalog.Pages);
         state.Nodes.SortBy(NodeColumn.Name, descending: false);
-        state.Take(Frame(nodes));
+        state.Apply(CreateFrame(nodes));
         state.Alerts.Apply(new AlertsFrame { Full = true });
         return state;
     }
 
-    /// <summary>A dashboard that the seed has not answered yet.</summary>
-    public static AppState Unknown(TimeProvider time, Func<QuitDecision>? askBeforeQuit = null) =>
-        new(new Clock(time), "seed", new Theme(ColourDepth.None, GlyphTier.Ascii), ViewCatalog.Pages, askBeforeQuit);
+    /// <summary>Creates the state of a dashboard that has not received a response from the seed yet.</summary>
+    public static AppState CreateUnconnectedState(TimeProvider time, Func<QuitDecision>? confirmQuit = null) =>
+        new(new Clock(time), "seed", new Theme(ColorDepth.None, GlyphTier.Ascii), ViewCatalog.Pages, confirmQuit);
 
-    public static FleetFrame Frame(int nodes, long version = 1)
+    public static FleetFrame CreateFrame(int nodes, long version = 1)
     {
         var frame = new FleetFrame
         {
@@ -41,35 +41,35 @@ internal static class SampleFleet
         };
         for (var i = 0; i < nodes; i++)
         {
-            frame.Nodes.Add(Node(i));
+            frame.Nodes.Add(CreateNode(i));
         }
 
         return frame;
     }
 
-    /// <summary>Only what changes each second, for measurements.</summary>
-    public static FleetFrame NextSecond(int nodes, int second)
+    /// <summary>Creates a delta frame that contains only the per-second metrics.</summary>
+    public static FleetFrame CreateDeltaFrame(int nodes, int second)
     {
         var frame = new FleetFrame { SeedIncarnation = 77, Version = 1 + second, TimeMs = NowMs + (second * 1000L) };
         for (var i = 0; i < nodes; i++)
         {
-            frame.Nodes.Add(new FleetNode { NodeId = $"id-{i}", Vitals = Vitals(i, second) });
+            frame.Nodes.Add(new FleetNode { NodeId = $"id-{i}", Vitals = CreateVitals(i, second) });
         }
 
         return frame;
     }
 
-    public static FleetNode Node(int i)
+    public static FleetNode CreateNode(int i)
     {
-        var dice = new Random(i);
-        var state = StateOf(i);
-        var numbers = state is AvailabilityUp or AvailabilitySuspect;
+        var random = new Random(i);
+        var state = GetState(i);
+        var hasMetrics = state is AvailabilityUp or AvailabilitySuspect;
         var node = new FleetNode
         {
             NodeId = $"id-{i}",
             Identity = new NodeIdentity
             {
-                Name = NameOf(i),
+                Name = GetName(i),
                 Address = $"akka.ssl.tcp://clustermonitor@10.0.1.{i + 1}:41000",
                 Incarnation = 0xABCD_0000_0000_0000 + (ulong)i,
                 AgentVersion = "0.1.0",
@@ -80,23 +80,23 @@ internal static class SampleFleet
                 BootedMs = NowMs - 1_483_200_000,
                 StartedMs = NowMs - 7_200_000,
             },
-            Standing = Standing(i, state),
+            Standing = CreateStatus(i, state),
         };
         node.Identity.Labels["rack"] = $"a{i % 4}";
         node.Identity.Labels["role"] = i % 3 == 0 ? "web" : "db";
         if (state != AvailabilityJoining)
         {
-            node.Vitals = Vitals(i, 0);
-            node.Vitals.TimeMs = numbers ? NowMs - 250 : NowMs - 132_000;
+            node.Vitals = CreateVitals(i, 0);
+            node.Vitals.TimeMs = hasMetrics ? NowMs - 250 : NowMs - 132_000;
         }
 
-        if (numbers)
+        if (hasMetrics)
         {
-            var level = dice.NextDouble();
+            var level = random.NextDouble();
             var trail = new byte[60];
             for (var s = 0; s < trail.Length; s++)
             {
-                level = Math.Clamp(level + ((dice.NextDouble() - 0.5) * 0.3), 0, 1);
+                level = Math.Clamp(level + ((random.NextDouble() - 0.5) * 0.3), 0, 1);
                 trail[s] = i == 4 && s is > 20 and < 30 ? CpuTrail.Gap : (byte)(level * 200);
             }
 
@@ -107,53 +107,53 @@ internal static class SampleFleet
         return node;
     }
 
-    public static NodeVitals Vitals(int i, int second)
+    public static NodeVitals CreateVitals(int i, int second)
     {
-        var dice = new Random((i * 7919) + second);
-        var calm = new Random(i);
+        var random = new Random((i * 7919) + second);
+        var baseline = new Random(i);
         return new NodeVitals
         {
             TimeMs = NowMs - 250 + (second * 1000L),
-            Cpu = (float)Math.Clamp(calm.NextDouble() + ((dice.NextDouble() - 0.5) * 0.2), 0, 1),
-            Memory = (float)(0.1 + (calm.NextDouble() * 0.88)),
-            Swap = i % 5 == 1 ? float.NaN : (float)(calm.NextDouble() * 0.2),
-            Disk = (float)(0.2 + (calm.NextDouble() * 0.78)),
-            RxBytesPerS = Math.Pow(10, 2 + (dice.NextDouble() * 7)),
-            TxBytesPerS = Math.Pow(10, 2 + (dice.NextDouble() * 7)),
-            ReadBytesPerS = Math.Pow(10, 3 + (dice.NextDouble() * 5)),
-            WriteBytesPerS = Math.Pow(10, 3 + (dice.NextDouble() * 5)),
-            Load1 = (float)(dice.NextDouble() * 12),
+            Cpu = (float)Math.Clamp(baseline.NextDouble() + ((random.NextDouble() - 0.5) * 0.2), 0, 1),
+            Memory = (float)(0.1 + (baseline.NextDouble() * 0.88)),
+            Swap = i % 5 == 1 ? float.NaN : (float)(baseline.NextDouble() * 0.2),
+            Disk = (float)(0.2 + (baseline.NextDouble() * 0.78)),
+            RxBytesPerS = Math.Pow(10, 2 + (random.NextDouble() * 7)),
+            TxBytesPerS = Math.Pow(10, 2 + (random.NextDouble() * 7)),
+            ReadBytesPerS = Math.Pow(10, 3 + (random.NextDouble() * 5)),
+            WriteBytesPerS = Math.Pow(10, 3 + (random.NextDouble() * 5)),
+            Load1 = (float)(random.NextDouble() * 12),
         };
     }
 
-    /// <summary>Details and charts of one node, as the seed would answer.</summary>
+    /// <summary>Opens a node and loads sample details and charts for it.</summary>
     public static void OpenNode(AppState state, int i)
     {
         state.OpenNode($"id-{i}");
-        Tell(state, i);
+        LoadNodeData(state, i);
     }
 
-    /// <summary>What the seed says of a node that is open already.</summary>
-    public static void Tell(AppState state, int i)
+    /// <summary>Loads sample details and charts for a node that is already open.</summary>
+    public static void LoadNodeData(AppState state, int i)
     {
-        state.Node.Take(Detail(i));
-        foreach (var (chart, question) in state.Node.Questions().Where(q => q.Lane == "charts").Index().ToList())
+        state.Node.ApplyDetail(CreateDetail(i));
+        foreach (var (chart, request) in state.Node.GetRequests().Where(q => q.QueueName == "charts").Index().ToList())
         {
-            var answer = new HistoryAnswer();
-            answer.Series.Add(Series(chart, state.Node.Range, state.Past.AtMs ?? NowMs));
-            question.Answered(answer);
+            var response = new HistoryAnswer();
+            response.Series.Add(CreateSeries(chart, state.Node.Range, state.History.AtMs ?? NowMs));
+            request.OnResponse(response);
         }
     }
 
-    /// <summary>Looks at 6 min 12 s ago, with a node open or none.</summary>
-    public static void LookBack(AppState state, int nodes, int? open = null)
+    /// <summary>Moves the dashboard 6 min 12 s into the past and optionally opens a node.</summary>
+    public static void TravelToPast(AppState state, int nodes, int? open = null)
     {
-        state.TravelTo(NowMs - 372_000);
-        state.Take(At(state.Past.AtMs!.Value, nodes));
+        state.SeekTo(NowMs - 372_000);
+        state.Apply(CreateFleetAt(state.History.AtMs!.Value, nodes));
         if (open is { } node)
         {
             OpenNode(state, node);
-            var metrics = HistoryRequests.Metrics(Detail(node).Metrics);
+            var metrics = HistoryRequests.SelectMetrics(CreateDetail(node).Metrics);
             var values = new NodeDetail();
             values.Metrics.Add(metrics);
             values.Current.Add(metrics.Select((m, k) => m.Name switch
@@ -166,14 +166,14 @@ internal static class SampleFleet
                 "system.cpu.utilization" or "system.filesystem.utilization" => 0.1 + (k % 8 * 0.1),
                 _ => 1e6 * (k + 1),
             }));
-            state.Node.TakePast(values);
+            state.Node.ApplyHistoricalValues(values);
         }
     }
 
-    /// <summary>The fleet as the seed would say that it was: node 5 still up, and what is suspect now was down.</summary>
-    public static FleetAt At(long timeMs, int nodes)
+    /// <summary>Creates a historical snapshot in which node 5 is still up and node 7, which is suspect in the live data, is down.</summary>
+    public static FleetAt CreateFleetAt(long timeMs, int nodes)
     {
-        var at = new FleetAt
+        var snapshot = new FleetAt
         {
             TimeMs = timeMs,
             NowMs = NowMs,
@@ -181,35 +181,35 @@ internal static class SampleFleet
         };
         for (var i = 0; i < nodes; i++)
         {
-            var node = Node(i);
-            var state = i == 5 ? AvailabilityUp : i == 7 ? AvailabilityDown : StateOf(i);
-            node.Standing = Standing(i, state);
+            var node = CreateNode(i);
+            var state = i == 5 ? AvailabilityUp : i == 7 ? AvailabilityDown : GetState(i);
+            node.Standing = CreateStatus(i, state);
             node.Standing.SinceMs = timeMs - 1_000_000;
-            node.Vitals = state is AvailabilityUp or AvailabilitySuspect ? Vitals(i, 77) : null;
+            node.Vitals = state is AvailabilityUp or AvailabilitySuspect ? CreateVitals(i, 77) : null;
             if (node.Vitals is { } vitals)
             {
                 vitals.TimeMs = timeMs - 200;
             }
 
-            at.Nodes.Add(node);
+            snapshot.Nodes.Add(node);
         }
 
-        return at;
+        return snapshot;
     }
 
-    /// <summary>The top view with an answer about network traffic.</summary>
-    public static void Top(AppState state, int nodes)
+    /// <summary>Opens the top view and loads a network traffic ranking.</summary>
+    public static void OpenTopView(AppState state, int nodes)
     {
         state.ShowView<TopView>();
-        state.Top.StepMetric(4);
-        var answer = new TopAnswer { Unit = "By/s", Nodes = nodes, NodesWithout = 3, StepMs = 1000 };
+        state.Top.CycleMetric(4);
+        var response = new TopAnswer { Unit = "By/s", Nodes = nodes, NodesWithout = 3, StepMs = 1000 };
         for (var i = 0; i < nodes - 3; i++)
         {
             var mean = 120e6 / (1 + (i * i * 0.2));
-            answer.Entries.Add(new TopEntry
+            response.Entries.Add(new TopEntry
             {
                 NodeId = $"id-{i}",
-                Node = NameOf(i),
+                Node = GetName(i),
                 Mean = mean,
                 Max = mean * 1.7,
                 MaxMs = NowMs - (i * 21_000),
@@ -218,63 +218,63 @@ internal static class SampleFleet
             });
         }
 
-        state.Top.Take(state.Top.Wish(null), answer);
+        state.Top.Apply(state.Top.GetSelection(null), response);
     }
 
-    public static HistorySeries Series(int chart, ChartRange range) => Series(chart, range, NowMs);
+    public static HistorySeries CreateSeries(int chart, ChartRange range) => CreateSeries(chart, range, NowMs);
 
-    public static HistorySeries Series(int chart, ChartRange range, long endMs)
+    public static HistorySeries CreateSeries(int chart, ChartRange range, long endMs)
     {
-        var dice = new Random(chart + 41);
-        var rate = chart is >= 2 and <= 5;
-        var series = new HistorySeries { Unit = rate ? "By/s" : "1" };
+        var random = new Random(chart + 41);
+        var isRate = chart is >= 2 and <= 5;
+        var series = new HistorySeries { Unit = isRate ? "By/s" : "1" };
         var step = (long)range.Step.TotalMilliseconds;
         var count = (int)(range.Span / range.Step);
         var level = 0.4;
         for (var k = count; k > 0; k--)
         {
-            level = Math.Clamp(level + ((dice.NextDouble() - 0.5) * (chart is 1 or 6 or 7 ? 0.02 : 0.16)), 0.02, 0.98);
+            level = Math.Clamp(level + ((random.NextDouble() - 0.5) * (chart is 1 or 6 or 7 ? 0.02 : 0.16)), 0.02, 0.98);
 
-            // A minute ago nothing was measured for a while.
+            // Leave a gap in the series to simulate missing samples.
             if (k > count / 5 && k < count / 4)
             {
                 continue;
             }
 
-            var value = rate ? level * 90e6 : level;
+            var value = isRate ? level * 90e6 : level;
             series.Add(((endMs / step) - k) * step, value, value, value);
         }
 
         return series;
     }
 
-    public static EventsAnswer Events()
+    public static EventsAnswer CreateEvents()
     {
-        var answer = new EventsAnswer();
+        var response = new EventsAnswer();
         for (var i = 25; i >= 0; i--)
         {
-            answer.Transitions.Add(Transition(
+            response.Transitions.Add(CreateTransition(
                 i,
                 60_000L * i * i,
                 i % 3 == 0 ? AvailabilitySuspect : AvailabilityUp,
                 i % 3 == 0 ? AvailabilityUnreachable : AvailabilitySuspect));
         }
 
-        answer.Refusals.Add(new ClaimRefused
+        response.Refusals.Add(new ClaimRefused
         {
             TimeMs = NowMs - 90_000,
             Name = "web-3",
             ClaimedBy = "10.0.9.9",
             Reason = "the name web-3 is taken by another node whose link is alive",
         });
-        return answer;
+        return response;
     }
 
-    public static NodeDetail Detail(int i)
+    public static NodeDetail CreateDetail(int i)
     {
         var detail = new NodeDetail
         {
-            Node = Node(i),
+            Node = CreateNode(i),
             TimeMs = NowMs,
             FirstSeenMs = NowMs - (20L * 3_600_000),
             BlocksStored = 8640,
@@ -290,14 +290,14 @@ internal static class SampleFleet
             },
             Counters = new AgentCounters { MissedTicks = 2, LateTicks = 5, OutboxBlocks = 1, OutboxBytes = 2048 },
         };
-        detail.Transitions.Add(Transition(i, 600_000, AvailabilityUnreachable, AvailabilityUp));
-        detail.Transitions.Add(Transition(i, 1_500_000, AvailabilitySuspect, AvailabilityUnreachable));
-        detail.Transitions.Add(Transition(i, 1_505_000, AvailabilityUp, AvailabilitySuspect));
-        detail.Transitions.Add(Transition(i, 9_000_000, AvailabilityDown, AvailabilityUp));
-        detail.Transitions.Add(Transition(i, 12_000_000, AvailabilityUp, AvailabilityDown));
-        detail.Transitions.Add(Transition(i, 72_000_000, AvailabilityJoining, AvailabilityUp));
-        detail.Outages.Add(new OutageSpan { FromMs = NowMs - 1_500_000, ToMs = NowMs - 600_000, Reason = Reason(AvailabilityUnreachable) });
-        detail.Outages.Add(new OutageSpan { FromMs = NowMs - 12_000_000, ToMs = NowMs - 9_000_000, Reason = Reason(AvailabilityDown) });
+        detail.Transitions.Add(CreateTransition(i, 600_000, AvailabilityUnreachable, AvailabilityUp));
+        detail.Transitions.Add(CreateTransition(i, 1_500_000, AvailabilitySuspect, AvailabilityUnreachable));
+        detail.Transitions.Add(CreateTransition(i, 1_505_000, AvailabilityUp, AvailabilitySuspect));
+        detail.Transitions.Add(CreateTransition(i, 9_000_000, AvailabilityDown, AvailabilityUp));
+        detail.Transitions.Add(CreateTransition(i, 12_000_000, AvailabilityUp, AvailabilityDown));
+        detail.Transitions.Add(CreateTransition(i, 72_000_000, AvailabilityJoining, AvailabilityUp));
+        detail.Outages.Add(new OutageSpan { FromMs = NowMs - 1_500_000, ToMs = NowMs - 600_000, Reason = GetReason(AvailabilityUnreachable) });
+        detail.Outages.Add(new OutageSpan { FromMs = NowMs - 12_000_000, ToMs = NowMs - 9_000_000, Reason = GetReason(AvailabilityDown) });
         AddMetrics(detail);
         string[] names = ["postgres", "nginx: worker process", "dotnet", "kworker/u16:3-events_unbound", "sshd"];
         for (var p = 0; p < names.Length; p++)
@@ -358,21 +358,21 @@ internal static class SampleFleet
         }
     }
 
-    private static StateChanged Transition(int i, long agoMs, AvailabilityState from, AvailabilityState to) => new()
+    private static StateChanged CreateTransition(int i, long agoMs, AvailabilityState from, AvailabilityState to) => new()
     {
         NodeId = $"id-{i}",
-        Name = NameOf(i),
+        Name = GetName(i),
         TimeMs = NowMs - agoMs,
         From = from,
         To = to,
-        Reason = Reason(to),
+        Reason = GetReason(to),
     };
 
-    private static NodeStanding Standing(int i, AvailabilityState state) => new()
+    private static NodeStanding CreateStatus(int i, AvailabilityState state) => new()
     {
         State = state,
         SinceMs = NowMs - (state == AvailabilityUp ? 7_200_000 : 131_000),
-        Reason = Reason(state),
+        Reason = GetReason(state),
         Availability1H = 1,
         Availability24H = i % 2 == 0 ? 0.9998 : 1,
         Availability7D = 0.9871,
@@ -380,7 +380,7 @@ internal static class SampleFleet
         ClockSkewMs = i == 3 ? 1700 : 4,
     };
 
-    private static string Reason(AvailabilityState state) => state switch
+    private static string GetReason(AvailabilityState state) => state switch
     {
         AvailabilitySuspect => "its link broke: connection reset",
         AvailabilityUnreachable => "no heartbeat for 3.1 s (phi 8.4)",
@@ -391,7 +391,7 @@ internal static class SampleFleet
         _ => "",
     };
 
-    private static AvailabilityState StateOf(int i) => i switch
+    private static AvailabilityState GetState(int i) => i switch
     {
         5 => AvailabilityDown,
         7 => AvailabilitySuspect,
@@ -403,7 +403,7 @@ internal static class SampleFleet
         _ => AvailabilityUp,
     };
 
-    private static string NameOf(int i) => i switch
+    private static string GetName(int i) => i switch
     {
         3 => "数据库-03",
         6 => "cafe\u0301-zürich-06",

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Tui.Tests;
 
-/// <summary>A node with parts that can break, updates that wait, and metrics of its owner.</summary>
+/// <summary>Sample data for a node with hardware health metrics, pending updates and custom metrics.</summary>
 internal static class SampleHardware
 {
     private static readonly (string Name, string Unit, double Value, string Attributes)[] Metrics =
@@ -23,9 +23,9 @@ internal static class SampleHardware
     public static void Open(AppState state)
     {
         SampleFleet.OpenNode(state, 2);
-        var detail = SampleFleet.Detail(2);
+        var detail = SampleFleet.CreateDetail(2);
 
-        // What all machines have would push these below the end of the screen.
+        // Remove the standard metrics, which would push the hardware metrics off the screen.
         detail.Metrics.Clear();
         detail.Current.Clear();
         detail.Processes.Clear();
@@ -39,6 +39,6 @@ internal static class SampleHardware
             detail.Current.Add(value);
         }
 
-        state.Node.Take(detail);
+        state.Node.ApplyDetail(detail);
     }
 }

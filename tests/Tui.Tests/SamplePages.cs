@@ -2,26 +2,26 @@ namespace ClusterMonitor.Tui.Tests;
 
 internal static class SamplePages
 {
-    /// <summary>A line feed is the Enter key.</summary>
+    /// <summary>Sends text as key presses. A line feed is sent as the Enter key.</summary>
     public static void Type(AppState state, string text)
     {
         foreach (var rune in text.EnumerateRunes())
         {
-            Input.OnKey(state, rune.Value == '\n' ? Key.Enter : Key.Typing(rune));
+            Input.OnKey(state, rune.Value == '\n' ? Key.Enter : Key.FromRune(rune));
         }
     }
 
-    public static void Compare(AppState state)
+    public static void LoadComparison(AppState state)
     {
-        foreach (var (i, question) in state.View.Questions(state).Index().ToList())
+        foreach (var (i, request) in state.View.GetRequests(state).Index().ToList())
         {
-            var series = SampleFleet.Series(i < 6 ? 8 + i : 2 + (i % 4), state.Node.Range);
+            var series = SampleFleet.CreateSeries(i < 6 ? 8 + i : 2 + (i % 4), state.Node.Range);
             series.Unit = i < 6 ? "1" : "By/s";
-            question.Answered(new HistoryAnswer { Series = { series } });
+            request.OnResponse(new HistoryAnswer { Series = { series } });
         }
     }
 
-    public static void Processes(AppState state)
+    public static void LoadProcesses(AppState state)
     {
         var list = new ProcessList { TimeMs = SampleFleet.Now.ToUnixTimeMilliseconds(), Total = 12 };
         for (var i = 0; i < 12; i++)
@@ -42,10 +42,10 @@ internal static class SamplePages
             });
         }
 
-        state.View.Questions(state).Single(q => q.Request is ProcessesQuery).Answered(list);
+        state.View.GetRequests(state).Single(q => q.Request is ProcessesQuery).OnResponse(list);
     }
 
-    public static void Containers(AppState state)
+    public static void LoadContainers(AppState state)
     {
         var now = SampleFleet.Now.ToUnixTimeMilliseconds();
         var list = new WorkloadList { TimeMs = now, Total = 6, Silent = 1 };
@@ -69,30 +69,30 @@ internal static class SamplePages
             });
         }
 
-        state.View.Questions(state).Single(q => q.Request is WorkloadsQuery).Answered(list);
+        state.View.GetRequests(state).Single(q => q.Request is WorkloadsQuery).OnResponse(list);
     }
 
-    public static void Jobs(AppState state)
+    public static void LoadJobs(AppState state)
     {
         var now = SampleFleet.Now.ToUnixTimeMilliseconds();
-        state.View.Questions(state).Single(q => q.Request is WorkloadsQuery).Answered(new WorkloadList
+        state.View.GetRequests(state).Single(q => q.Request is WorkloadsQuery).OnResponse(new WorkloadList
         {
             TimeMs = now,
             Total = 3,
             Workloads =
             {
-                Job("backup", "failed (3)", 6, "rsync: no space left on device"),
-                Job("logrotate", "good", 14, ""),
-                Job("reports", "late", 80, ""),
+                CreateJob("backup", "failed (3)", 6, "rsync: no space left on device"),
+                CreateJob("logrotate", "good", 14, ""),
+                CreateJob("reports", "late", 80, ""),
             },
         });
 
-        WorkloadLine Job(string name, string word, int hours, string output) => new()
+        WorkloadLine CreateJob(string name, string status, int hours, string output) => new()
         {
             Node = state.Fleet.Rows.First().Name,
             Name = name,
-            State = word,
-            InTrouble = word != "good",
+            State = status,
+            InTrouble = status != "good",
             StartedMs = now - (hours * 3_600_000L),
             DurationMs = hours * 60_000,
             NextMs = now + (hours * 900_000L),
@@ -100,44 +100,44 @@ internal static class SamplePages
         };
     }
 
-    /// <summary>Services of which one is down, and one is badly seen from one place.</summary>
-    public static void Checks(AppState state)
+    /// <summary>Loads three checks, of which one is down and one fails from a single location.</summary>
+    public static void LoadChecks(AppState state)
     {
         var frame = new ChecksFrame { SeedIncarnation = 77, Version = 1, Full = true, TimeMs = SampleFleet.Now.ToUnixTimeMilliseconds() };
-        frame.Services.Add(Service("mail", CheckKind.Tcp, "mail.example:25", "fine from 3 places", PlaceSays.Good));
-        frame.Services.Add(Service(
+        frame.Services.Add(CreateCheck("mail", CheckKind.Tcp, "mail.example:25", "fine from 3 places", PlaceSays.Good));
+        frame.Services.Add(CreateCheck(
             "shop",
             CheckKind.Http,
             "https://shop.example/",
             "not reachable from tokyo: connect timed out after 5s; fine from 2 others",
             PlaceSays.Bad));
-        var down = Service("database", CheckKind.Tcp, "db.example:5432", "connection refused (from oslo, paris, tokyo)", PlaceSays.Bad);
+        var down = CreateCheck("database", CheckKind.Tcp, "db.example:5432", "connection refused (from oslo, paris, tokyo)", PlaceSays.Bad);
         (down.Standing.State, down.Machine) = (AvailabilityDown, "gpu-a001.hall1");
-        foreach (var place in down.Places)
+        foreach (var location in down.Places)
         {
-            (place.Says, place.Last.Reason) = (PlaceSays.Bad, "connection refused");
+            (location.Says, location.Last.Reason) = (PlaceSays.Bad, "connection refused");
         }
 
         frame.Services.Add(down);
-        state.View.Questions(state).Single(q => q.Request is ChecksPull).Answered(frame);
+        state.View.GetRequests(state).Single(q => q.Request is ChecksPull).OnResponse(frame);
 
-        // How long the one that is down took before that, from each place.
+        // Load the outage and the per-location latency history of the check that is down.
         var outage = new OutageSpan { FromMs = frame.TimeMs - 45_000, ToMs = frame.TimeMs, Reason = down.Standing.Reason };
-        var past = new ChecksFrame { Services = { new ServiceInfo { Name = down.Name, Outages = { outage } } } };
-        foreach (var (i, question) in state.View.Questions(state).Skip(1).Index().ToList())
+        var history = new ChecksFrame { Services = { new ServiceInfo { Name = down.Name, Outages = { outage } } } };
+        foreach (var (i, request) in state.View.GetRequests(state).Skip(1).Index().ToList())
         {
-            var series = SampleFleet.Series(8 + i, state.Node.Range);
-            for (var at = 0; at < series.Avg.Count; at++)
+            var series = SampleFleet.CreateSeries(8 + i, state.Node.Range);
+            for (var index = 0; index < series.Avg.Count; index++)
             {
-                series.Avg[at] *= i / 4.0;
+                series.Avg[index] *= i / 4.0;
             }
 
-            question.Answered(question.Request is ChecksPull ? past : new HistoryAnswer { Series = { series } });
+            request.OnResponse(request.Request is ChecksPull ? history : new HistoryAnswer { Series = { series } });
         }
     }
 
-    /// <summary>Agents of which one no longer reaches another, and one may send no pings.</summary>
-    public static void Mesh(AppState state)
+    /// <summary>Loads mesh results that include an unreachable peer and an agent with checks disabled.</summary>
+    public static void LoadMesh(AppState state)
     {
         var now = SampleFleet.Now.ToUnixTimeMilliseconds();
         var frame = new MeshFrame { TimeMs = now };
@@ -160,30 +160,30 @@ internal static class SamplePages
         frame.Pairs.Add(new MeshPair { From = "tokyo", To = "seed-1", IsSeed = true, RoundTripUs = 221_700, SinceMs = now - 86_400_000 });
         frame.Pairs.Add(new MeshPair { From = "oslo", To = "paris", RoundTripUs = 31_200, SinceMs = now - 86_400_000 });
         frame.Pairs.Add(new MeshPair { From = "tokyo", To = "paris", Reason = "monitor.agent.checks is off on this machine" });
-        state.View.Questions(state).Single().Answered(frame);
+        state.View.GetRequests(state).Single().OnResponse(frame);
     }
 
-    private static ServiceInfo Service(string name, CheckKind kind, string target, string reason, PlaceSays tokyo)
+    private static ServiceInfo CreateCheck(string name, CheckKind kind, string target, string reason, PlaceSays tokyoResult)
     {
         var now = SampleFleet.Now.ToUnixTimeMilliseconds();
-        var service = new ServiceInfo { Name = name, Kind = kind, Target = target, IntervalMs = 10_000 };
-        service.Standing = new NodeStanding
+        var check = new ServiceInfo { Name = name, Kind = kind, Target = target, IntervalMs = 10_000 };
+        check.Standing = new NodeStanding
         {
             State = AvailabilityUp,
             SinceMs = now - 7_260_000,
             Reason = reason,
             Availability24H = 0.9987,
         };
-        foreach (var (i, place) in new[] { "oslo", "paris", "tokyo" }.Index())
+        foreach (var (i, location) in new[] { "oslo", "paris", "tokyo" }.Index())
         {
-            service.Places.Add(new PlaceSeen
+            check.Places.Add(new PlaceSeen
             {
-                Node = place,
-                Says = i == 2 ? tokyo : PlaceSays.Good,
+                Node = location,
+                Says = i == 2 ? tokyoResult : PlaceSays.Good,
                 SinceMs = now - 600_000,
                 Last = new CheckResult
                 {
-                    Reason = i == 2 && tokyo == PlaceSays.Bad ? "connect timed out after 5s" : "",
+                    Reason = i == 2 && tokyoResult == PlaceSays.Bad ? "connect timed out after 5s" : "",
                     Phases = new CheckPhases
                     {
                         DnsUs = 1_200 + i,
@@ -196,6 +196,6 @@ internal static class SamplePages
             });
         }
 
-        return service;
+        return check;
     }
 }

@@ -2,149 +2,149 @@ using System.Collections.Concurrent;
 
 namespace ClusterMonitor.Tui.Tests;
 
-/// <summary>The conversation with a seed, whose door is a probe.</summary>
+/// <summary>Tests the polling protocol with a test probe in place of the request router of the seed.</summary>
 public sealed class SeedPollerTests : TestKit
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan Often = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    private readonly ConcurrentQueue<(string Key, object Answer)> _answers = new();
-    private readonly AppState _state = SampleFleet.State(new Theme(ColourDepth.None, GlyphTier.Ascii));
-    private readonly TestProbe _door;
-    private readonly IActorRef _asker;
+    private readonly ConcurrentQueue<(string Key, object Answer)> _responses = new();
+    private readonly AppState _state = SampleFleet.CreateState(new Theme(ColorDepth.None, GlyphTier.Ascii));
+    private readonly TestProbe _router;
+    private readonly IActorRef _poller;
 
     public SeedPollerTests()
     {
-        _door = CreateTestProbe();
-        var settings = new SeedPollerOptions("ann@desk", "1.2.3", TimeProvider.System);
-        var door = _door.Ref;
+        _router = CreateTestProbe();
+        var options = new SeedPollerOptions("ann@desk", "1.2.3", TimeProvider.System);
+        var router = _router.Ref;
         Action<Action<AppState>> post = change => change(_state);
-        _asker = Sys.ActorOf(Props.Create(() => new SeedPoller(door, settings, post)));
+        _poller = Sys.ActorOf(Props.Create(() => new SeedPoller(router, options, post)));
     }
 
     [Fact]
-    public void It_greets_the_seed_then_asks_for_the_fleet_and_then_all_else()
+    public void Sends_hello_then_the_fleet_request_and_then_other_requests()
     {
-        Want(0, Fleet(), Once("a", 1));
-        Assert.Equal("ann@desk", _door.ExpectMsg<DashboardHello>(Patience).Who);
-        _door.Reply(new DashboardWelcome());
-        _door.ExpectMsg<FleetPull>(Patience);
-        _door.Reply(SampleFleet.Frame(3));
-        Assert.Equal(1, _door.ExpectMsg<FleetAtQuery>(Patience).TimeMs);
+        SetActiveRequests(0, CreateFleetRequest(), CreateSingleRequest("a", 1));
+        Assert.Equal("ann@desk", _router.ExpectMsg<DashboardHello>(Timeout).Who);
+        _router.Reply(new DashboardWelcome());
+        _router.ExpectMsg<FleetPull>(Timeout);
+        _router.Reply(SampleFleet.CreateFrame(3));
+        Assert.Equal(1, _router.ExpectMsg<FleetAtQuery>(Timeout).TimeMs);
     }
 
     [Fact]
-    public void A_question_is_repeated_as_it_reads_once_its_answer_has_been_handled()
+    public void Repeats_the_latest_version_of_a_request_after_its_response_is_handled()
     {
-        Live();
-        Want(1, Repeated("a", 1));
-        _door.ExpectMsg<FleetAtQuery>(Patience);
-        _door.Reply(new FleetAt());
-        _door.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
-        Want(2, Repeated("a", 2));
-        Assert.Equal(2, _door.ExpectMsg<FleetAtQuery>(Patience).TimeMs);
+        Connect();
+        SetActiveRequests(1, CreateRepeatingRequest("a", 1));
+        _router.ExpectMsg<FleetAtQuery>(Timeout);
+        _router.Reply(new FleetAt());
+        _router.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
+        SetActiveRequests(2, CreateRepeatingRequest("a", 2));
+        Assert.Equal(2, _router.ExpectMsg<FleetAtQuery>(Timeout).TimeMs);
     }
 
     [Fact]
-    public void What_is_held_waits_and_what_is_dropped_is_not_asked_again()
+    public void A_paused_request_is_not_sent_and_a_removed_request_is_not_repeated()
     {
-        Live();
-        Want(1, new SeedRequest("a", new FleetAtQuery { TimeMs = 1 }, _ => { }) { Held = true, Every = Often });
-        _door.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
-        Want(1, Repeated("a", 1));
-        _door.ExpectMsg<FleetAtQuery>(Patience);
-        Want(1);
-        _door.Reply(new FleetAt());
-        Want(2);
-        _door.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
+        Connect();
+        SetActiveRequests(1, new SeedRequest("a", new FleetAtQuery { TimeMs = 1 }, _ => { }) { IsHeld = true, Interval = PollInterval });
+        _router.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
+        SetActiveRequests(1, CreateRepeatingRequest("a", 1));
+        _router.ExpectMsg<FleetAtQuery>(Timeout);
+        SetActiveRequests(1);
+        _router.Reply(new FleetAt());
+        SetActiveRequests(2);
+        _router.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
     }
 
     [Fact]
-    public void Questions_of_one_lane_go_one_after_the_other_and_only_those_that_still_matter()
+    public void Requests_in_one_queue_are_sent_sequentially_and_superseded_ones_are_skipped()
     {
-        Live();
-        Want(1, InLane(9));
-        Assert.Equal(9, _door.ExpectMsg<FleetAtQuery>(Patience).TimeMs);
-        Want(1, InLane(8));
-        Want(1, InLane(7));
-        _door.Reply(new FleetAt { TimeMs = 9 });
-        Assert.Equal(7, _door.ExpectMsg<FleetAtQuery>(Patience).TimeMs);
-        AwaitAssert(() => Assert.Equal("lane 9", _answers.Last().Key), Patience);
+        Connect();
+        SetActiveRequests(1, CreateQueuedRequest(9));
+        Assert.Equal(9, _router.ExpectMsg<FleetAtQuery>(Timeout).TimeMs);
+        SetActiveRequests(1, CreateQueuedRequest(8));
+        SetActiveRequests(1, CreateQueuedRequest(7));
+        _router.Reply(new FleetAt { TimeMs = 9 });
+        Assert.Equal(7, _router.ExpectMsg<FleetAtQuery>(Timeout).TimeMs);
+        AwaitAssert(() => Assert.Equal("lane 9", _responses.Last().Key), Timeout);
 
-        SeedRequest InLane(long at) => Ask($"lane {at}", at, lane: "past");
+        SeedRequest CreateQueuedRequest(long timeMs) => CreateRequest($"lane {timeMs}", timeMs, queue: "past");
     }
 
     [Fact]
-    public void A_refusal_is_an_answer_and_asked_once_is_once()
+    public void A_rejection_is_delivered_as_the_response_and_is_not_retried()
     {
-        Live();
-        _asker.Tell(Once("order", 5));
-        _door.ExpectMsg<FleetAtQuery>(Patience);
-        _door.Reply(new QueryRefused { Text = "no" });
-        AwaitAssert(() => Assert.Equal("no", ((QueryRefused)_answers.Last().Answer).Text), Patience);
-        _door.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
+        Connect();
+        _poller.Tell(CreateSingleRequest("order", 5));
+        _router.ExpectMsg<FleetAtQuery>(Timeout);
+        _router.Reply(new QueryRefused { Text = "no" });
+        AwaitAssert(() => Assert.Equal("no", ((QueryRefused)_responses.Last().Answer).Text), Timeout);
+        _router.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
     }
 
     [Fact]
-    public void A_silent_seed_is_reported_and_greeted_again()
+    public void Reports_an_unresponsive_seed_and_retries_the_hello()
     {
-        _door.ExpectMsg<DashboardHello>(Patience);
-        _door.ExpectMsg<DashboardHello>(Patience);
-        Assert.Contains("no answer", _state.ConnectionProblem);
+        _router.ExpectMsg<DashboardHello>(Timeout);
+        _router.ExpectMsg<DashboardHello>(Timeout);
+        Assert.Contains("no answer", _state.ConnectionError);
     }
 
     [Fact]
-    public void What_remoting_knows_of_the_failure_is_what_the_person_reads()
+    public void Shows_the_remoting_error_as_the_connection_error()
     {
-        _asker.Tell(new LinkProblem("certificate not signed by this cluster's CA"));
-        AwaitAssert(() => Assert.Contains("certificate", _state.ConnectionProblem), Patience);
+        _poller.Tell(new ConnectionError("certificate not signed by this cluster's CA"));
+        AwaitAssert(() => Assert.Contains("certificate", _state.ConnectionError), Timeout);
     }
 
     [Fact]
-    public void After_a_restart_of_the_seed_everything_is_asked_for_again()
+    public void Resends_requests_after_the_seed_restarts()
     {
-        Live();
-        Want(1, Fleet(), Once("a", 1));
-        IActorRef? puller = null;
+        Connect();
+        SetActiveRequests(1, CreateFleetRequest(), CreateSingleRequest("a", 1));
+        IActorRef? fleetRequester = null;
         for (var i = 0; i < 2; i++)
         {
-            if (_door.ReceiveOne(Patience) is FleetPull)
+            if (_router.ReceiveOne(Timeout) is FleetPull)
             {
-                puller = _door.LastSender;
+                fleetRequester = _router.LastSender;
             }
             else
             {
-                _door.Reply(new FleetAt());
+                _router.Reply(new FleetAt());
             }
         }
 
-        var other = SampleFleet.Frame(3);
-        other.SeedIncarnation = 78;
-        puller!.Tell(other);
-        Want(3, Once("a", 1));
-        _door.ExpectMsg<FleetAtQuery>(Patience);
+        var restartedFrame = SampleFleet.CreateFrame(3);
+        restartedFrame.SeedIncarnation = 78;
+        fleetRequester!.Tell(restartedFrame);
+        SetActiveRequests(3, CreateSingleRequest("a", 1));
+        _router.ExpectMsg<FleetAtQuery>(Timeout);
     }
 
-    private SeedRequest Fleet() => new("fleet", new FleetPull(), Heard("fleet")) { Vital = true, Every = Often };
+    private SeedRequest CreateFleetRequest() => new("fleet", new FleetPull(), CreateResponseHandler("fleet")) { IsRequired = true, Interval = PollInterval };
 
-    private SeedRequest Once(string key, long at) => Ask(key, at);
+    private SeedRequest CreateSingleRequest(string key, long timeMs) => CreateRequest(key, timeMs);
 
-    private SeedRequest Repeated(string key, long at) => Ask(key, at, Often);
+    private SeedRequest CreateRepeatingRequest(string key, long timeMs) => CreateRequest(key, timeMs, PollInterval);
 
-    private SeedRequest Ask(string key, long at, TimeSpan? every = null, string lane = "") =>
-        new(key, new FleetAtQuery { TimeMs = at }, Heard(key)) { Every = every, Lane = lane };
+    private SeedRequest CreateRequest(string key, long timeMs, TimeSpan? interval = null, string queue = "") =>
+        new(key, new FleetAtQuery { TimeMs = timeMs }, CreateResponseHandler(key)) { Interval = interval, QueueName = queue };
 
-    private Action<object> Heard(string key) => answer => _answers.Enqueue((key, answer));
+    private Action<object> CreateResponseHandler(string key) => response => _responses.Enqueue((key, response));
 
-    private void Want(long handled, params SeedRequest[] questions) => _asker.Tell(new ActiveRequests(questions, handled));
+    private void SetActiveRequests(long handled, params SeedRequest[] requests) => _poller.Tell(new ActiveRequests(requests, handled));
 
-    private void Live()
+    private void Connect()
     {
-        Want(0, Fleet());
-        _door.ExpectMsg<DashboardHello>(Patience);
-        _door.Reply(new DashboardWelcome());
-        _door.ExpectMsg<FleetPull>(Patience);
-        _door.Reply(SampleFleet.Frame(3));
-        AwaitAssert(() => Assert.Single(_answers), Patience);
+        SetActiveRequests(0, CreateFleetRequest());
+        _router.ExpectMsg<DashboardHello>(Timeout);
+        _router.Reply(new DashboardWelcome());
+        _router.ExpectMsg<FleetPull>(Timeout);
+        _router.Reply(SampleFleet.CreateFrame(3));
+        AwaitAssert(() => Assert.Single(_responses), Timeout);
     }
 }

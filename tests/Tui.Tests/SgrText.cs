@@ -3,16 +3,16 @@ using Terminal.Gui.Drawing;
 
 namespace ClusterMonitor.Tui.Tests;
 
-/// <summary>A screen as lines of text with colours, as <c>tmux capture-pane -e</c> prints them.</summary>
+/// <summary>Renders a screen as text with SGR color sequences, similar to the output of <c>tmux capture-pane -e</c>.</summary>
 internal static class SgrText
 {
-    public static string Of(Screen screen, ColourDepth depth)
+    public static string Render(Screen screen, ColorDepth depth)
     {
         var text = new StringBuilder();
         var palette = new Palette(depth);
         for (var y = 0; y < screen.Height; y++)
         {
-            foreach (var cell in screen.Row(y))
+            foreach (var cell in screen.GetRow(y))
             {
                 if (cell.Grapheme == Graphemes.RightHalf)
                 {
@@ -22,8 +22,8 @@ internal static class SgrText
                 var style = cell.Attribute!.Value;
                 text.Append("\e[0");
                 text.Append(style.Style.HasFlag(TextStyle.Bold) ? ";1" : "").Append(style.Style.HasFlag(TextStyle.Reverse) ? ";7" : "");
-                Colour(Rgb.Of(style.Foreground), 38);
-                Colour(Rgb.Of(style.Background), 48);
+                AppendColor(Rgb.From(style.Foreground), 38);
+                AppendColor(Rgb.From(style.Background), 48);
                 text.Append('m').Append(cell.Grapheme);
             }
 
@@ -32,13 +32,13 @@ internal static class SgrText
 
         return text.ToString();
 
-        void Colour(uint colour, int code)
+        void AppendColor(uint color, int code)
         {
-            if (colour != Rgb.Default && depth != ColourDepth.None)
+            if (color != Rgb.Default && depth != ColorDepth.None)
             {
-                text.Append(depth == ColourDepth.TrueColour
-                    ? $";{code};2;{Rgb.Red(colour)};{Rgb.Green(colour)};{Rgb.Blue(colour)}"
-                    : $";{code};5;{palette.IndexOf(colour)}");
+                text.Append(depth == ColorDepth.TrueColor
+                    ? $";{code};2;{Rgb.Red(color)};{Rgb.Green(color)};{Rgb.Blue(color)}"
+                    : $";{code};5;{palette.IndexOf(color)}");
             }
         }
     }

@@ -3,7 +3,7 @@ namespace ClusterMonitor.Tui.Tests;
 public sealed class StateStripTests
 {
     [Fact]
-    public void A_strip_shows_the_worst_state_of_each_part_and_nothing_before_the_node_was_known()
+    public void Shows_the_worst_state_per_interval_and_none_before_the_known_history()
     {
         var detail = new NodeDetail { FirstSeenMs = 1000 };
         detail.Transitions.Add(new StateChanged
@@ -19,16 +19,16 @@ public sealed class StateStripTests
             To = AvailabilityDown,
         });
 
-        Assert.Equal(AvailabilityUp, Worst(6000, 7000));
-        Assert.Equal(AvailabilityDown, Worst(4000, 6000));
-        Assert.Equal(AvailabilityDown, Worst(4600, 4700));
-        Assert.Equal(AvailabilityUp, Worst(2000, 3000));
-        Assert.Equal(AvailabilityUnspecified, Worst(0, 900));
+        Assert.Equal(AvailabilityUp, GetWorstState(6000, 7000));
+        Assert.Equal(AvailabilityDown, GetWorstState(4000, 6000));
+        Assert.Equal(AvailabilityDown, GetWorstState(4600, 4700));
+        Assert.Equal(AvailabilityUp, GetWorstState(2000, 3000));
+        Assert.Equal(AvailabilityUnspecified, GetWorstState(0, 900));
 
-        // A seed sends a hundred at most: what was before them is not known.
+        // The seed returns at most 100 transitions, so the state before the oldest one is unknown.
         detail.Transitions.Add(Enumerable.Repeat(detail.Transitions[1], 98));
-        Assert.Equal(AvailabilityUnspecified, Worst(2000, 3000));
+        Assert.Equal(AvailabilityUnspecified, GetWorstState(2000, 3000));
 
-        AvailabilityState Worst(long from, long to) => StateStrip.Worst(detail, AvailabilityUp, from, to);
+        AvailabilityState GetWorstState(long fromMs, long toMs) => StateStrip.GetWorstState(detail, AvailabilityUp, fromMs, toMs);
     }
 }

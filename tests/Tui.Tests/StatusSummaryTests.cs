@@ -2,97 +2,97 @@ namespace ClusterMonitor.Tui.Tests;
 
 public sealed class StatusSummaryTests
 {
-    private static readonly long Since = SampleFleet.Now.AddMinutes(-12).ToUnixTimeMilliseconds();
+    private static readonly long SinceMs = SampleFleet.Now.AddMinutes(-12).ToUnixTimeMilliseconds();
 
-    private readonly AppState _state = SampleFleet.Unknown(new ManualTime(SampleFleet.Now));
+    private readonly AppState _state = SampleFleet.CreateUnconnectedState(new ManualTimeProvider(SampleFleet.Now));
 
     [Fact]
-    public void All_is_well_only_when_the_seed_has_told_its_alerts()
+    public void Reports_healthy_only_after_the_alerts_are_loaded()
     {
-        Fleet(away: 0);
-        Assert.Equal("all 4 nodes are up", Say());
-        Alerts();
-        Assert.Equal("all 4 nodes are well", Say());
+        ApplyFleet(unavailableCount: 0);
+        Assert.Equal("all 4 nodes are up", GetSummary());
+        ApplyAlerts();
+        Assert.Equal("all 4 nodes are well", GetSummary());
     }
 
     [Fact]
-    public void Who_has_not_been_heard_since_the_seeds_start_is_not_called_well()
+    public void A_node_in_the_unknown_state_is_not_reported_as_healthy()
     {
-        Fleet(away: 1, gone: AvailabilityUnknown);
-        Assert.Equal("1 of 4 nodes has not been heard yet", Say());
+        ApplyFleet(unavailableCount: 1, unavailableState: AvailabilityUnknown);
+        Assert.Equal("1 of 4 nodes has not been heard yet", GetSummary());
     }
 
     [Theory]
     [InlineData("0.2.7", "all 4 nodes are well")]
     [InlineData("0.1.0", "all 4 nodes are well; 4 have another release than the seed")]
     [InlineData("", "all 4 nodes are well")]
-    public void Agents_of_another_release_are_told_repairs_are_not(string agents, string says)
+    public void Reports_agent_version_mismatches_but_ignores_patch_versions(string agentVersion, string expected)
     {
-        Alerts();
-        Fleet(away: 0, agents);
-        Assert.Equal(says, Say());
+        ApplyAlerts();
+        ApplyFleet(unavailableCount: 0, agentVersion);
+        Assert.Equal(expected, GetSummary());
     }
 
     [Fact]
-    public void Who_is_away_is_told_by_name_or_by_what_they_share()
+    public void Identifies_down_nodes_by_name_or_by_a_shared_label()
     {
-        Alerts();
-        Fleet(away: 1);
-        Assert.Equal("n0 is away, since 17:52; nobody is on it", Say());
-        Fleet(away: 2);
-        Assert.Equal("2 of 4 nodes are away, all in rack a5, since 17:52; nobody is on it", Say());
-        Fleet(away: 4);
-        Assert.Equal("4 of 4 nodes are away, since 17:52; nobody is on it", Say());
+        ApplyAlerts();
+        ApplyFleet(unavailableCount: 1);
+        Assert.Equal("n0 is away, since 17:52; nobody is on it", GetSummary());
+        ApplyFleet(unavailableCount: 2);
+        Assert.Equal("2 of 4 nodes are away, all in rack a5, since 17:52; nobody is on it", GetSummary());
+        ApplyFleet(unavailableCount: 4);
+        Assert.Equal("4 of 4 nodes are away, since 17:52; nobody is on it", GetSummary());
     }
 
     [Fact]
-    public void Who_has_acknowledged_the_alert_is_on_it()
+    public void Shows_who_acknowledged_the_alert()
     {
-        Fleet(away: 2);
-        Alerts(new AlertInfo { Id = "a1", NodeId = "n1", State = AlertState.Firing, Acknowledged = new AlertWord { Who = "ann@desk" } });
-        Assert.EndsWith("; ann@desk is on it", Say());
+        ApplyFleet(unavailableCount: 2);
+        ApplyAlerts(new AlertInfo { Id = "a1", NodeId = "n1", State = AlertState.Firing, Acknowledged = new AlertWord { Who = "ann@desk" } });
+        Assert.EndsWith("; ann@desk is on it", GetSummary());
     }
 
     [Fact]
-    public void While_all_are_there_alerts_count()
+    public void Shows_firing_alerts_when_all_nodes_are_up()
     {
-        Fleet(away: 0);
-        Alerts(new AlertInfo { Id = "a1", NodeId = "n1", State = AlertState.Firing });
-        Assert.Equal("1 alert fires; nobody is on it", Say());
+        ApplyFleet(unavailableCount: 0);
+        ApplyAlerts(new AlertInfo { Id = "a1", NodeId = "n1", State = AlertState.Firing });
+        Assert.Equal("1 alert fires; nobody is on it", GetSummary());
     }
 
     [Fact]
-    public void A_service_that_is_down_is_told_beside_a_node_that_is_away()
+    public void Shows_a_firing_check_alert_in_addition_to_a_down_node()
     {
-        Fleet(away: 1);
-        Alerts(
+        ApplyFleet(unavailableCount: 1);
+        ApplyAlerts(
             new AlertInfo { Id = "a1", NodeId = "n0", State = AlertState.Firing, Severity = Severity.Critical },
             new AlertInfo { Id = "a2", NodeId = "service:shop", State = AlertState.Firing, Severity = Severity.Critical });
-        Assert.Equal("n0 is away, since 17:52; nobody is on it; 1 more alert fires", Say());
+        Assert.Equal("n0 is away, since 17:52; nobody is on it; 1 more alert fires", GetSummary());
     }
 
     [Fact]
-    public void An_alert_that_somebody_is_on_or_that_is_silenced_leaves_the_fleet_up_but_not_well()
+    public void Acknowledged_or_silenced_alerts_report_the_fleet_as_up_but_not_healthy()
     {
-        Fleet(away: 0);
-        Alerts(
+        ApplyFleet(unavailableCount: 0);
+        ApplyAlerts(
             new AlertInfo { Id = "a1", State = AlertState.Firing, Acknowledged = new AlertWord { Who = "ann" } },
             new AlertInfo { Id = "a2", State = AlertState.Firing, SilencedUntilMs = 1 });
-        Assert.Equal("all 4 nodes are up; 1 alert is acknowledged; 1 alert is silenced", Say());
+        Assert.Equal("all 4 nodes are up; 1 alert is acknowledged; 1 alert is silenced", GetSummary());
     }
 
     [Fact]
-    public void A_node_that_left_is_not_called_well()
+    public void A_node_that_left_is_not_reported_as_healthy()
     {
-        Alerts();
-        Fleet(away: 1, gone: AvailabilityLeft);
-        Assert.Equal("3 of 4 nodes are up", Say());
+        ApplyAlerts();
+        ApplyFleet(unavailableCount: 1, unavailableState: AvailabilityLeft);
+        Assert.Equal("3 of 4 nodes are up", GetSummary());
     }
 
-    private string Say() => new StatusSummaryLine().Of(_state);
+    private string GetSummary() => new StatusSummaryLine().GetText(_state);
 
-    /// <summary>Four nodes, two of them in each rack; the first ones are away.</summary>
-    private void Fleet(int away, string agents = "", AvailabilityState gone = AvailabilityDown)
+    /// <summary>Applies a fleet of four nodes, two per rack, in which the first <paramref name="unavailableCount"/> nodes are unavailable.</summary>
+    private void ApplyFleet(int unavailableCount, string agentVersion = "", AvailabilityState unavailableState = AvailabilityDown)
     {
         var frame = new FleetFrame
         {
@@ -107,25 +107,25 @@ public sealed class StatusSummaryTests
             var node = new FleetNode
             {
                 NodeId = $"n{i}",
-                Identity = new NodeIdentity { Name = $"n{i}", AgentVersion = agents },
-                Standing = new NodeStanding { State = i < away ? gone : AvailabilityUp, SinceMs = Since },
+                Identity = new NodeIdentity { Name = $"n{i}", AgentVersion = agentVersion },
+                Standing = new NodeStanding { State = i < unavailableCount ? unavailableState : AvailabilityUp, SinceMs = SinceMs },
             };
             node.Identity.Labels["system"] = "linux";
             node.Identity.Labels["rack"] = i < 2 ? "a5" : "a6";
             frame.Nodes.Add(node);
         }
 
-        _state.Take(frame);
+        _state.Apply(frame);
     }
 
-    private void Alerts(params AlertInfo[] alerts)
+    private void ApplyAlerts(params AlertInfo[] alerts)
     {
-        int On(AlertCategory shelf) => alerts.Count(a => AlertListState.ShelfOf(a) == shelf);
+        int CountAlerts(AlertCategory category) => alerts.Count(a => AlertListState.GetCategory(a) == category);
         var counts = new AlertCounts
         {
-            Warning = On(AlertCategory.Firing),
-            Acknowledged = On(AlertCategory.Acknowledged),
-            Silenced = On(AlertCategory.Silenced),
+            Warning = CountAlerts(AlertCategory.Firing),
+            Acknowledged = CountAlerts(AlertCategory.Acknowledged),
+            Silenced = CountAlerts(AlertCategory.Silenced),
         };
         _state.Alerts.Apply(new AlertsFrame { Full = true, SeedIncarnation = 1, Version = 1, Counts = counts, Alerts = { alerts } });
     }

@@ -2,12 +2,12 @@ using System.Diagnostics;
 
 namespace ClusterMonitor.Tui.Tests;
 
-/// <summary>A real terminal without a window: tmux shows the bytes, and says what stands on its screen.</summary>
+/// <summary>Renders bytes in a detached tmux session and captures the resulting screen.</summary>
 internal static class TmuxScreen
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    public static string Show(ReadOnlySpan<byte> bytes, int width, int height)
+    public static string Render(ReadOnlySpan<byte> bytes, int width, int height)
     {
         var folder = Directory.CreateTempSubdirectory("tui-tmux-").FullName;
         var socket = Path.Combine(folder, "socket");
@@ -15,35 +15,35 @@ internal static class TmuxScreen
         {
             File.WriteAllBytes(Path.Combine(folder, "bytes"), bytes);
 
-            // Wrapping off, as the dashboard has it; then a mark that all of it has been shown.
+            // Disable auto-wrap as the dashboard does, and signal a tmux channel after all bytes are written.
             var script = $"stty raw -echo; printf '\\033[?7l'; cat '{folder}/bytes'; tmux -S '{socket}' wait-for -S shown; sleep 60";
-            Tmux(socket, "-u", "-f", "/dev/null", "new-session", "-d", "-x", $"{width}", "-y", $"{height}", script);
-            Tmux(socket, "set-option", "-g", "status", "off");
-            Tmux(socket, "wait-for", "shown");
-            return Tmux(socket, "capture-pane", "-p");
+            RunTmux(socket, "-u", "-f", "/dev/null", "new-session", "-d", "-x", $"{width}", "-y", $"{height}", script);
+            RunTmux(socket, "set-option", "-g", "status", "off");
+            RunTmux(socket, "wait-for", "shown");
+            return RunTmux(socket, "capture-pane", "-p");
         }
         finally
         {
-            Tmux(socket, "kill-server");
+            RunTmux(socket, "kill-server");
             Directory.Delete(folder, recursive: true);
         }
     }
 
-    private static string Tmux(string socket, params string[] arguments)
+    private static string RunTmux(string socket, params string[] arguments)
     {
-        var start = new ProcessStartInfo("tmux") { RedirectStandardOutput = true, RedirectStandardError = true };
-        start.Environment["LC_ALL"] = "C.UTF-8";
-        start.Environment.Remove("TMUX");
-        start.ArgumentList.Add("-S");
-        start.ArgumentList.Add(socket);
+        var startInfo = new ProcessStartInfo("tmux") { RedirectStandardOutput = true, RedirectStandardError = true };
+        startInfo.Environment["LC_ALL"] = "C.UTF-8";
+        startInfo.Environment.Remove("TMUX");
+        startInfo.ArgumentList.Add("-S");
+        startInfo.ArgumentList.Add(socket);
         foreach (var argument in arguments)
         {
-            start.ArgumentList.Add(argument);
+            startInfo.ArgumentList.Add(argument);
         }
 
-        using var process = Process.Start(start)!;
+        using var process = Process.Start(startInfo)!;
         var text = process.StandardOutput.ReadToEndAsync();
-        if (!process.WaitForExit(Patience))
+        if (!process.WaitForExit(Timeout))
         {
             process.Kill();
             throw new TimeoutException($"tmux {string.Join(' ', arguments)} does not end");

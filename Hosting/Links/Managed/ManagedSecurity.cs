@@ -13,84 +13,87 @@ using Org.BouncyCastle.X509;
 
 namespace ClusterMonitor.Hosting.Links.Managed;
 
-/// <summary>Keys and TLS by BouncyCastle, which is the same on every version of Windows.</summary>
+/// <summary>Implements key generation and TLS with BouncyCastle, which behaves the same on all Windows versions.</summary>
 internal sealed class ManagedSecurity : LinkSecurity
 {
     private const string NoPassword = "";
 
-    public override LocalPrivateKey NewKey()
+    public override LocalPrivateKey CreateKey()
     {
-        var maker = GeneratorUtilities.GetKeyPairGenerator("ECDSA");
-        maker.Init(new ECKeyGenerationParameters(SecObjectIdentifiers.SecP256r1, new SecureRandom()));
-        return new ManagedKey(maker.GenerateKeyPair());
+        var generator = GeneratorUtilities.GetKeyPairGenerator("ECDSA");
+        generator.Init(new ECKeyGenerationParameters(SecObjectIdentifiers.SecP256r1, new SecureRandom()));
+        return new ManagedKey(generator.GenerateKeyPair());
     }
 
-    public override X509Certificate2 CertificateIn(byte[] file) =>
-        X509CertificateLoader.LoadCertificate(Read(file).Certificate.GetEncoded());
+    public override X509Certificate2 LoadCertificate(byte[] pkcs12) =>
+        X509CertificateLoader.LoadCertificate(ReadPkcs12(pkcs12).Certificate.GetEncoded());
 
-    public override bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 authority) => IsSignedBy(certificate, authority);
+    public override bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 caCertificate) => IsSignedBy(certificate, caCertificate);
 
-    /// <summary>Not by the system's chains: those of Wine refuse one signature in a hundred, when a number in it starts with 0.</summary>
-    internal static bool IsSignedBy(X509Certificate2 certificate, X509Certificate2 authority)
+    /// <summary>
+    /// Verifies the signature without X509Chain, because Wine's implementation rejects about 1% of signatures (those with a leading zero in
+    /// one component).
+    /// </summary>
+    internal static bool IsSignedBy(X509Certificate2 certificate, X509Certificate2 caCertificate)
     {
         try
         {
             var leaf = new Org.BouncyCastle.X509.X509Certificate(certificate.RawData);
-            var root = new Org.BouncyCastle.X509.X509Certificate(authority.RawData);
+            var root = new Org.BouncyCastle.X509.X509Certificate(caCertificate.RawData);
             return !leaf.Equals(root) && leaf.IssuerDN.Equivalent(root.SubjectDN) && leaf.IsSignatureValid(root.GetPublicKey());
         }
         catch (Exception e) when (e is GeneralSecurityException or SecurityUtilityException or ArgumentException or InvalidCastException)
         {
-            return false; // signed with another kind of key
+            return false; // Signed with a different key type.
         }
     }
 
-    internal override TlsClient Client(byte[]? own, X509Certificate2Collection authorities) =>
-        new ManagedTls(own is null ? null : Read(own));
+    internal override TlsClient CreateClient(byte[]? pkcs12, X509Certificate2Collection caCertificates) =>
+        new ManagedTlsClient(pkcs12 is null ? null : ReadPkcs12(pkcs12));
 
-    internal static byte[] Write(AsymmetricKeyParameter key, byte[] certificate)
+    internal static byte[] WritePkcs12(AsymmetricKeyParameter key, byte[] certificate)
     {
         var store = new Pkcs12StoreBuilder()
             .SetKeyAlgorithm(NistObjectIdentifiers.IdAes256Cbc, PkcsObjectIdentifiers.IdHmacWithSha256)
             .SetCertAlgorithm(NistObjectIdentifiers.IdAes256Cbc, PkcsObjectIdentifiers.IdHmacWithSha256)
             .Build();
-        var shown = new X509CertificateEntry(new X509CertificateParser().ReadCertificate(certificate));
-        store.SetKeyEntry("key", new AsymmetricKeyEntry(key), [shown]);
-        using var file = new MemoryStream();
-        store.Save(file, NoPassword.ToCharArray(), new SecureRandom());
-        return file.ToArray();
+        var certificateEntry = new X509CertificateEntry(new X509CertificateParser().ReadCertificate(certificate));
+        store.SetKeyEntry("key", new AsymmetricKeyEntry(key), [certificateEntry]);
+        using var stream = new MemoryStream();
+        store.Save(stream, NoPassword.ToCharArray(), new SecureRandom());
+        return stream.ToArray();
     }
 
-    private static ManagedIdentity Read(byte[] file)
+    private static ManagedIdentity ReadPkcs12(byte[] pkcs12)
     {
         try
         {
             var store = new Pkcs12StoreBuilder().Build();
-            store.Load(new MemoryStream(file), NoPassword.ToCharArray());
+            store.Load(new MemoryStream(pkcs12), NoPassword.ToCharArray());
             var name = store.Aliases.FirstOrDefault(store.IsKeyEntry)
                 ?? throw new CryptographicException("it holds no private key; remove it and join again");
             return new ManagedIdentity(store.GetKey(name).Key, store.GetCertificate(name).Certificate);
         }
         catch (Exception e) when (e is not CryptographicException)
         {
-            // The library names a damaged file by many kinds of exceptions.
+            // BouncyCastle throws various exception types for a corrupt file.
             throw new CryptographicException($"it is no PKCS #12 file without password: {e.Message}", e);
         }
     }
 }
 
-/// <summary>A certificate with its key.</summary>
+/// <summary>A certificate and its private key.</summary>
 internal sealed record ManagedIdentity(AsymmetricKeyParameter Key, Org.BouncyCastle.X509.X509Certificate Certificate);
 
-internal sealed class ManagedKey(AsymmetricCipherKeyPair pair) : LocalPrivateKey
+internal sealed class ManagedKey(AsymmetricCipherKeyPair keyPair) : LocalPrivateKey
 {
-    public override byte[] Request(string name) => new Pkcs10CertificationRequest(
-        "SHA256WITHECDSA", new X509Name([X509Name.CN], [name]), pair.Public, new DerSet(), pair.Private).GetEncoded();
+    public override byte[] CreateSigningRequest(string name) => new Pkcs10CertificationRequest(
+        "SHA256WITHECDSA", new X509Name([X509Name.CN], [name]), keyPair.Public, new DerSet(), keyPair.Private).GetEncoded();
 
-    public override byte[] Store(X509Certificate2 certificate) => ManagedSecurity.Write(pair.Private, certificate.RawData);
+    public override byte[] ExportPkcs12(X509Certificate2 certificate) => ManagedSecurity.WritePkcs12(keyPair.Private, certificate.RawData);
 
     public override void Dispose()
     {
-        // The library keeps keys in plain memory, which the collector frees.
+        // BouncyCastle stores keys in managed memory, so there is nothing to release.
     }
 }

@@ -2,21 +2,19 @@ using System.Buffers.Binary;
 
 namespace ClusterMonitor.Messages.Metrics.Dense;
 
-/// <summary>Bytes that are added at the end.</summary>
+/// <summary>A growable, append-only byte buffer.</summary>
 internal sealed class ByteBuffer
 {
     private byte[] _bytes = new byte[1024];
 
-    /// <summary>How many there are.</summary>
     public int Length { get; private set; }
 
-    /// <summary>All of them; valid until more come.</summary>
-    public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, Length);
+    /// <summary>Gets the written bytes. The span is valid until the next write.</summary>
+    public ReadOnlySpan<byte> WrittenSpan => _bytes.AsSpan(0, Length);
 
-    /// <summary>Forgets them and keeps the room.</summary>
+    /// <summary>Resets the length without releasing the buffer.</summary>
     public void Clear() => Length = 0;
 
-    /// <summary>Adds a byte at the end.</summary>
     public void Add(byte value)
     {
         if (Length == _bytes.Length)
@@ -27,7 +25,7 @@ internal sealed class ByteBuffer
         _bytes[Length++] = value;
     }
 
-    /// <summary>Four more, the highest first.</summary>
+    /// <summary>Appends a 32-bit value in big-endian byte order.</summary>
     public void Add(uint value)
     {
         Span<byte> bytes = stackalloc byte[sizeof(uint)];
@@ -35,7 +33,6 @@ internal sealed class ByteBuffer
         Add(bytes);
     }
 
-    /// <summary>Adds bytes at the end.</summary>
     public void Add(ReadOnlySpan<byte> values)
     {
         if (Length + values.Length > _bytes.Length)
@@ -47,13 +44,13 @@ internal sealed class ByteBuffer
         Length += values.Length;
     }
 
-    /// <summary>Adds one to the number that the bytes are: what the last one can't hold goes to those before it.</summary>
-    public void Carry()
+    /// <summary>Increments the contents of the buffer as a single big-endian integer.</summary>
+    public void PropagateCarry()
     {
-        var at = Length - 1;
-        while (++_bytes[at] == 0)
+        var index = Length - 1;
+        while (++_bytes[index] == 0)
         {
-            at--;
+            index--;
         }
     }
 }

@@ -3,75 +3,83 @@ using System.Buffers.Binary;
 namespace ClusterMonitor.Messages.Metrics.Dense;
 
 /// <summary>
-/// The dense form of a block (version 3), for hours and rollups: each column is coded by a model that learns the column while it passes,
-/// and may lean on columns before it. It takes a third less than version 1.
-/// <code>
-/// block (3) = version byte, options byte, schema hash (8 bytes, little endian), count: samples, count: columns, column: times,
-///             [column: flags] column* [processes], CRC-32C of all before (4 bytes, little endian)
-/// options   = 1: flags, 4: processes
-/// processes = column: entries per sample, count: names, column: bytes per name, column: bytes of all names (one row each),
-///             count: processes, columns: pid of each, name of each; columns: process of each entry, CPU, resident bytes, threads of each
-/// entry
-/// </code>
-/// Columns and counts are described in <see cref="DenseColumn"/>, the order of entries in <see cref="ProcessColumns"/>. A column of no rows
-/// takes nothing. Times, flags and processes have nothing to do with other columns; the first column of the schema counts as the first.
+/// Encodes dense (version 3) blocks, which store hourly history and rollups. Each column is coded with an adaptive model and can reference
+/// preceding columns. The result is about one third smaller than version 1.
 /// </summary>
+/// <remarks>
+/// <para>
+/// A block consists of a version byte, an options byte (1 for flags, 4 for processes), the 8-byte little-endian schema hash, the sample
+/// count, the column count, the timestamp column, an optional flags column, the value columns, an optional process table, and a 4-byte
+/// little-endian CRC-32C of all preceding bytes.
+/// </para>
+/// <para>
+/// The process table contains a column of entry counts per sample, the name count, a column of name lengths, a column with one row per name
+/// byte, the process count, and the PID and name index columns. It ends with the process index, CPU, resident bytes and thread count
+/// columns, which have one row per entry.
+/// </para>
+/// <para>
+/// See <see cref="DenseColumn"/> for the encoding of columns and counts, and <see cref="ProcessColumns"/> for the entry order. An empty
+/// column takes no space. The timestamp, flags and process columns are standalone, so column references start at the first schema column.
+/// </para>
+/// </remarks>
 public static class DenseBlock
 {
-    /// <summary>Columns before each that it may lean on.</summary>
-    private const int Neighbours = 40;
+    /// <summary>The default number of preceding columns that a column can reference.</summary>
+    private const int DefaultSearchDistance = 40;
 
-    /// <summary>Seals samples into a block.</summary>
-    /// <param name="samples">At least one; without flags where none has any.</param>
-    /// <param name="neighbours">Number of preceding columns to search for related ones.</param>
-    /// <exception cref="ArgumentException">There are too many values, or a column and the times differ in length.</exception>
-    public static byte[] Encode(ulong schemaHash, SampleColumns samples, int neighbours = Neighbours)
+    /// <summary>Encodes samples into a dense block.</summary>
+    /// <param name="samples">One or more samples. Flags can be omitted if no sample has any.</param>
+    /// <param name="neighbours">The number of preceding columns to search for correlations.</param>
+    /// <exception cref="ArgumentException">
+    /// There are too many values, or a column's length differs from the number of timestamps.
+    /// </exception>
+    public static byte[] Encode(ulong schemaHash, SampleColumns samples, int neighbours = DefaultSearchDistance)
     {
         ArgumentOutOfRangeException.ThrowIfZero(samples.Count, nameof(samples));
         ArgumentOutOfRangeException.ThrowIfGreaterThan((long)samples.Count * samples.Values.Length, SampleBlock.MaxValues, nameof(samples));
-        if (Array.Find(samples.Values, v => v.Length != samples.Count) is { } other)
+        if (Array.Find(samples.Values, v => v.Length != samples.Count) is { } mismatched)
         {
-            throw new ArgumentException($"a column has {other.Length} rows where there are {samples.Count} times", nameof(samples));
+            throw new ArgumentException($"a column has {mismatched.Length} rows where there are {samples.Count} times", nameof(samples));
         }
 
-        var writer = DenseColumnWriter.OfThisThread;
-        var flagged = samples.Flags.AsSpan().ContainsAnyExcept(SampleFlags.None);
-        var processed = samples.Processes.Any(p => !p.IsDefaultOrEmpty);
-        var to = new ByteBuffer();
-        to.Add(SampleBlock.Version3);
-        to.Add((byte)((flagged ? SampleBlock.HasFlags : 0) | (processed ? SampleBlock.HasProcesses : 0)));
+        var writer = DenseColumnWriter.ThreadInstance;
+        var hasFlags = samples.Flags.AsSpan().ContainsAnyExcept(SampleFlags.None);
+        var hasProcesses = samples.Processes.Any(p => !p.IsDefaultOrEmpty);
+        var output = new ByteBuffer();
+        output.Add(SampleBlock.Version3);
+        output.Add((byte)((hasFlags ? SampleBlock.HasFlags : 0) | (hasProcesses ? SampleBlock.HasProcesses : 0)));
         Span<byte> hash = stackalloc byte[8];
         BinaryPrimitives.WriteUInt64LittleEndian(hash, schemaHash);
-        to.Add(hash);
-        VarInt.WriteCount(to, (ulong)samples.Count);
-        VarInt.WriteCount(to, (ulong)samples.Values.Length);
-        writer.WriteAlone(to, samples.Times);
-        if (flagged)
+        output.Add(hash);
+        VarInt.WriteUnsigned(output, (ulong)samples.Count);
+        VarInt.WriteUnsigned(output, (ulong)samples.Values.Length);
+        writer.WriteStandalone(output, samples.Times);
+        if (hasFlags)
         {
-            writer.WriteAlone(to, [.. samples.Flags.Select(f => (long)f)]);
+            writer.WriteStandalone(output, [.. samples.Flags.Select(f => (long)f)]);
         }
 
         writer.Begin(samples.Count, neighbours);
-        Array.ForEach(samples.Values, column => writer.Write(to, column));
+        Array.ForEach(samples.Values, column => writer.Write(output, column));
         writer.End();
-        if (processed)
+        if (hasProcesses)
         {
-            Write(to, writer, ProcessColumns.Of(samples.Processes));
+            WriteProcesses(output, writer, ProcessColumns.FromSamples(samples.Processes));
         }
 
-        return SampleBlock.WithChecksum(to.Written);
+        return SampleBlock.AppendChecksum(output.WrittenSpan);
     }
 
-    private static void Write(ByteBuffer to, DenseColumnWriter writer, ProcessColumns table)
+    private static void WriteProcesses(ByteBuffer output, DenseColumnWriter writer, ProcessColumns table)
     {
-        writer.WriteAlone(to, table.Counts);
-        VarInt.WriteCount(to, (ulong)table.Names.Length);
-        writer.WriteAlone(to, [.. table.Names.Select(n => (long)n.Length)]);
-        writer.WriteAlone(to, [.. table.Names.SelectMany(n => n).Select(b => (long)b)]);
-        VarInt.WriteCount(to, (ulong)table.Pids.Length);
-        foreach (var values in new[] { table.Pids, table.NameOf, table.Ids, table.Cpu, table.Resident, table.Threads })
+        writer.WriteStandalone(output, table.Counts);
+        VarInt.WriteUnsigned(output, (ulong)table.Names.Length);
+        writer.WriteStandalone(output, [.. table.Names.Select(n => (long)n.Length)]);
+        writer.WriteStandalone(output, [.. table.Names.SelectMany(n => n).Select(b => (long)b)]);
+        VarInt.WriteUnsigned(output, (ulong)table.Pids.Length);
+        foreach (var values in new[] { table.Pids, table.NameIndexes, table.ProcessIndexes, table.Cpu, table.ResidentBytes, table.ThreadCounts })
         {
-            writer.WriteAlone(to, values);
+            writer.WriteStandalone(output, values);
         }
     }
 }

@@ -2,54 +2,54 @@ using System.Buffers.Binary;
 
 namespace ClusterMonitor.Messages.Metrics.Dense;
 
-/// <summary>An opened dense block.</summary>
+/// <summary>Reads a dense (version 3) block.</summary>
 internal sealed class DenseBlockReader : SampleBlockReader
 {
-    private const int HeadBytes = 10;
+    private const int HeaderBytes = 10;
     private const int MaxColumns = 8 * MetricSchema.MaxColumns;
 
     private readonly ReadOnlyMemory<byte> _body;
     private readonly DenseColumns _columns;
     private readonly bool _hasProcesses;
 
-    // Columns are skipped only as far as a reader asks, since rollups have a thousand: the start of the next one, and the number skipped.
-    private int _next;
-    private int _passed;
+    // Rollups have about a thousand columns, so column offsets are scanned on demand.
+    private int _nextColumnOffset;
+    private int _scannedColumns;
 
     public DenseBlockReader(ReadOnlyMemory<byte> body)
     {
         _body = body;
         _columns = new DenseColumns(body);
         var bytes = body.Span;
-        if (bytes.Length < HeadBytes || (bytes[1] & ~(SampleBlock.HasFlags | SampleBlock.HasProcesses)) != 0)
+        if (bytes.Length < HeaderBytes || (bytes[1] & ~(SampleBlock.HasFlags | SampleBlock.HasProcesses)) != 0)
         {
             throw new InvalidDataException("a dense block is too short, or has options that this program does not know");
         }
 
         SchemaHash = BinaryPrimitives.ReadUInt64LittleEndian(bytes[2..]);
-        var at = HeadBytes;
-        Count = VarInt.ReadCount(bytes, ref at, SampleBlock.MaxSamples, "samples");
-        Columns = VarInt.ReadCount(bytes, ref at, Math.Min(MaxColumns, bytes.Length), "columns");
+        var offset = HeaderBytes;
+        Count = VarInt.ReadUnsigned(bytes, ref offset, SampleBlock.MaxSamples, "samples");
+        Columns = VarInt.ReadUnsigned(bytes, ref offset, Math.Min(MaxColumns, bytes.Length), "columns");
         if (Count == 0 || (long)Count * Columns > SampleBlock.MaxValues)
         {
             throw new InvalidDataException($"a dense block claims {Count} samples of {Columns} columns in {bytes.Length} bytes");
         }
 
-        TakeTimes(ReadAlone(Count, ref at));
+        SetTimestamps(ReadStandalone(Count, ref offset));
         if ((bytes[1] & SampleBlock.HasFlags) != 0)
         {
-            TakeFlags(ReadAlone(Count, ref at));
+            SetFlags(ReadStandalone(Count, ref offset));
         }
 
-        _next = at;
+        _nextColumnOffset = offset;
         _hasProcesses = (bytes[1] & SampleBlock.HasProcesses) != 0;
     }
 
     /// <inheritdoc/>
     public override void ReadColumn(int column, Span<long> into)
     {
-        Check(column, into);
-        PassTo(column);
+        ValidateReadArguments(column, into);
+        ScanThrough(column);
         _columns.Read(column, into[..Count]);
     }
 
@@ -61,41 +61,41 @@ internal sealed class DenseBlockReader : SampleBlockReader
             return [];
         }
 
-        PassTo(Columns - 1);
-        var at = _next;
-        var counts = ReadAlone(Count, ref at);
-        var entries = ProcessColumns.Entries(counts);
-        var names = ReadNames(entries, ref at);
-        var processes = VarInt.ReadCount(_body.Span, ref at, entries, "processes");
+        ScanThrough(Columns - 1);
+        var offset = _nextColumnOffset;
+        var counts = ReadStandalone(Count, ref offset);
+        var entryCount = ProcessColumns.CountEntries(counts);
+        var names = ReadNames(entryCount, ref offset);
+        var processCount = VarInt.ReadUnsigned(_body.Span, ref offset, entryCount, "processes");
         return new ProcessColumns(counts, names)
         {
-            Pids = ReadAlone(processes, ref at),
-            NameOf = ReadAlone(processes, ref at),
-            Ids = ReadAlone(entries, ref at),
-            Cpu = ReadAlone(entries, ref at),
-            Resident = ReadAlone(entries, ref at),
-            Threads = ReadAlone(entries, ref at),
+            Pids = ReadStandalone(processCount, ref offset),
+            NameIndexes = ReadStandalone(processCount, ref offset),
+            ProcessIndexes = ReadStandalone(entryCount, ref offset),
+            Cpu = ReadStandalone(entryCount, ref offset),
+            ResidentBytes = ReadStandalone(entryCount, ref offset),
+            ThreadCounts = ReadStandalone(entryCount, ref offset),
         }.ToProcesses();
     }
 
-    private void PassTo(int column)
+    private void ScanThrough(int column)
     {
-        for (; _passed <= column; _passed++)
+        for (; _scannedColumns <= column; _scannedColumns++)
         {
-            _columns.Pass(ref _next);
+            _columns.ScanNext(ref _nextColumnOffset);
         }
     }
 
-    private byte[][] ReadNames(int atMost, ref int at)
+    private byte[][] ReadNames(int maxCount, ref int offset)
     {
-        var lengths = ReadAlone(VarInt.ReadCount(_body.Span, ref at, atMost, "names"), ref at);
+        var lengths = ReadStandalone(VarInt.ReadUnsigned(_body.Span, ref offset, maxCount, "names"), ref offset);
         var total = 0;
         foreach (var length in lengths)
         {
-            total += ProcessColumns.Within(length, 0, ProcessColumns.MaxNameBytes);
+            total += ProcessColumns.CheckRange(length, 0, ProcessColumns.MaxNameBytes);
         }
 
-        var bytes = ReadAlone(total, ref at).Select(b => (byte)ProcessColumns.Within(b, 0, 255)).ToArray();
+        var bytes = ReadStandalone(total, ref offset).Select(b => (byte)ProcessColumns.CheckRange(b, 0, 255)).ToArray();
         var names = new byte[lengths.Length][];
         var start = 0;
         for (var i = 0; i < names.Length; i++)
@@ -106,12 +106,12 @@ internal sealed class DenseBlockReader : SampleBlockReader
         return names;
     }
 
-    private long[] ReadAlone(int rows, ref int at)
+    private long[] ReadStandalone(int rowCount, ref int offset)
     {
-        var values = new long[rows];
-        if (rows > 0)
+        var values = new long[rowCount];
+        if (rowCount > 0)
         {
-            _columns.ReadAlone(values, ref at);
+            _columns.ReadStandalone(values, ref offset);
         }
 
         return values;

@@ -2,19 +2,28 @@ using System.Numerics;
 
 namespace ClusterMonitor.Messages.Metrics.Dense;
 
-/// <summary>
-/// The coding of one column in a dense block, lossless for every value of a <see cref="long"/>:
-/// <code>
-/// column = 0 | 1 number | 2          every value is zero | is this one | is missing
-///        | 3 form, number: first value, count: divisor, count: base, [form &amp; 8: count: companion] [form &amp; 16: count: terms,
-/// number: slope * back of each] count: bytes of the symbols, symbols, count: plain bytes, plain bytes
-///        | 4 count: rows that have a value, column: 1 for those, 0 for others; column: their values
-/// form   = model (0 level, 1 difference, 2 acceleration, 3 recent) + 4 some residuals are negative + 8 has a companion + 16 has terms
-/// symbols: per row but the first: [its place, if recent] [its residual / divisor, unless it has a place]
-/// </code>
-/// Companion and terms are given by their distance to this column. Count and number are variable-length integers as in protobuf
-/// (LEB128; number is zigzag coded first). See <see cref="DenseForm"/>, <see cref="ResidualModel"/>, <see cref="RangeCode"/>.
-/// </summary>
+/// <summary>Defines the lossless encoding of a column of <see cref="long"/> values in a dense block.</summary>
+/// <remarks>
+/// <para>
+/// The first byte is the column kind. Kind 0 means that all values are zero, kind 1 is followed by a number that holds the constant value,
+/// and kind 2 means that all values are missing. Kind 4 is followed by the count of present values, a presence column (1 if present,
+/// otherwise 0) and a column of the present values.
+/// </para>
+/// <para>
+/// Kind 3 is followed by a flags byte, the first value (number), the divisor (count), the base (count), an optional companion (count) and
+/// optional terms (a count, then slope × distance as one number per term). The symbols and the raw bits follow, each prefixed with its
+/// length in bytes (count). Companions and terms are identified by their distance from this column.
+/// </para>
+/// <para>
+/// The flags byte holds the model (0 level, 1 delta, 2 delta of delta, 3 recent), plus 4 if any residual is negative, 8 if there is a
+/// companion and 16 if there are terms. For each row after the first, the symbols encode the residual divided by the divisor. The recent
+/// model first encodes the index among the recent values, and omits the residual on a match.
+/// </para>
+/// <para>
+/// A count is a LEB128 varint, as in protobuf, and a number is a zigzag-encoded varint. See <see cref="DenseEncoding"/>,
+/// <see cref="ResidualModel"/> and <see cref="RangeCode"/>.
+/// </para>
+/// </remarks>
 internal static class DenseColumn
 {
     public const int Zeros = 0;
@@ -27,66 +36,67 @@ internal static class DenseColumn
     public const int HasCompanion = 8;
     public const int HasTerms = 16;
 
-    /// <summary>A size has at most 64 bits.</summary>
-    public const int MostBase = 49;
+    /// <summary>The largest valid base, given that a magnitude has at most 64 bits.</summary>
+    public const int MaxBaseBits = 49;
 }
 
-/// <summary>Writes the columns of a block.</summary>
 internal sealed class DenseColumnWriter
 {
     [ThreadStatic]
-    private static DenseColumnWriter? _ofThisThread;
+    private static DenseColumnWriter? _threadInstance;
 
     private readonly ResidualModel _model = new();
     private readonly ByteBuffer _symbols = new();
-    private readonly BitWriter _plain = new();
-    private readonly List<DenseNeighbour?> _earlier = [];
-    private DenseSearch _search = new(0, 0);
+    private readonly BitWriter _rawBits = new();
+    private readonly List<DenseReferenceColumn?> _previousColumns = [];
+    private DenseEncodingSelector _search = new(0, 0);
     private long[] _residuals = [];
 
-    /// <summary>One for each thread: its tables are large, and it starts over with each column.</summary>
-    public static DenseColumnWriter OfThisThread => _ofThisThread ??= new DenseColumnWriter();
+    /// <summary>
+    /// Gets the writer for the current thread. Writers are reused because their tables are large and are reset for each column.
+    /// </summary>
+    public static DenseColumnWriter ThreadInstance => _threadInstance ??= new DenseColumnWriter();
 
-    /// <summary>Starts a set of columns that may refer to each other.</summary>
-    /// <param name="rows">Number of rows of each column.</param>
-    /// <param name="neighbours">Number of preceding columns to search.</param>
-    public void Begin(int rows, int neighbours)
+    /// <summary>Starts a group of columns that can reference each other.</summary>
+    /// <param name="rowCount">The number of rows in each column.</param>
+    /// <param name="searchDistance">The number of preceding columns to search for correlations.</param>
+    public void Begin(int rowCount, int searchDistance)
     {
-        _earlier.Clear();
-        _search = new DenseSearch(rows, neighbours);
+        _previousColumns.Clear();
+        _search = new DenseEncodingSelector(rowCount, searchDistance);
     }
 
-    /// <summary>Ends them: nothing of them is kept.</summary>
+    /// <summary>Ends the column group and releases the references to its columns.</summary>
     public void End() => Begin(0, 0);
 
-    /// <summary>Writes the next column.</summary>
-    public void Write(ByteBuffer to, long[] values)
+    /// <summary>Writes the next column of the current group.</summary>
+    public void Write(ByteBuffer output, long[] values)
     {
-        var (column, form) = TryWriteSimple(to, values) ? default : WriteCoded(to, values, _search.Choose(values));
-        _earlier.Add(column);
-        _search.Add(column, form);
+        var (column, encoding) = TryWriteSimple(output, values) ? default : WriteCoded(output, values, _search.SelectEncoding(values));
+        _previousColumns.Add(column);
+        _search.Add(column, encoding);
     }
 
-    /// <summary>Writes a column that has nothing to do with others.</summary>
-    public void WriteAlone(ByteBuffer to, long[] values)
+    /// <summary>Writes a column that does not reference other columns.</summary>
+    public void WriteStandalone(ByteBuffer output, long[] values)
     {
-        if (values.Length > 0 && !TryWriteSimple(to, values))
+        if (values.Length > 0 && !TryWriteSimple(output, values))
         {
-            WriteCoded(to, values, new DenseSearch(values.Length, 0).Choose(values));
+            WriteCoded(output, values, new DenseEncodingSelector(values.Length, 0).SelectEncoding(values));
         }
     }
 
-    private bool TryWriteSimple(ByteBuffer to, long[] values)
+    private bool TryWriteSimple(ByteBuffer output, long[] values)
     {
         if (!values.AsSpan().ContainsAnyExcept(values[0]))
         {
-            to.Add(
+            output.Add(
                 (byte)(values[0] == 0 ? DenseColumn.Zeros
                     : values[0] == MetricValue.Missing ? DenseColumn.AllMissing
                     : DenseColumn.Constant));
             if (values[0] is not (0 or MetricValue.Missing))
             {
-                VarInt.WriteNumber(to, values[0]);
+                VarInt.WriteSigned(output, values[0]);
             }
 
             return true;
@@ -97,15 +107,15 @@ internal sealed class DenseColumnWriter
             return false;
         }
 
-        long[] there = [.. values.Where(v => v != MetricValue.Missing)];
-        to.Add(DenseColumn.SomeMissing);
-        VarInt.WriteCount(to, (ulong)there.Length);
-        WriteAlone(to, [.. values.Select(v => v == MetricValue.Missing ? 0L : 1)]);
-        WriteAlone(to, there);
+        long[] presentValues = [.. values.Where(v => v != MetricValue.Missing)];
+        output.Add(DenseColumn.SomeMissing);
+        VarInt.WriteUnsigned(output, (ulong)presentValues.Length);
+        WriteStandalone(output, [.. values.Select(v => v == MetricValue.Missing ? 0L : 1)]);
+        WriteStandalone(output, presentValues);
         return true;
     }
 
-    private (DenseNeighbour Column, DenseForm Form) WriteCoded(ByteBuffer to, long[] values, DenseForm form)
+    private (DenseReferenceColumn Column, DenseEncoding Form) WriteCoded(ByteBuffer output, long[] values, DenseEncoding encoding)
     {
         if (_residuals.Length < values.Length)
         {
@@ -113,72 +123,72 @@ internal sealed class DenseColumnWriter
         }
 
         var residuals = _residuals.AsSpan(0, values.Length);
-        form.Differentiate(values, [.. form.Terms.Select(t => _earlier[^t.Back]!.Values)], residuals);
-        var divisor = Divide(residuals);
-        var baseBits = BaseOf(residuals, out var isSigned);
+        encoding.Differentiate(values, [.. encoding.Terms.Select(t => _previousColumns[^t.Distance]!.Values)], residuals);
+        var divisor = DivideByGcd(residuals);
+        var baseBits = SelectBaseBits(residuals, out var isSigned);
         var trace = new byte[values.Length];
-        Encode(values, residuals, form, baseBits, isSigned, trace);
+        Encode(values, residuals, encoding, baseBits, isSigned, trace);
 
-        to.Add(DenseColumn.Coded);
-        to.Add(
-            (byte)(form.Model + (isSigned ? DenseColumn.IsSigned : 0) + (form.Companion > 0 ? DenseColumn.HasCompanion : 0)
-                + (form.Terms.Length > 0 ? DenseColumn.HasTerms : 0)));
-        VarInt.WriteNumber(to, values[0]);
-        VarInt.WriteCount(to, divisor);
-        VarInt.WriteCount(to, (ulong)baseBits);
-        if (form.Companion > 0)
+        output.Add(DenseColumn.Coded);
+        output.Add(
+            (byte)(encoding.Model + (isSigned ? DenseColumn.IsSigned : 0) + (encoding.CompanionDistance > 0 ? DenseColumn.HasCompanion : 0)
+                + (encoding.Terms.Length > 0 ? DenseColumn.HasTerms : 0)));
+        VarInt.WriteSigned(output, values[0]);
+        VarInt.WriteUnsigned(output, divisor);
+        VarInt.WriteUnsigned(output, (ulong)baseBits);
+        if (encoding.CompanionDistance > 0)
         {
-            VarInt.WriteCount(to, (ulong)form.Companion);
+            VarInt.WriteUnsigned(output, (ulong)encoding.CompanionDistance);
         }
 
-        if (form.Terms.Length > 0)
+        if (encoding.Terms.Length > 0)
         {
-            VarInt.WriteCount(to, (ulong)form.Terms.Length);
-            Array.ForEach(form.Terms, t => VarInt.WriteNumber(to, t.Slope * t.Back));
+            VarInt.WriteUnsigned(output, (ulong)encoding.Terms.Length);
+            Array.ForEach(encoding.Terms, t => VarInt.WriteSigned(output, t.Slope * t.Distance));
         }
 
-        WriteBytes(to, _symbols.Written);
-        WriteBytes(to, _plain.WrittenBytes());
-        return (new DenseNeighbour(values, trace), form);
+        WriteBytes(output, _symbols.WrittenSpan);
+        WriteBytes(output, _rawBits.GetWrittenBytes());
+        return (new DenseReferenceColumn(values, trace), encoding);
     }
 
-    private void Encode(long[] values, ReadOnlySpan<long> residuals, DenseForm form, int baseBits, bool isSigned, byte[] trace)
+    private void Encode(long[] values, ReadOnlySpan<long> residuals, DenseEncoding encoding, int baseBits, bool isSigned, byte[] trace)
     {
         _symbols.Clear();
-        _plain.Clear();
+        _rawBits.Clear();
         _model.Begin(baseBits, isSigned);
-        var coder = new RangeEncoder(_symbols, _plain);
-        var beside = form.Companion > 0 ? _earlier[^form.Companion]!.Trace : null;
-        var recent = form.Model == DenseForm.Recent ? new RecentValues() : null;
-        recent?.Take(values[0], RecentValues.Most);
+        var encoder = new RangeEncoder(_symbols, _rawBits);
+        var companionTrace = encoding.CompanionDistance > 0 ? _previousColumns[^encoding.CompanionDistance]!.Trace : null;
+        var recent = encoding.Model == DenseEncoding.Recent ? new RecentValues() : null;
+        recent?.MoveToFront(values[0], RecentValues.Capacity);
         for (var i = 1; i < values.Length; i++)
         {
             if (recent is not null)
             {
-                var place = _model.CodePlace(ref coder, recent.Find(values[i]));
-                recent.Take(values[i], place);
-                if (place < RecentValues.Most)
+                var recentIndex = _model.CodeRecentIndex(ref encoder, recent.IndexOf(values[i]));
+                recent.MoveToFront(values[i], recentIndex);
+                if (recentIndex < RecentValues.Capacity)
                 {
                     continue;
                 }
             }
 
-            _model.Code(ref coder, residuals[i], beside is null ? -1 : beside[i], out trace[i]);
+            _model.Code(ref encoder, residuals[i], companionTrace is null ? -1 : companionTrace[i], out trace[i]);
         }
 
-        coder.End();
+        encoder.Flush();
     }
 
-    /// <summary>Divides by the greatest common divisor, and returns it.</summary>
-    private static ulong Divide(Span<long> residuals)
+    /// <summary>Divides the residuals by their greatest common divisor and returns the divisor.</summary>
+    private static ulong DivideByGcd(Span<long> residuals)
     {
         var divisor = 0UL;
         foreach (var residual in residuals)
         {
-            var rest = ResidualModel.Size(residual);
-            while (rest != 0)
+            var remainder = ResidualModel.GetMagnitude(residual);
+            while (remainder != 0)
             {
-                (divisor, rest) = (rest, divisor % rest);
+                (divisor, remainder) = (remainder, divisor % remainder);
             }
 
             if (divisor == 1)
@@ -190,56 +200,56 @@ internal sealed class DenseColumnWriter
         divisor = Math.Max(1, divisor);
         for (var i = 0; i < residuals.Length && divisor > 1; i++)
         {
-            var size = (long)(ResidualModel.Size(residuals[i]) / divisor);
-            residuals[i] = residuals[i] < 0 ? -size : size;
+            var magnitude = (long)(ResidualModel.GetMagnitude(residuals[i]) / divisor);
+            residuals[i] = residuals[i] < 0 ? -magnitude : magnitude;
         }
 
         return divisor;
     }
 
-    /// <summary>The base with which sizes take the fewest bits.</summary>
-    private static int BaseOf(ReadOnlySpan<long> residuals, out bool isSigned)
+    /// <summary>Returns the base that minimizes the encoded size of the residuals.</summary>
+    private static int SelectBaseBits(ReadOnlySpan<long> residuals, out bool isSigned)
     {
-        Span<int> lengths = stackalloc int[65];
-        lengths.Clear();
+        Span<int> lengthCounts = stackalloc int[65];
+        lengthCounts.Clear();
         isSigned = false;
-        var all = 0UL;
+        var combinedBits = 0UL;
         foreach (var residual in residuals)
         {
-            var size = ResidualModel.Size(residual);
-            lengths[ResidualModel.Length(size)]++;
+            var magnitude = ResidualModel.GetMagnitude(residual);
+            lengthCounts[ResidualModel.GetBitLength(magnitude)]++;
             isSigned |= residual < 0;
-            all |= size;
+            combinedBits |= magnitude;
         }
 
-        // A base over the longest size only makes all of them longer.
-        lengths = lengths[..(ResidualModel.Length(all) + 1)];
-        var best = 0;
-        var least = long.MaxValue;
-        for (var baseBits = 0; baseBits <= Math.Min(lengths.Length - 1, DenseColumn.MostBase); baseBits++)
+        // A base larger than the longest magnitude can only increase the encoded size.
+        lengthCounts = lengthCounts[..(ResidualModel.GetBitLength(combinedBits) + 1)];
+        var bestBaseBits = 0;
+        var minBits = long.MaxValue;
+        for (var baseBits = 0; baseBits <= Math.Min(lengthCounts.Length - 1, DenseColumn.MaxBaseBits); baseBits++)
         {
             var bits = 0L;
-            for (var length = 1; length < lengths.Length; length++)
+            for (var length = 1; length < lengthCounts.Length; length++)
             {
-                bits += lengths[length]
-                    * (length >= baseBits + ResidualModel.Other ? length + 5L
+                bits += lengthCounts[length]
+                    * (length >= baseBits + ResidualModel.EscapeClass ? length + 5L
                         : length > baseBits + 1 || baseBits == 0 ? length - 1
                         : baseBits + 1);
             }
 
-            if (bits < least)
+            if (bits < minBits)
             {
-                best = baseBits;
-                least = bits;
+                bestBaseBits = baseBits;
+                minBits = bits;
             }
         }
 
-        return best;
+        return bestBaseBits;
     }
 
-    private static void WriteBytes(ByteBuffer to, ReadOnlySpan<byte> bytes)
+    private static void WriteBytes(ByteBuffer output, ReadOnlySpan<byte> bytes)
     {
-        VarInt.WriteCount(to, (ulong)bytes.Length);
-        to.Add(bytes);
+        VarInt.WriteUnsigned(output, (ulong)bytes.Length);
+        output.Add(bytes);
     }
 }

@@ -1,109 +1,113 @@
 namespace ClusterMonitor.Messages.Metrics.Dense;
 
-/// <summary>Reads what <see cref="DenseColumnWriter"/> wrote: first its head, its values when they are asked for.</summary>
+/// <summary>
+/// Reads a column written by <see cref="DenseColumnWriter"/>. The header is parsed immediately, and the values are decoded on demand.
+/// </summary>
 internal sealed class DenseColumnReader
 {
     [ThreadStatic]
-    private static ResidualModel? _modelOfThisThread;
+    private static ResidualModel? _threadModel;
 
     private readonly ReadOnlyMemory<byte> _bytes;
-    private readonly DenseHead _head;
+    private readonly DenseColumnHeader _header;
 
-    /// <summary>Reads the head of a column, and goes to the end of it.</summary>
-    /// <param name="bytes">The bytes of the block.</param>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
-    public DenseColumnReader(ReadOnlyMemory<byte> bytes, ref int at)
+    /// <summary>Parses the column header and advances the offset to the end of the column.</summary>
+    /// <param name="bytes">The encoded block.</param>
+    /// <exception cref="InvalidDataException">The header is malformed.</exception>
+    public DenseColumnReader(ReadOnlyMemory<byte> bytes, ref int offset)
     {
         _bytes = bytes;
-        _head = new DenseHead(bytes.Span, ref at);
-        var terms = _head.Terms;
-        Form = new DenseForm(_head.Model, _head.Companion, terms[.._head.TermCount].ToArray());
+        _header = new DenseColumnHeader(bytes.Span, ref offset);
+        var terms = _header.Terms;
+        Encoding = new DenseEncoding(_header.Model, _header.CompanionDistance, terms[.._header.TermCount].ToArray());
     }
 
-    /// <summary>Whether others can lean on it.</summary>
-    public bool IsCoded => _head.Kind == DenseColumn.Coded;
+    /// <summary>
+    /// Gets a value indicating whether the column is range-coded. Only range-coded columns can be referenced by other columns.
+    /// </summary>
+    public bool IsCoded => _header.Kind == DenseColumn.Coded;
 
-    /// <summary>The form of its values, with the columns that it refers to.</summary>
-    public DenseForm Form { get; }
+    /// <summary>Gets the prediction model and the references to other columns.</summary>
+    public DenseEncoding Encoding { get; }
 
     /// <summary>Decodes the values of the column.</summary>
-    /// <param name="into">Receives the values.</param>
-    /// <param name="beside">The trace of its companion, or null.</param>
-    /// <param name="terms">The values of its terms.</param>
-    /// <param name="trace">Receives its own trace; empty if that is not needed.</param>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
-    public void Read(Span<long> into, byte[]? beside, long[][] terms, Span<byte> trace)
+    /// <param name="destination">The buffer that receives the values.</param>
+    /// <param name="companionTrace">The trace of the companion column, or null if there is none.</param>
+    /// <param name="terms">The values of the term columns.</param>
+    /// <param name="trace">The buffer that receives this column's trace, or an empty span if the trace is not needed.</param>
+    /// <exception cref="InvalidDataException">The column is malformed.</exception>
+    public void Read(Span<long> destination, byte[]? companionTrace, long[][] terms, Span<byte> trace)
     {
-        switch (_head.Kind)
+        switch (_header.Kind)
         {
             case DenseColumn.SomeMissing:
-                ReadSome(into);
+                ReadSparse(destination);
                 break;
             case DenseColumn.Coded:
-                ReadCoded(into, beside, terms, trace);
+                ReadCoded(destination, companionTrace, terms, trace);
                 break;
             default:
-                into.Fill(_head.First);
+                destination.Fill(_header.FirstValue);
                 break;
         }
     }
 
-    private void ReadCoded(Span<long> into, byte[]? beside, long[][] terms, Span<byte> trace)
+    private void ReadCoded(Span<long> destination, byte[]? companionTrace, long[][] terms, Span<byte> trace)
     {
-        var model = _modelOfThisThread ??= new ResidualModel();
-        model.Begin(_head.Base, (_head.Flags & DenseColumn.IsSigned) != 0);
-        var coder = new RangeDecoder(_bytes.Span[_head.Symbols], _bytes.Span[_head.Plain]);
-        var recent = _head.Model == DenseForm.Recent ? new RecentValues() : null;
-        into[0] = _head.First;
-        recent?.Take(_head.First, RecentValues.Most);
-        for (var i = 1; i < into.Length; i++)
+        var model = _threadModel ??= new ResidualModel();
+        model.Begin(_header.BaseBits, (_header.Flags & DenseColumn.IsSigned) != 0);
+        var decoder = new RangeDecoder(_bytes.Span[_header.SymbolRange], _bytes.Span[_header.RawBitsRange]);
+        var recent = _header.Model == DenseEncoding.Recent ? new RecentValues() : null;
+        destination[0] = _header.FirstValue;
+        recent?.MoveToFront(_header.FirstValue, RecentValues.Capacity);
+        for (var i = 1; i < destination.Length; i++)
         {
-            byte seen = 0;
-            var place = recent is null ? RecentValues.Most : model.CodePlace(ref coder, 0);
-            if (place == RecentValues.Most)
+            byte rowTrace = 0;
+            var recentIndex = recent is null ? RecentValues.Capacity : model.CodeRecentIndex(ref decoder, 0);
+            if (recentIndex == RecentValues.Capacity)
             {
-                into[i] = unchecked(model.Code(ref coder, 0, beside is null ? -1 : beside[i], out seen) * (long)_head.Divisor);
+                destination[i] = unchecked(model.Code(ref decoder, 0, companionTrace is null ? -1 : companionTrace[i], out rowTrace) * (long)_header.Divisor);
             }
 
             if (recent is not null)
             {
-                into[i] = place < RecentValues.Most ? recent.At(place) : unchecked(into[i - 1] + into[i]);
-                recent.Take(into[i], place);
+                destination[i] = recentIndex < RecentValues.Capacity ? recent.GetValue(recentIndex) : unchecked(destination[i - 1] + destination[i]);
+                recent.MoveToFront(destination[i], recentIndex);
             }
 
             if (!trace.IsEmpty)
             {
-                trace[i] = seen;
+                trace[i] = rowTrace;
             }
         }
 
-        if (coder.IsExhausted)
+        if (decoder.IsExhausted)
         {
             throw new InvalidDataException("a column of a dense block ends before its rows do");
         }
 
         if (recent is null)
         {
-            Form.Integrate(_head.First, terms, into);
+            Encoding.Integrate(_header.FirstValue, terms, destination);
         }
     }
 
-    private void ReadSome(Span<long> into)
+    private void ReadSparse(Span<long> destination)
     {
-        ReadPart(_head.IsThere, into);
-        if (into.ContainsAnyExceptInRange(0, 1) || into.Count(1L) != _head.Present || _head.Present == 0)
+        ReadNestedColumn(_header.PresenceMaskOffset, destination);
+        if (destination.ContainsAnyExceptInRange(0, 1) || destination.Count(1L) != _header.PresentCount || _header.PresentCount == 0)
         {
             throw new InvalidDataException("a column of a dense block does not mark its missing values");
         }
 
-        var there = new long[_head.Present];
-        ReadPart(_head.There, there);
+        var presentValues = new long[_header.PresentCount];
+        ReadNestedColumn(_header.PresentValuesOffset, presentValues);
         var next = 0;
-        foreach (ref var value in into)
+        foreach (ref var value in destination)
         {
-            value = value == 0 ? MetricValue.Missing : there[next++];
+            value = value == 0 ? MetricValue.Missing : presentValues[next++];
         }
     }
 
-    private void ReadPart(int at, Span<long> into) => new DenseColumnReader(_bytes, ref at).Read(into, null, [], []);
+    private void ReadNestedColumn(int offset, Span<long> destination) => new DenseColumnReader(_bytes, ref offset).Read(destination, null, [], []);
 }

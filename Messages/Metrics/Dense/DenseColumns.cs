@@ -1,77 +1,77 @@
 namespace ClusterMonitor.Messages.Metrics.Dense;
 
-/// <summary>The columns of an opened dense block; it remembers those that others refer to.</summary>
+/// <summary>Decodes the columns of a dense block and caches those that other columns reference.</summary>
 internal sealed class DenseColumns(ReadOnlyMemory<byte> body)
 {
-    /// <summary>Longest chain of columns that refer to each other; writers keep to it.</summary>
-    private const int MostDepth = 16;
+    /// <summary>The maximum length of a chain of column references. Writers never exceed this limit.</summary>
+    private const int MaxReferenceDepth = 16;
 
-    private readonly List<int> _starts = [];
-    private readonly Dictionary<int, DenseNeighbour> _decoded = [];
+    private readonly List<int> _columnOffsets = [];
+    private readonly Dictionary<int, DenseReferenceColumn> _decoded = [];
 
-    /// <summary>Reads the head of the next column, and moves to the column's end.</summary>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
-    public void Pass(ref int at)
+    /// <summary>Records the offset of the next column and advances to its end.</summary>
+    /// <exception cref="InvalidDataException">The column is malformed.</exception>
+    public void ScanNext(ref int offset)
     {
-        _starts.Add(at);
-        DenseHead.Pass(body.Span, ref at);
+        _columnOffsets.Add(offset);
+        DenseColumnHeader.Skip(body.Span, ref offset);
     }
 
-    /// <summary>Decodes a column that was passed.</summary>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
-    public void Read(int column, Span<long> into)
+    /// <summary>Decodes a column that has already been scanned.</summary>
+    /// <exception cref="InvalidDataException">The column is malformed.</exception>
+    public void Read(int column, Span<long> destination)
     {
-        if (_decoded.TryGetValue(column, out var known))
+        if (_decoded.TryGetValue(column, out var cached))
         {
-            known.Values.CopyTo(into);
+            cached.Values.CopyTo(destination);
             return;
         }
 
-        Read(column, Head(column), into, [], depth: 0);
+        Read(column, CreateReader(column), destination, [], depth: 0);
     }
 
-    /// <summary>Reads a column that refers to no other.</summary>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
-    public void ReadAlone(Span<long> into, ref int at)
+    /// <summary>Decodes a column that does not reference other columns.</summary>
+    /// <exception cref="InvalidDataException">The column is malformed.</exception>
+    public void ReadStandalone(Span<long> destination, ref int offset)
     {
-        var column = new DenseColumnReader(body, ref at);
-        if (column.Form is not { Companion: 0, Terms: [] })
+        var column = new DenseColumnReader(body, ref offset);
+        if (column.Encoding is not { CompanionDistance: 0, Terms: [] })
         {
             throw new InvalidDataException("a column of a dense block refers to others where there are none");
         }
 
-        column.Read(into, null, [], []);
+        column.Read(destination, null, [], []);
     }
 
-    private DenseColumnReader Head(int column)
+    private DenseColumnReader CreateReader(int column)
     {
-        var at = _starts[column];
-        return new DenseColumnReader(body, ref at);
+        var offset = _columnOffsets[column];
+        return new DenseColumnReader(body, ref offset);
     }
 
-    private void Read(int column, DenseColumnReader reader, Span<long> into, Span<byte> trace, int depth)
+    private void Read(int column, DenseColumnReader reader, Span<long> destination, Span<byte> trace, int depth)
     {
-        var form = reader.Form;
-        var rows = into.Length;
-        var beside = form.Companion > 0 ? Neighbour(column - form.Companion, rows, depth + 1).Trace : null;
-        reader.Read(into, beside, [.. form.Terms.Select(t => Neighbour(column - t.Back, rows, depth + 1).Values)], trace);
+        var encoding = reader.Encoding;
+        var rowCount = destination.Length;
+        var companionTrace = encoding.CompanionDistance > 0 ? GetReferencedColumn(column - encoding.CompanionDistance, rowCount, depth + 1).Trace : null;
+        reader.Read(destination, companionTrace, [.. encoding.Terms.Select(t => GetReferencedColumn(column - t.Distance, rowCount, depth + 1).Values)], trace);
     }
 
-    private DenseNeighbour Neighbour(int column, int rows, int depth)
+    private DenseReferenceColumn GetReferencedColumn(int column, int rowCount, int depth)
     {
-        if (column >= 0 && _decoded.TryGetValue(column, out var neighbour))
+        if (column >= 0 && _decoded.TryGetValue(column, out var referenced))
         {
-            return neighbour;
+            return referenced;
         }
 
-        if (column < 0 || depth > MostDepth || Head(column) is not { IsCoded: true } reader)
+        if (column < 0 || depth > MaxReferenceDepth || CreateReader(column) is not { IsCoded: true } reader)
         {
             throw new InvalidDataException("a column of a dense block refers to one that is missing or not coded");
         }
 
-        neighbour = new DenseNeighbour(new long[rows], new byte[rows]);
-        Read(column, reader, neighbour.Values, neighbour.Trace, depth);
-        _decoded.Add(column, neighbour);
-        return neighbour;
+        referenced = new DenseReferenceColumn(new long[rowCount], new byte[rowCount]);
+        Read(column, reader, referenced.Values, referenced.Trace, depth);
+        _decoded.Add(column, referenced);
+        return referenced;
     }
 }

@@ -4,201 +4,207 @@ using System.Runtime.Intrinsics;
 
 namespace ClusterMonitor.Messages.Metrics.Dense;
 
-/// <summary>One decision after the other. Writer and reader look alike, so that a model is written once.</summary>
+/// <summary>A common interface for the encoder and the decoder, so that each model is implemented only once.</summary>
 internal interface ISymbolCoder
 {
-    /// <summary>Codes one of sixteen symbols.</summary>
-    /// <param name="symbol">The symbol to write; a reader ignores it.</param>
-    /// <param name="edges">Start of each symbol's share of <see cref="RangeCode.Whole"/>; ascending, the first is 0.</param>
-    /// <returns>The symbol written or read.</returns>
-    int Code(int symbol, ReadOnlySpan<short> edges);
+    /// <summary>Encodes or decodes one of 16 symbols.</summary>
+    /// <param name="symbol">The symbol to encode. Ignored when decoding.</param>
+    /// <param name="cdf">
+    /// The cumulative frequency at which each symbol starts, ascending from 0 and out of <see cref="RangeCode.TotalFrequency"/>.
+    /// </param>
+    /// <returns>The encoded or decoded symbol.</returns>
+    int Code(int symbol, ReadOnlySpan<short> cdf);
 
-    /// <summary>The same by edges that lie between those of two models: <see cref="RangeCode.Mix"/>.</summary>
-    int Code(int symbol, ReadOnlySpan<short> own, ReadOnlySpan<short> beside, int weight);
+    /// <summary>Encodes or decodes a symbol using a weighted mix of two distributions. See <see cref="RangeCode.Interpolate"/>.</summary>
+    int Code(int symbol, ReadOnlySpan<short> primary, ReadOnlySpan<short> secondary, int weight);
 
-    /// <summary>Codes one of two.</summary>
-    /// <param name="edge">The share of 0.</param>
-    int CodeBit(int bit, int edge);
+    /// <summary>Encodes or decodes one bit.</summary>
+    /// <param name="boundary">The frequency of a zero bit.</param>
+    int CodeBit(int bit, int boundary);
 
-    /// <summary>Copies bits that no model knows anything about.</summary>
-    /// <param name="count">0 to 64.</param>
-    ulong Copy(ulong bits, int count);
+    /// <summary>Writes or reads bits without entropy coding.</summary>
+    /// <param name="count">The number of bits, from 0 to 64.</param>
+    ulong CodeRawBits(ulong bits, int count);
 }
 
-/// <summary>Range coding (Martin, "Range encoding", 1979) in integers of 64 bits, four bytes at a time.</summary>
+/// <summary>Shared definitions for range coding (Martin, "Range encoding", 1979) with 64-bit state and 32-bit renormalization.</summary>
 internal static class RangeCode
 {
-    /// <summary>All shares together.</summary>
-    public const int Whole = 1 << Bits;
+    /// <summary>The sum of all symbol frequencies.</summary>
+    public const int TotalFrequency = 1 << PrecisionBits;
 
-    /// <summary>Of <see cref="Whole"/>.</summary>
-    public const int Bits = 15;
+    /// <summary>The base-2 logarithm of <see cref="TotalFrequency"/>.</summary>
+    public const int PrecisionBits = 15;
 
-    /// <summary>A range below this takes in the next four bytes.</summary>
-    public const ulong Narrow = 1ul << 32;
+    /// <summary>When the range falls below this value, the coder shifts by four bytes.</summary>
+    public const ulong RenormalizationThreshold = 1ul << 32;
 
-    /// <summary>An edge between two others.</summary>
-    /// <param name="own">The edge that <paramref name="weight"/> counts for.</param>
-    /// <param name="beside">The edge that the rest of 256 counts for.</param>
-    /// <param name="weight">Weight of <paramref name="own"/> in 1/256.</param>
-    public static int Mix(int own, int beside, int weight) => beside + (((own - beside) * weight) >> 8);
+    /// <summary>Interpolates between two cumulative frequencies.</summary>
+    /// <param name="primary">The value weighted by <paramref name="weight"/>.</param>
+    /// <param name="secondary">The value weighted by the remainder of 256.</param>
+    /// <param name="weight">The weight of <paramref name="primary"/>, in units of 1/256.</param>
+    public static int Interpolate(int primary, int secondary, int weight) => secondary + (((primary - secondary) * weight) >> 8);
 }
 
-/// <summary>Writes decisions to one stream and plain bits to another.</summary>
-internal struct RangeEncoder(ByteBuffer to, BitWriter plain) : ISymbolCoder
+/// <summary>Writes range-coded symbols to one stream and raw bits to another.</summary>
+internal struct RangeEncoder(ByteBuffer output, BitWriter rawBits) : ISymbolCoder
 {
     private ulong _low = 0;
     private ulong _range = ulong.MaxValue;
 
     /// <inheritdoc/>
-    public int Code(int symbol, ReadOnlySpan<short> edges)
+    public int Code(int symbol, ReadOnlySpan<short> cdf)
     {
-        Take(edges[symbol], symbol + 1 < edges.Length ? edges[symbol + 1] : RangeCode.Whole);
+        NarrowRange(cdf[symbol], symbol + 1 < cdf.Length ? cdf[symbol + 1] : RangeCode.TotalFrequency);
         return symbol;
     }
 
     /// <inheritdoc/>
-    public int Code(int symbol, ReadOnlySpan<short> own, ReadOnlySpan<short> beside, int weight)
+    public int Code(int symbol, ReadOnlySpan<short> primary, ReadOnlySpan<short> secondary, int weight)
     {
         var next = symbol + 1;
-        Take(
-            RangeCode.Mix(own[symbol], beside[symbol], weight),
-            next < own.Length ? RangeCode.Mix(own[next], beside[next], weight) : RangeCode.Whole);
+        NarrowRange(
+            RangeCode.Interpolate(primary[symbol], secondary[symbol], weight),
+            next < primary.Length ? RangeCode.Interpolate(primary[next], secondary[next], weight) : RangeCode.TotalFrequency);
         return symbol;
     }
 
     /// <inheritdoc/>
-    public int CodeBit(int bit, int edge)
+    public int CodeBit(int bit, int boundary)
     {
-        Take(bit == 0 ? 0 : edge, bit == 0 ? edge : RangeCode.Whole);
+        NarrowRange(bit == 0 ? 0 : boundary, bit == 0 ? boundary : RangeCode.TotalFrequency);
         return bit;
     }
 
     /// <inheritdoc/>
-    public readonly ulong Copy(ulong bits, int count)
+    public readonly ulong CodeRawBits(ulong bits, int count)
     {
-        plain.Write(bits, count);
+        rawBits.Write(bits, count);
         return bits;
     }
 
-    /// <summary>Ends the stream with the fewest bytes that identify a point in the range: after the end a reader gets zeros.</summary>
-    public void End()
+    /// <summary>
+    /// Writes the fewest bytes that identify a point in the current range. The decoder reads zeros past the end of the stream.
+    /// </summary>
+    public void Flush()
     {
-        var free = (1ul << BitOperations.Log2(_range)) - 1;
-        Grow(free);
-        for (_low &= ~free; _low != 0; _low <<= 8)
+        var freeBitsMask = (1ul << BitOperations.Log2(_range)) - 1;
+        AddToLow(freeBitsMask);
+        for (_low &= ~freeBitsMask; _low != 0; _low <<= 8)
         {
-            to.Add((byte)(_low >> 56));
+            output.Add((byte)(_low >> 56));
         }
     }
 
-    private void Take(int lower, int upper)
+    private void NarrowRange(int lower, int upper)
     {
-        var unit = _range >> RangeCode.Bits;
-        Grow(unit * (uint)lower);
+        var unit = _range >> RangeCode.PrecisionBits;
+        AddToLow(unit * (uint)lower);
         _range = unit * (uint)(upper - lower);
-        if (_range < RangeCode.Narrow)
+        if (_range < RangeCode.RenormalizationThreshold)
         {
-            to.Add((uint)(_low >> 32));
+            output.Add((uint)(_low >> 32));
             _low <<= 32;
             _range <<= 32;
         }
     }
 
-    private void Grow(ulong by)
+    private void AddToLow(ulong amount)
     {
-        var low = unchecked(_low + by);
+        var low = unchecked(_low + amount);
         if (low < _low)
         {
-            to.Carry();
+            output.PropagateCarry();
         }
 
         _low = low;
     }
 }
 
-/// <summary>Reads what <see cref="RangeEncoder"/> wrote.</summary>
+/// <summary>Decodes the output of <see cref="RangeEncoder"/>.</summary>
 internal ref struct RangeDecoder : ISymbolCoder
 {
-    private const int Most = 16;
+    private const int MaxOverreadBytes = 16;
 
-    private readonly ReadOnlySpan<byte> _from;
-    private BitReader _plain;
+    private readonly ReadOnlySpan<byte> _source;
+    private BitReader _rawBits;
     private ulong _range = ulong.MaxValue;
     private ulong _code;
-    private int _next;
+    private int _offset;
 
-    public RangeDecoder(ReadOnlySpan<byte> from, ReadOnlySpan<byte> plain)
+    public RangeDecoder(ReadOnlySpan<byte> source, ReadOnlySpan<byte> rawBits)
     {
-        _from = from;
-        _plain = new BitReader(plain);
-        _code = ((ulong)Next() << 32) | Next();
+        _source = source;
+        _rawBits = new BitReader(rawBits);
+        _code = ((ulong)ReadUInt32() << 32) | ReadUInt32();
     }
 
-    /// <summary>Whether it was asked for more than was written: the bytes are not what they claim.</summary>
-    public readonly bool IsExhausted => _next > _from.Length + Most;
+    /// <summary>
+    /// Gets a value indicating whether the decoder has read too far past the end of the input, which indicates corrupt data.
+    /// </summary>
+    public readonly bool IsExhausted => _offset > _source.Length + MaxOverreadBytes;
 
     /// <inheritdoc/>
-    public int Code(int symbol, ReadOnlySpan<short> edges) => Code(Vector256.Create(edges));
+    public int Code(int symbol, ReadOnlySpan<short> cdf) => Code(Vector256.Create(cdf));
 
     /// <inheritdoc/>
-    public int Code(int symbol, ReadOnlySpan<short> own, ReadOnlySpan<short> beside, int weight)
+    public int Code(int symbol, ReadOnlySpan<short> primary, ReadOnlySpan<short> secondary, int weight)
     {
-        var (ownLow, ownHigh) = Vector256.Widen(Vector256.Create(own));
-        var (besideLow, besideHigh) = Vector256.Widen(Vector256.Create(beside));
+        var (primaryLow, primaryHigh) = Vector256.Widen(Vector256.Create(primary));
+        var (secondaryLow, secondaryHigh) = Vector256.Widen(Vector256.Create(secondary));
         return Code(Vector256.Narrow(
-            besideLow + Vector256.ShiftRightArithmetic((ownLow - besideLow) * weight, 8),
-            besideHigh + Vector256.ShiftRightArithmetic((ownHigh - besideHigh) * weight, 8)));
+            secondaryLow + Vector256.ShiftRightArithmetic((primaryLow - secondaryLow) * weight, 8),
+            secondaryHigh + Vector256.ShiftRightArithmetic((primaryHigh - secondaryHigh) * weight, 8)));
     }
 
-    private int Code(Vector256<short> edges)
+    private int Code(Vector256<short> cdf)
     {
-        var unit = _range >> RangeCode.Bits;
-        var at = (short)Math.Min(_code / unit, RangeCode.Whole - 1);
-        var found = BitOperations.PopCount(Vector256.LessThanOrEqual(edges, Vector256.Create(at)).ExtractMostSignificantBits()) - 1;
-        Take(unit, edges.GetElement(found), found + 1 < Vector256<short>.Count ? edges.GetElement(found + 1) : RangeCode.Whole);
-        return found;
+        var unit = _range >> RangeCode.PrecisionBits;
+        var target = (short)Math.Min(_code / unit, RangeCode.TotalFrequency - 1);
+        var decoded = BitOperations.PopCount(Vector256.LessThanOrEqual(cdf, Vector256.Create(target)).ExtractMostSignificantBits()) - 1;
+        NarrowRange(unit, cdf.GetElement(decoded), decoded + 1 < Vector256<short>.Count ? cdf.GetElement(decoded + 1) : RangeCode.TotalFrequency);
+        return decoded;
     }
 
     /// <inheritdoc/>
-    public int CodeBit(int bit, int edge)
+    public int CodeBit(int bit, int boundary)
     {
-        var unit = _range >> RangeCode.Bits;
-        var found = _code >= unit * (uint)edge ? 1 : 0;
-        Take(unit, found == 0 ? 0 : edge, found == 0 ? edge : RangeCode.Whole);
-        return found;
+        var unit = _range >> RangeCode.PrecisionBits;
+        var decoded = _code >= unit * (uint)boundary ? 1 : 0;
+        NarrowRange(unit, decoded == 0 ? 0 : boundary, decoded == 0 ? boundary : RangeCode.TotalFrequency);
+        return decoded;
     }
 
     /// <inheritdoc/>
-    public ulong Copy(ulong bits, int count) => _plain.Read(count);
+    public ulong CodeRawBits(ulong bits, int count) => _rawBits.Read(count);
 
-    private void Take(ulong unit, int lower, int upper)
+    private void NarrowRange(ulong unit, int lower, int upper)
     {
         _code -= unit * (uint)lower;
         _range = unit * (uint)(upper - lower);
-        if (_range < RangeCode.Narrow)
+        if (_range < RangeCode.RenormalizationThreshold)
         {
-            _code = (_code << 32) | Next();
+            _code = (_code << 32) | ReadUInt32();
             _range <<= 32;
         }
     }
 
-    /// <summary>The next four bytes, highest first.</summary>
-    private uint Next()
+    /// <summary>Reads the next four bytes in big-endian order, padding with zeros past the end of the input.</summary>
+    private uint ReadUInt32()
     {
-        var at = _next;
-        _next += 4;
-        if (at + 4 <= _from.Length)
+        var offset = _offset;
+        _offset += 4;
+        if (offset + 4 <= _source.Length)
         {
-            return BinaryPrimitives.ReadUInt32BigEndian(_from[at..]);
+            return BinaryPrimitives.ReadUInt32BigEndian(_source[offset..]);
         }
 
-        var last = 0u;
+        var result = 0u;
         for (var i = 0; i < 4; i++)
         {
-            last = (last << 8) | (at + i < _from.Length ? _from[at + i] : 0u);
+            result = (result << 8) | (offset + i < _source.Length ? _source[offset + i] : 0u);
         }
 
-        return last;
+        return result;
     }
 }

@@ -3,145 +3,154 @@ using System.Numerics;
 namespace ClusterMonitor.Messages.Metrics.Dense;
 
 /// <summary>
-/// Codes the residuals of one column, one per row: the class of its size and its sign by what was learnt, the bit below the highest too,
-/// and the others, of which nothing can be known, as they are.
-/// <code>
-/// class  = 0: zero; 1 to 14: the size has base + class bits; 15: another length, in 6 plain bits (less 1).
-///          With a base over 0 class 1 is for all sizes of up to base + 1 bits, which follow as a plain number of that length.
-/// sign   = for columns that have any, unless the class is 0: 1 if negative
-/// bits   = of classes 1 to 14 the one below the highest by what was learnt, those below it plain; of class 15 all below the highest plain
-/// </code>
-/// Contexts, where <c>last</c> is the class of the last residual, <c>minus</c> whether that was negative, and <c>level</c> starts at 0
-/// and grows by (16 * class - level) >> 2 after each:
-/// <code>
-/// class  : min(31, level >> 3) + 32 minus; with a companion mixed with
-///          companion's class in this row + 16 if that is negative + 32 if last is not 0
-/// mixing : edge = beside + ((own - beside) * (weight >> 8) >> 8); weight starts at 32768 and, after a symbol to which the own context
-/// gave a larger share, grows by (65536 - weight) >> 5; after one to which it gave a smaller one, it shrinks by weight >> 5
-/// sign   : minus + 2 if last is not 0 + 4 min(7, class) + 32 (no companion 0, positive 1, negative 2, zero 3)
-/// bit    : class place  : the place before (see <see cref="DenseForm.Recent"/>)
-/// </code>
+/// Codes the residuals of a column, one per row. The magnitude class, the sign and the second-highest bit use adaptive models. The
+/// remaining bits are unpredictable and are stored raw.
 /// </summary>
+/// <remarks>
+/// <para>
+/// Class 0 means zero. In classes 1 to 14, the magnitude has base + class bits. Class 15 covers all other lengths, and is followed by the
+/// length minus 1 in 6 raw bits and by all bits below the highest, also raw. If the base is greater than 0, class 1 covers all magnitudes
+/// of up to base + 1 bits, which are stored raw at that width. The sign (1 if negative) is coded only for nonzero residuals in signed
+/// columns.
+/// </para>
+/// <para>
+/// In the following contexts, <c>last</c> is the class of the previous residual and <c>minus</c> is 1 if that residual was negative.
+/// <c>level</c> starts at 0 and increases by <c>(16 * class - level) >> 2</c> after each residual.
+/// </para>
+/// <para>
+/// The class context is <c>min(31, level >> 3) + 32 * minus</c>. If there is a companion, a second context is mixed in. It is the
+/// companion's class in the same row, plus 16 if that residual is negative, plus 32 if <c>last</c> is not 0.
+/// </para>
+/// <para>
+/// The mixed cumulative frequency is <c>secondary + ((primary - secondary) * (weight >> 8) >> 8)</c>. The weight starts at 32768. It
+/// increases by <c>(65536 - weight) >> 5</c> when the primary context gave the symbol a higher frequency, and decreases by <c>weight >>
+/// 5</c> when it gave a lower one.
+/// </para>
+/// <para>
+/// The sign context is <c>minus + (last != 0 ? 2 : 0) + 4 * min(7, class) + 32 * state</c>, where the state is 0 without a companion, and
+/// 1, 2 or 3 for a positive, negative or zero companion residual. The context of the second-highest bit is the class. The context of a
+/// recent-value index is the previous index (see <see cref="DenseEncoding.Recent"/>).
+/// </para>
+/// </remarks>
 internal sealed class ResidualModel
 {
-    /// <summary>In a row's trace: the residual is negative; the lower bits are its class.</summary>
-    public const byte Minus = 16;
+    /// <summary>The trace bit that marks a negative residual. The lower bits hold the class.</summary>
+    public const byte NegativeFlag = 16;
 
-    /// <summary>The class of sizes that are written in full.</summary>
-    public const int Other = 15;
+    /// <summary>The class for magnitudes that are stored with an explicit length.</summary>
+    public const int EscapeClass = 15;
 
-    private readonly SymbolModel _own = new(64);
-    private readonly SymbolModel _beside = new(64);
-    private readonly SymbolModel _places = new(16);
-    private readonly BitModel _signs = new(128, shift: 5);
-    private readonly BitModel _bits = new(16, shift: 6);
-    private int _base;
-    private bool _signed;
+    private readonly SymbolModel _classModel = new(64);
+    private readonly SymbolModel _companionModel = new(64);
+    private readonly SymbolModel _recentIndexModel = new(16);
+    private readonly BitModel _signModel = new(128, shift: 5);
+    private readonly BitModel _mantissaModel = new(16, shift: 6);
+    private int _baseBits;
+    private bool _isSigned;
     private int _weight;
     private int _level;
-    private int _place;
-    private byte _last;
+    private int _lastRecentIndex;
+    private byte _lastTrace;
 
-    /// <summary>Starts a column.</summary>
-    /// <param name="baseBits">Sizes up to this many bits share a class.</param>
-    /// <param name="isSigned">Whether any residual is negative.</param>
+    /// <summary>Resets the model for a new column.</summary>
+    /// <param name="baseBits">Magnitudes of up to this many bits share a class.</param>
+    /// <param name="isSigned">True if any residual is negative.</param>
     public void Begin(int baseBits, bool isSigned)
     {
-        _own.Reset();
-        _beside.Reset();
-        _places.Reset();
-        _signs.Reset();
-        _bits.Reset();
-        _base = baseBits;
-        _signed = isSigned;
+        _classModel.Reset();
+        _companionModel.Reset();
+        _recentIndexModel.Reset();
+        _signModel.Reset();
+        _mantissaModel.Reset();
+        _baseBits = baseBits;
+        _isSigned = isSigned;
         _weight = 32768;
         _level = 0;
-        _place = 0;
-        _last = 0;
+        _lastRecentIndex = 0;
+        _lastTrace = 0;
     }
 
-    /// <summary>How many bits a size has.</summary>
-    public static int Length(ulong size) => 64 - BitOperations.LeadingZeroCount(size);
+    public static int GetBitLength(ulong magnitude) => 64 - BitOperations.LeadingZeroCount(magnitude);
 
-    /// <summary>A number without its sign.</summary>
-    public static ulong Size(long value) => unchecked(value < 0 ? (ulong)-value : (ulong)value);
+    public static ulong GetMagnitude(long value) => unchecked(value < 0 ? (ulong)-value : (ulong)value);
 
-    /// <summary>Codes the place of a value among the recent ones.</summary>
-    public int CodePlace<T>(ref T coder, int place)
-        where T : struct, ISymbolCoder, allows ref struct => _place = _places.Code(ref coder, _place, place);
+    /// <summary>Encodes or decodes an index into the list of recent values.</summary>
+    public int CodeRecentIndex<T>(ref T coder, int index)
+        where T : struct, ISymbolCoder, allows ref struct => _lastRecentIndex = _recentIndexModel.Code(ref coder, _lastRecentIndex, index);
 
-    /// <param name="coder">Writes or reads.</param>
-    /// <param name="beside">The companion's trace in this row; -1 without a companion.</param>
-    /// <param name="trace">This row's trace, for columns that refer to this one.</param>
-    public long Code<T>(ref T coder, long residual, int beside, out byte trace)
+    /// <summary>Encodes or decodes one residual.</summary>
+    /// <param name="coder">The encoder or decoder.</param>
+    /// <param name="companionTrace">The companion's trace for this row, or -1 if there is no companion.</param>
+    /// <param name="trace">Receives the trace for this row, for use by columns that reference this one.</param>
+    public long Code<T>(ref T coder, long residual, int companionTrace, out byte trace)
         where T : struct, ISymbolCoder, allows ref struct
     {
-        var size = Size(residual);
-        var minus = _last >= Minus ? 1 : 0;
-        var context = Math.Min(31, _level >> 3) + (32 * minus);
-        var found = beside < 0
-            ? _own.Code(ref coder, context, ClassOf(size))
-            : CodeMixed(ref coder, context, beside + ((_last & Other) != 0 ? 32 : 0), ClassOf(size));
-        _level += ((16 * found) - _level) >> 2;
-        if (found == 0)
+        var magnitude = GetMagnitude(residual);
+        var lastNegative = _lastTrace >= NegativeFlag ? 1 : 0;
+        var context = Math.Min(31, _level >> 3) + (32 * lastNegative);
+        var magnitudeClass = companionTrace < 0
+            ? _classModel.Code(ref coder, context, GetClass(magnitude))
+            : CodeMixed(ref coder, context, companionTrace + ((_lastTrace & EscapeClass) != 0 ? 32 : 0), GetClass(magnitude));
+        _level += ((16 * magnitudeClass) - _level) >> 2;
+        if (magnitudeClass == 0)
         {
-            trace = _last = 0;
+            trace = _lastTrace = 0;
             return 0;
         }
 
-        var state = beside switch
+        var companionState = companionTrace switch
         {
             < 0 => 0,
             0 => 3,
-            >= Minus => 2,
+            >= NegativeFlag => 2,
             _ => 1,
         };
-        var isNegative = _signed
-            && _signs.Code(
-                ref coder, minus + ((_last & Other) != 0 ? 2 : 0) + (4 * Math.Min(7, found)) + (32 * state), residual < 0 ? 1 : 0) != 0;
-        size = CodeSize(ref coder, found, size);
-        trace = _last = (byte)(found + (isNegative ? Minus : 0));
-        return unchecked(isNegative ? -(long)size : (long)size);
+        var isNegative = _isSigned
+            && _signModel.Code(
+                ref coder, lastNegative + ((_lastTrace & EscapeClass) != 0 ? 2 : 0) + (4 * Math.Min(7, magnitudeClass)) + (32 * companionState), residual < 0 ? 1 : 0) != 0;
+        magnitude = CodeMagnitude(ref coder, magnitudeClass, magnitude);
+        trace = _lastTrace = (byte)(magnitudeClass + (isNegative ? NegativeFlag : 0));
+        return unchecked(isNegative ? -(long)magnitude : (long)magnitude);
     }
 
-    private int ClassOf(ulong size)
+    private int GetClass(ulong magnitude)
     {
-        var length = Length(size);
-        return length == 0 ? 0 : Math.Clamp(length - _base, 1, Other);
+        var length = GetBitLength(magnitude);
+        return length == 0 ? 0 : Math.Clamp(length - _baseBits, 1, EscapeClass);
     }
 
-    private int CodeMixed<T>(ref T coder, int own, int beside, int symbol)
+    private int CodeMixed<T>(ref T coder, int primaryContext, int companionContext, int symbol)
         where T : struct, ISymbolCoder, allows ref struct
     {
-        var one = _own.Edges(own);
-        var other = _beside.Edges(beside);
-        symbol = coder.Code(symbol, one, other, _weight >> 8);
-        var better = Share(one, symbol) - Share(other, symbol);
-        _weight += better > 0 ? (65536 - _weight) >> 5 : better < 0 ? -(_weight >> 5) : 0;
-        _own.Learn(own, symbol);
-        _beside.Learn(beside, symbol);
+        var primaryCdf = _classModel.GetCdf(primaryContext);
+        var companionCdf = _companionModel.GetCdf(companionContext);
+        symbol = coder.Code(symbol, primaryCdf, companionCdf, _weight >> 8);
+        var frequencyDifference = GetFrequency(primaryCdf, symbol) - GetFrequency(companionCdf, symbol);
+        _weight += frequencyDifference > 0 ? (65536 - _weight) >> 5 : frequencyDifference < 0 ? -(_weight >> 5) : 0;
+        _classModel.Update(primaryContext, symbol);
+        _companionModel.Update(companionContext, symbol);
         return symbol;
     }
 
-    private static int Share(ReadOnlySpan<short> edges, int symbol) =>
-        (symbol + 1 < edges.Length ? edges[symbol + 1] : RangeCode.Whole) - edges[symbol];
+    private static int GetFrequency(ReadOnlySpan<short> cdf, int symbol) =>
+        (symbol + 1 < cdf.Length ? cdf[symbol + 1] : RangeCode.TotalFrequency) - cdf[symbol];
 
-    private ulong CodeSize<T>(ref T coder, int found, ulong size)
+    private ulong CodeMagnitude<T>(ref T coder, int magnitudeClass, ulong magnitude)
         where T : struct, ISymbolCoder, allows ref struct
     {
-        if (found == 1 && _base > 0)
+        if (magnitudeClass == 1 && _baseBits > 0)
         {
-            return coder.Copy(size, _base + 1);
+            return coder.CodeRawBits(magnitude, _baseBits + 1);
         }
 
-        var below = found == Other ? (int)coder.Copy((ulong)Length(size) - 1, 6) : _base + found - 1;
-        var read = 1UL;
-        if (found != Other && below > 0)
+        var rawBitCount = magnitudeClass == EscapeClass ? (int)coder.CodeRawBits((ulong)GetBitLength(magnitude) - 1, 6) : _baseBits + magnitudeClass - 1;
+        var highBits = 1UL;
+        if (magnitudeClass != EscapeClass && rawBitCount > 0)
         {
-            below--;
-            read = 2 + (ulong)_bits.Code(ref coder, found, (int)(size >> below) & 1);
+            rawBitCount--;
+            highBits = 2 + (ulong)_mantissaModel.Code(ref coder, magnitudeClass, (int)(magnitude >> rawBitCount) & 1);
         }
 
-        return (read << below) | coder.Copy(size, below);
+        return (highBits << rawBitCount) | coder.CodeRawBits(magnitude, rawBitCount);
     }
 }

@@ -3,81 +3,84 @@ using System.Runtime.Intrinsics;
 
 namespace ClusterMonitor.Messages.Metrics.Dense;
 
-/// <summary>
-/// Frequencies of sixteen symbols, learnt in each of some contexts. A context has 16 edges: symbol s has the share
-/// from edge s to edge s + 1 (the last one to 32768) of 32768. All start with the same share, 2048. After symbol s:
-/// <code>
-/// edge[i] += (target - edge[i]) >> shift      target = i for i &lt;= s, else 32752 + i, so that no share ever becomes 0
-/// shift     = 1, 2, 3, 3, then 4 up to the tenth symbol that the context has seen, then 5
-/// </code>
-/// The sixteen edges are one vector (adaptive alphabets by running sums: Fenwick 1994; the update with shifts is that of Giesen's nibble
-/// models, 2015).
-/// </summary>
-internal sealed class SymbolModel(int contexts)
+/// <summary>An adaptive frequency model for 16 symbols in each of several contexts.</summary>
+/// <remarks>
+/// <para>
+/// Each context has 16 cumulative frequencies out of 32768. Symbol s covers the interval from <c>cdf[s]</c> to <c>cdf[s + 1]</c>, or to
+/// 32768 for the last symbol. Every symbol starts with a frequency of 2048.
+/// </para>
+/// <para>
+/// After symbol s, each entry is updated with <c>cdf[i] += (target - cdf[i]) >> shift</c>. The target is i for i &lt;= s and 32752 + i
+/// otherwise, so no frequency reaches 0. The shift is 1, 2, 3, 3, then 4 up to the tenth symbol in the context, and 5 after that.
+/// </para>
+/// <para>
+/// The 16 entries fit in one vector. See Fenwick (1994) for adaptive cumulative frequencies, and Giesen's nibble models (2015) for the
+/// shift-based update.
+/// </para>
+/// </remarks>
+internal sealed class SymbolModel(int contextCount)
 {
-    /// <summary>How many different symbols there are.</summary>
-    public const int Symbols = 16;
+    public const int SymbolCount = 16;
 
-    private const int MostSeen = 10;
+    private const int MaxUpdateCount = 10;
 
-    private static readonly Vector256<short> FirstEdges = Vector256.Create(
-        [.. Enumerable.Range(0, Symbols).Select(i => (short)(i * RangeCode.Whole / Symbols))]);
-    private static readonly short[] Targets = [.. Enumerable.Range(0, Symbols)
-        .SelectMany(s => Enumerable.Range(0, Symbols).Select(i => (short)(i <= s ? i : RangeCode.Whole - Symbols + i)))];
+    private static readonly Vector256<short> InitialCdf = Vector256.Create(
+        [.. Enumerable.Range(0, SymbolCount).Select(i => (short)(i * RangeCode.TotalFrequency / SymbolCount))]);
+    private static readonly short[] Targets = [.. Enumerable.Range(0, SymbolCount)
+        .SelectMany(s => Enumerable.Range(0, SymbolCount).Select(i => (short)(i <= s ? i : RangeCode.TotalFrequency - SymbolCount + i)))];
     private static readonly int[] Shifts = [1, 2, 3, 3, 4, 4, 4, 4, 4, 4, 5];
 
-    private readonly short[] _edges = new short[contexts * Symbols];
-    private readonly byte[] _seen = new byte[contexts];
+    private readonly short[] _cdfs = new short[contextCount * SymbolCount];
+    private readonly byte[] _updateCounts = new byte[contextCount];
 
-    /// <summary>Forgets everything learnt.</summary>
+    /// <summary>Resets all contexts to the uniform distribution.</summary>
     public void Reset()
     {
-        MemoryMarshal.Cast<short, Vector256<short>>(_edges.AsSpan()).Fill(FirstEdges);
-        Array.Clear(_seen);
+        MemoryMarshal.Cast<short, Vector256<short>>(_cdfs.AsSpan()).Fill(InitialCdf);
+        Array.Clear(_updateCounts);
     }
 
-    /// <summary>The current edges of a context.</summary>
-    public ReadOnlySpan<short> Edges(int context) => _edges.AsSpan(context * Symbols, Symbols);
+    /// <summary>Returns the current cumulative frequencies of a context.</summary>
+    public ReadOnlySpan<short> GetCdf(int context) => _cdfs.AsSpan(context * SymbolCount, SymbolCount);
 
-    /// <summary>Symbol s came.</summary>
-    public void Learn(int context, int symbol)
+    /// <summary>Updates a context after the specified symbol has been coded.</summary>
+    public void Update(int context, int symbol)
     {
-        ref var first = ref _edges[context * Symbols];
-        ref var seen = ref _seen[context];
-        var edges = Vector256.LoadUnsafe(ref first);
-        edges += Vector256.ShiftRightArithmetic(Vector256.LoadUnsafe(ref Targets[symbol * Symbols]) - edges, Shifts[seen]);
-        edges.StoreUnsafe(ref first);
-        seen += (byte)(seen < MostSeen ? 1 : 0);
+        ref var first = ref _cdfs[context * SymbolCount];
+        ref var updateCount = ref _updateCounts[context];
+        var cdf = Vector256.LoadUnsafe(ref first);
+        cdf += Vector256.ShiftRightArithmetic(Vector256.LoadUnsafe(ref Targets[symbol * SymbolCount]) - cdf, Shifts[updateCount]);
+        cdf.StoreUnsafe(ref first);
+        updateCount += (byte)(updateCount < MaxUpdateCount ? 1 : 0);
     }
 
-    /// <summary>Codes a symbol and learns from it.</summary>
+    /// <summary>Encodes or decodes a symbol and updates the model.</summary>
     public int Code<T>(ref T coder, int context, int symbol)
         where T : struct, ISymbolCoder, allows ref struct
     {
-        symbol = coder.Code(symbol, Edges(context));
-        Learn(context, symbol);
+        symbol = coder.Code(symbol, GetCdf(context));
+        Update(context, symbol);
         return symbol;
     }
 }
 
 /// <summary>
-/// The share of the two outcomes of a question in each of some contexts, in 1/65536: starts at half, p += (came - p) >> shift, where came
-/// is 32 or 65504.
+/// An adaptive binary model that tracks the probability of a zero bit per context, in units of 1/65536. The probability starts at one half
+/// and is updated with <c>p += (target - p) >> shift</c>, where the target is 32 or 65504.
 /// </summary>
-internal sealed class BitModel(int contexts, int shift)
+internal sealed class BitModel(int contextCount, int shift)
 {
-    private readonly int[] _zeros = new int[contexts];
+    private readonly int[] _zeroProbabilities = new int[contextCount];
 
-    /// <summary>Forgets everything learnt.</summary>
-    public void Reset() => Array.Fill(_zeros, 32768);
+    public void Reset() => Array.Fill(_zeroProbabilities, 32768);
 
-    /// <summary>Codes a bit and learns from it.</summary>
+    /// <summary>Encodes or decodes a bit and updates the model.</summary>
     public int Code<T>(ref T coder, int context, int bit)
         where T : struct, ISymbolCoder, allows ref struct
     {
-        ref var zeros = ref _zeros[context];
-        bit = coder.CodeBit(bit, zeros >> 1);
-        zeros += ((bit == 0 ? 65504 : 32) - zeros) >> shift;
+        ref var zeroProbability = ref _zeroProbabilities[context];
+        bit = coder.CodeBit(bit, zeroProbability >> 1);
+        zeroProbability += ((bit == 0 ? 65504 : 32) - zeroProbability) >> shift;
         return bit;
     }
 }

@@ -1,34 +1,36 @@
 namespace ClusterMonitor.Messages.Metrics.Dense;
 
-/// <summary>Variable-length integers as in protobuf: seven bits a byte, lowest first; the eighth is set if another byte follows.</summary>
+/// <summary>
+/// Reads and writes protobuf-style varints. Each byte holds seven bits, least significant group first, and a continuation bit.
+/// </summary>
 internal static class VarInt
 {
-    public static void WriteCount(ByteBuffer to, ulong value)
+    public static void WriteUnsigned(ByteBuffer output, ulong value)
     {
         while (value >= 0x80)
         {
-            to.Add((byte)(value | 0x80));
+            output.Add((byte)(value | 0x80));
             value >>= 7;
         }
 
-        to.Add((byte)value);
+        output.Add((byte)value);
     }
 
-    public static void WriteNumber(ByteBuffer to, long value) => WriteCount(to, ZigZag.Encode(value));
+    public static void WriteSigned(ByteBuffer output, long value) => WriteUnsigned(output, ZigZag.Encode(value));
 
-    public static ulong ReadCount(ReadOnlySpan<byte> from, ref int at)
+    public static ulong ReadUnsigned(ReadOnlySpan<byte> source, ref int offset)
     {
         var value = 0UL;
         for (var shift = 0; shift < 64; shift += 7)
         {
-            if (at >= from.Length)
+            if (offset >= source.Length)
             {
                 throw new InvalidDataException("a dense block ends within a number");
             }
 
-            var read = from[at++];
-            value |= (ulong)(read & 0x7F) << shift;
-            if (read < 0x80)
+            var current = source[offset++];
+            value |= (ulong)(current & 0x7F) << shift;
+            if (current < 0x80)
             {
                 return value;
             }
@@ -37,14 +39,14 @@ internal static class VarInt
         throw new InvalidDataException("a dense block has a number of more than 64 bits");
     }
 
-    public static long ReadNumber(ReadOnlySpan<byte> from, ref int at) => ZigZag.Decode(ReadCount(from, ref at));
+    public static long ReadSigned(ReadOnlySpan<byte> source, ref int offset) => ZigZag.Decode(ReadUnsigned(source, ref offset));
 
-    /// <summary>A count that must not be more than this.</summary>
-    public static int ReadCount(ReadOnlySpan<byte> from, ref int at, int most, string what)
+    /// <summary>Reads an unsigned varint and validates that it does not exceed <paramref name="max"/>.</summary>
+    public static int ReadUnsigned(ReadOnlySpan<byte> source, ref int offset, int max, string fieldName)
     {
-        var count = ReadCount(from, ref at);
-        return count <= (ulong)most
+        var count = ReadUnsigned(source, ref offset);
+        return count <= (ulong)max
             ? (int)count
-            : throw new InvalidDataException($"a dense block claims {count} {what}; at most {most} can be");
+            : throw new InvalidDataException($"a dense block claims {count} {fieldName}; at most {max} can be");
     }
 }

@@ -1,162 +1,165 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 
-/// <summary>One run of a job. Times are Unix milliseconds.</summary>
-/// <param name="EndedMs">0: it runs.</param>
+/// <summary>One run of a job. Times are in Unix milliseconds.</summary>
+/// <param name="EndedMs">The end time, or 0 if the job is still running.</param>
 internal sealed record JobRun(long StartedMs, long EndedMs, int ExitCode, string Output = "")
 {
     public long DurationMs => EndedMs == 0 ? 0 : Math.Max(0, EndedMs - StartedMs);
 }
 
-/// <summary>Where the runs of a job come from. Each source has its own limit.</summary>
+/// <summary>Specifies where the runs of a job are reported from. Each source has a separate job limit.</summary>
 internal enum JobSource
 {
-    /// <summary><c>NodeAgent job</c>, or another program on this machine.</summary>
+    /// <summary>Runs are reported by <c>NodeAgent job</c> or another local program.</summary>
     Local,
 
-    /// <summary>The seed's HTTP API.</summary>
+    /// <summary>Runs are reported through the seed's HTTP API.</summary>
     Api,
 
-    /// <summary>A systemd timer.</summary>
+    /// <summary>Runs are started by a systemd timer.</summary>
     Timer,
 }
 
-/// <summary>The state of a job's timer. Times are Unix milliseconds.</summary>
-/// <param name="NextMs">The next trigger; 0 if none is scheduled.</param>
-/// <param name="DueMs">When the next run should have started at the latest; 0 if no further run is expected.</param>
-/// <param name="Last">Null if there was no run since boot.</param>
-internal sealed record TimerStatus(long NextMs, long DueMs, JobRun? Last)
+/// <summary>The state of a job's systemd timer. Times are in Unix milliseconds.</summary>
+/// <param name="NextMs">The next trigger time, or 0 if none is scheduled.</param>
+/// <param name="DueMs">The deadline for the next run to start, or 0 if no further run is expected.</param>
+/// <param name="LastRun">The most recent run, or null if the job has not run since boot.</param>
+internal sealed record TimerStatus(long NextMs, long DueMs, JobRun? LastRun)
 {
-    /// <summary>The timer is enabled but not active.</summary>
+    /// <summary>Gets a value indicating whether the timer is enabled but inactive.</summary>
     public bool IsStopped { get; init; }
 }
 
-/// <summary>A job with its newest runs, and what follows from them. Pure.</summary>
+/// <summary>An immutable snapshot of a job, its recent runs and the state derived from them.</summary>
 internal sealed record Job(string Name, ImmutableArray<JobRun> Runs)
 {
-    private const int MostRuns = 10;
+    private const int MaxRuns = 10;
 
-    // Fewer show no habit, and neither does less time: many jobs rest at night.
-    private const int LeastRuns = 3;
-    private const long LearningMs = 72 * 3_600_000;
+    // A baseline requires several runs over several days, because many jobs do not run at night.
+    private const int MinRunsForBaseline = 3;
+    private const long LearningPeriodMs = 72 * 3_600_000;
 
-    // Shorter jobs end in any fraction of that.
-    private const long LeastUsualMs = 30_000;
+    // The duration of shorter jobs varies too much for the ratio to be meaningful.
+    private const long MinBaselineDurationMs = 30_000;
 
-    // In addition to the timer's AccuracySec=. Timers are read only once a minute.
+    // This tolerance is added to the timer's AccuracySec= because timers are polled only once a minute.
     private const long TimerToleranceMs = 5 * 60_000;
 
-    /// <summary>The start of the first run that was seen.</summary>
-    public long SinceMs { get; init; }
+    /// <summary>Gets the start time of the first observed run.</summary>
+    public long FirstStartMs { get; init; }
 
-    /// <summary>The longest time from one start to the next.</summary>
-    public long LongestPauseMs { get; init; }
+    /// <summary>Gets the longest observed interval between two consecutive starts.</summary>
+    public long MaxIntervalMs { get; init; }
 
     /// <summary>
-    /// The second longest. The longest may have been an outage; what happens twice, such as a weekend without runs, is a habit.
+    /// Gets the second-longest interval between starts. The longest may have been an outage, whereas a gap that occurs twice, such as a
+    /// weekend, is part of the schedule.
     /// </summary>
-    public long UsualPauseMs { get; init; }
+    public long ExpectedIntervalMs { get; init; }
 
-    /// <summary>The latest start, corrected for steps of the wall clock since then.</summary>
+    /// <summary>Gets the latest start time, adjusted for subsequent wall clock steps.</summary>
     public long? LastStartMs { get; init; }
 
     public JobSource Source { get; init; }
 
-    /// <summary>Null until systemd has reported a timer for it.</summary>
+    /// <summary>Gets the timer state, or null if systemd has not reported a timer for this job.</summary>
     public TimerStatus? Timer { get; init; }
 
-    /// <summary>systemd starts it; else its runs are reported.</summary>
+    /// <summary>Gets a value indicating whether the job is started by a systemd timer.</summary>
     public bool HasTimer => Source == JobSource.Timer;
 
-    /// <summary>The newest run; null: none yet.</summary>
-    public JobRun? Last => Runs is [.., var last] ? last : null;
+    /// <summary>Gets the most recent run, or null if the job has not run.</summary>
+    public JobRun? LastRun => Runs is [.., var last] ? last : null;
 
-    public JobRun? LastEnded => Runs.LastOrDefault(r => r.EndedMs > 0);
+    public JobRun? LastCompletedRun => Runs.LastOrDefault(r => r.EndedMs > 0);
 
-    public bool IsFailed => LastEnded is { ExitCode: not 0 };
+    public bool IsFailed => LastCompletedRun is { ExitCode: not 0 };
 
-    /// <summary>The last run as a part of how long the ones before usually took; null: nothing is usual yet.</summary>
-    public double? ShareOfUsual
+    /// <summary>Gets the duration of the last run relative to the median of earlier runs, or null if there is no baseline.</summary>
+    public double? DurationRatio
     {
         get
         {
-            // A run without a duration was skipped by a condition, or was reported without one.
+            // A run has no duration if a condition skipped it or if it was reported without one.
             long[] durations = [.. Runs.Where(r => r is { DurationMs: > 0, ExitCode: 0 }).Select(r => r.DurationMs)];
-            long[] before = [.. durations.SkipLast(1).Order()];
-            var usual = before.Length >= LeastRuns ? before[before.Length / 2] : 0;
-            return LastEnded is { ExitCode: 0 } && usual >= LeastUsualMs ? (double)durations[^1] / usual : null;
+            long[] previousDurations = [.. durations.SkipLast(1).Order()];
+            var medianMs = previousDurations.Length >= MinRunsForBaseline ? previousDurations[previousDurations.Length / 2] : 0;
+            return LastCompletedRun is { ExitCode: 0 } && medianMs >= MinBaselineDurationMs ? (double)durations[^1] / medianMs : null;
         }
     }
 
-    /// <summary>Adds a run or its end. The run that is added last counts, whatever its timestamps say.</summary>
+    /// <summary>
+    /// Returns a copy with a run added or completed. The run added last is treated as the latest, regardless of its timestamps.
+    /// </summary>
     public Job With(JobRun run)
     {
-        var others = Runs.RemoveAll(r => r.StartedMs == run.StartedMs || (r.EndedMs == 0 && run.EndedMs > 0));
-        var pause = LastStartMs is { } last ? Math.Max(0, run.StartedMs - last) : 0;
+        var otherRuns = Runs.RemoveAll(r => r.StartedMs == run.StartedMs || (r.EndedMs == 0 && run.EndedMs > 0));
+        var intervalMs = LastStartMs is { } last ? Math.Max(0, run.StartedMs - last) : 0;
 
-        // A long run may end after a later one has started. A start after its end means that the clock was set back.
+        // A long run can end after a later run has started. If the last start is after this run's end, the clock was set back.
         var overlaps = LastStartMs > run.StartedMs && LastStartMs <= run.EndedMs;
         return this with
         {
-            Runs = [.. others.Add(run).TakeLast(MostRuns)],
-            SinceMs = SinceMs == 0 ? run.StartedMs : Math.Min(SinceMs, run.StartedMs),
+            Runs = [.. otherRuns.Add(run).TakeLast(MaxRuns)],
+            FirstStartMs = FirstStartMs == 0 ? run.StartedMs : Math.Min(FirstStartMs, run.StartedMs),
             LastStartMs = overlaps ? LastStartMs : run.StartedMs,
-            LongestPauseMs = Math.Max(LongestPauseMs, pause),
-            UsualPauseMs = Math.Max(UsualPauseMs, Math.Min(LongestPauseMs, pause)),
+            MaxIntervalMs = Math.Max(MaxIntervalMs, intervalMs),
+            ExpectedIntervalMs = Math.Max(ExpectedIntervalMs, Math.Min(MaxIntervalMs, intervalMs)),
         };
     }
 
-    /// <summary>Applies what systemd reports about the job's timer.</summary>
+    /// <summary>Returns a copy with the timer state reported by systemd.</summary>
     public Job With(TimerStatus timer)
     {
         var job = this with { Source = JobSource.Timer, Timer = timer };
-        if (timer.Last is not { } run)
+        if (timer.LastRun is not { } run)
         {
-            // A reboot interrupted the run.
+            // Discard any run that was interrupted by a reboot.
             return Timer is null ? job with { Runs = Runs.RemoveAll(r => r.EndedMs == 0) } : job;
         }
 
-        // After systemctl reset-failed the run looks successful, but its duration is still that of a failure.
+        // After systemctl reset-failed, the run appears successful but still has the duration of the failed run.
         var wasReset = run is { EndedMs: > 0, ExitCode: 0 }
             && Runs.Any(r => r.StartedMs == run.StartedMs && r.EndedMs > 0 && (r.ExitCode != 0 || r.DurationMs == 0));
-        return run == Timer?.Last ? job : job.With(wasReset ? run with { EndedMs = run.StartedMs } : run);
+        return run == Timer?.LastRun ? job : job.With(wasReset ? run with { EndedMs = run.StartedMs } : run);
     }
 
-    /// <summary>Moves the times that deadlines are based on, so that a step of the wall clock counts as no time at all.</summary>
-    public Job AfterClockStep(long stepMs) => this with
+    /// <summary>Shifts the timestamps used for deadlines so that a wall clock step does not count as elapsed time.</summary>
+    public Job AdjustForClockStep(long stepMs) => this with
     {
-        SinceMs = SinceMs == 0 ? 0 : Math.Max(1, SinceMs + stepMs),
+        FirstStartMs = FirstStartMs == 0 ? 0 : Math.Max(1, FirstStartMs + stepMs),
         LastStartMs = LastStartMs + stepMs,
         Timer = Timer is { DueMs: > 0 } ? Timer with { DueMs = Timer.DueMs + stepMs } : Timer,
     };
 
     /// <summary>
-    /// For how long its next run has been missing, in milliseconds; null: nobody knows when it is due. A reported job is late when its
-    /// usual pause has passed by half.
+    /// Returns the number of milliseconds by which the next run is overdue, or null if the schedule is unknown. A job without a timer is
+    /// late after 1.5 times its expected interval.
     /// </summary>
-    public long? OverdueMs(long nowMs)
+    public long? GetOverdueMs(long nowMs)
     {
         if (HasTimer)
         {
-            // A run may outlast the timer's interval. It hangs when it also takes twice as long as any recent run.
-            var slowEndMs = Last is { EndedMs: 0 } ? LastStartMs + (2 * Runs.Max(r => r.ExitCode == 0 ? r.DurationMs : 0)) : null;
-            return Timer is { DueMs: > 0 } ? Math.Max(0, nowMs - Math.Max(Timer.DueMs, slowEndMs ?? 0) - TimerToleranceMs) : null;
+            // A run can outlast the timer's interval. It is considered hung once it also takes twice as long as any recent successful run.
+            var hangDeadlineMs = LastRun is { EndedMs: 0 } ? LastStartMs + (2 * Runs.Max(r => r.ExitCode == 0 ? r.DurationMs : 0)) : null;
+            return Timer is { DueMs: > 0 } ? Math.Max(0, nowMs - Math.Max(Timer.DueMs, hangDeadlineMs ?? 0) - TimerToleranceMs) : null;
         }
 
-        return Runs.Length < LeastRuns || nowMs - SinceMs < LearningMs || LastStartMs is not { } lastStart
+        return Runs.Length < MinRunsForBaseline || nowMs - FirstStartMs < LearningPeriodMs || LastStartMs is not { } lastStart
             ? null
-            : Math.Max(0, nowMs - lastStart - (UsualPauseMs * 3 / 2));
+            : Math.Max(0, nowMs - lastStart - (ExpectedIntervalMs * 3 / 2));
     }
 
-    /// <summary>One word for people.</summary>
-    public string State(long nowMs) =>
-        OverdueMs(nowMs) > 0 ? "late"
-        : Last is { EndedMs: 0 } ? "running"
-        : LastEnded is { ExitCode: not 0 and var code } ? string.Create(CultureInfo.InvariantCulture, $"failed ({code})")
+    /// <summary>Returns a short status label for display.</summary>
+    public string GetState(long nowMs) =>
+        GetOverdueMs(nowMs) > 0 ? "late"
+        : LastRun is { EndedMs: 0 } ? "running"
+        : LastCompletedRun is { ExitCode: not 0 and var code } ? string.Create(CultureInfo.InvariantCulture, $"failed ({code})")
         : Timer is { IsStopped: true } ? "stopped"
-        : ShareOfUsual < ShortShare ? "short"
-        : Last is null ? "waiting"
+        : DurationRatio < ShortRunThreshold ? "short"
+        : LastRun is null ? "waiting"
         : "good";
 
-    /// <summary>The same limit as in the default rule job-short.</summary>
-    private const double ShortShare = 0.1;
+    /// <summary>This value must match the threshold of the default job-short rule.</summary>
+    private const double ShortRunThreshold = 0.1;
 }

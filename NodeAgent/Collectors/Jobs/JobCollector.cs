@@ -1,56 +1,55 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 
 /// <summary>
-/// The last run of each job that was reported, or that has failed, is late or was suspiciously short. Most timers of a machine are the
-/// system's own and always well: those are listed only while somebody looks.
+/// Collects the last run of each reported job, and of each timer job that failed, is late or finished unusually early. Most timers are
+/// healthy system timers, so they appear only in the live job list.
 /// </summary>
-internal sealed class JobCollector(JobRegistry jobs, TimeProvider time) : ICollector
+internal sealed class JobCollector(JobRegistry jobs, TimeProvider timeProvider) : ICollector
 {
-    private const int ReadEvery = 5;
-    private const double ShortShare = 0.5;
+    private const int ReadIntervalTicks = 5;
+    private const double ShortRunThreshold = 0.5;
 
-    private readonly HashSet<string> _noted = new(StringComparer.Ordinal);
-    private ColumnSet _columns = new();
-    private string[] _alerting = [];
+    private readonly HashSet<string> _reportedJobs = new(StringComparer.Ordinal);
+    private ThrottledNameSet _nameSet = new();
+    private string[] _alertingJobs = [];
     private long[] _values = [];
-    private double _seconds;
+    private double _elapsedSeconds;
 
     public string Name => "jobs";
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
-    public IReadOnlyList<string> Faults { get; private set; } = [];
+    public IReadOnlyList<string> Errors { get; private set; } = [];
 
     public void Read(in CollectorTick tick)
     {
-        _seconds += tick.Elapsed.TotalSeconds;
-        if (tick.Number % ReadEvery != 0)
+        _elapsedSeconds += tick.Elapsed.TotalSeconds;
+        if (tick.Number % ReadIntervalTicks != 0)
         {
             return;
         }
 
-        var all = jobs.All.ToDictionary(j => j.Name, StringComparer.Ordinal);
-        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        _noted.UnionWith(all.Values.Where(j => !j.HasTimer || IsAlerting(j, now)).Select(j => j.Name));
-        _noted.IntersectWith(all.Keys);
+        var jobsByName = jobs.All.ToDictionary(j => j.Name, StringComparer.Ordinal);
+        var now = timeProvider.GetUtcNow().ToUnixTimeMilliseconds();
+        _reportedJobs.UnionWith(jobsByName.Values.Where(j => !j.HasTimer || IsAlerting(j, now)).Select(j => j.Name));
+        _reportedJobs.IntersectWith(jobsByName.Keys);
 
-        // The alerts of a removed job resolve when its columns are gone, so that change does not wait.
-        var hasRemoved = _alerting.Any(name => !all.ContainsKey(name));
-        _alerting = [.. all.Values.Where(j => IsAlerting(j, now)).Select(j => j.Name)];
-        _columns = hasRemoved ? new ColumnSet() : _columns;
-        if (_columns.Change([.. _noted.Order(StringComparer.Ordinal)], (long)_seconds) || hasRemoved)
+        // Bypass throttling when a job is removed, because its alerts resolve only after its series disappear.
+        var hasRemoved = _alertingJobs.Any(name => !jobsByName.ContainsKey(name));
+        _alertingJobs = [.. jobsByName.Values.Where(j => IsAlerting(j, now)).Select(j => j.Name)];
+        _nameSet = hasRemoved ? new ThrottledNameSet() : _nameSet;
+        if (_nameSet.TryUpdate([.. _reportedJobs.Order(StringComparer.Ordinal)], (long)_elapsedSeconds) || hasRemoved)
         {
-            Descriptors = [.. _columns.Names.SelectMany(DescriptorsOf)];
+            Descriptors = [.. _nameSet.Names.SelectMany(CreateDescriptors)];
         }
 
-        _values = [.. _columns.Names.SelectMany(name => ValuesOf(all.GetValueOrDefault(name) ?? new Job(name, []), now))];
-        Faults = jobs.Faults is var faults && !faults.SequenceEqual(Faults) ? faults : Faults;
+        _values = [.. _nameSet.Names.SelectMany(name => GetValues(jobsByName.GetValueOrDefault(name) ?? new Job(name, []), now))];
+        Errors = jobs.Errors is var errors && !errors.SequenceEqual(Errors) ? errors : Errors;
     }
 
     public void Write(Span<long> values) => _values.CopyTo(values);
 
-    /// <summary>The columns of a job.</summary>
-    internal static IEnumerable<MetricDescriptor> DescriptorsOf(string job) =>
+    internal static IEnumerable<MetricDescriptor> CreateDescriptors(string job) =>
     [
         MetricDescriptor.Of("job.exit_code", "", MetricKind.Gauge, 0, ("job", job)),
         MetricDescriptor.Of("job.duration", "s", MetricKind.Gauge, -3, ("job", job)),
@@ -58,14 +57,14 @@ internal sealed class JobCollector(JobRegistry jobs, TimeProvider time) : IColle
         MetricDescriptor.Of("job.share_of_usual", "1", MetricKind.Gauge, -4, ("job", job)),
     ];
 
-    private static long[] ValuesOf(Job job, long nowMs) =>
+    private static long[] GetValues(Job job, long nowMs) =>
     [
-        // Unsigned, as Windows defines exit codes: rules take a value above 0 for a failure.
-        job.LastEnded is { } last ? unchecked((uint)last.ExitCode) : MetricValue.Missing,
-        job.LastEnded?.DurationMs ?? MetricValue.Missing,
-        job.OverdueMs(nowMs) / 1000 ?? (job.Timer is null ? MetricValue.Missing : 0),
-        job.ShareOfUsual is { } share ? (long)Math.Min(share * 10_000, long.MaxValue / 2.0) : MetricValue.Missing,
+        // Report the exit code as unsigned, as Windows defines it, because rules treat values above 0 as failures.
+        job.LastCompletedRun is { } last ? unchecked((uint)last.ExitCode) : MetricValue.Missing,
+        job.LastCompletedRun?.DurationMs ?? MetricValue.Missing,
+        job.GetOverdueMs(nowMs) / 1000 ?? (job.Timer is null ? MetricValue.Missing : 0),
+        job.DurationRatio is { } ratio ? (long)Math.Min(ratio * 10_000, long.MaxValue / 2.0) : MetricValue.Missing,
     ];
 
-    private static bool IsAlerting(Job job, long nowMs) => job.IsFailed || job.OverdueMs(nowMs) > 0 || job.ShareOfUsual < ShortShare;
+    private static bool IsAlerting(Job job, long nowMs) => job.IsFailed || job.GetOverdueMs(nowMs) > 0 || job.DurationRatio < ShortRunThreshold;
 }

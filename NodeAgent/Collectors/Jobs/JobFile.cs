@@ -3,12 +3,13 @@ using static System.FormattableString;
 namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 
 /// <summary>
-/// Stores jobs as tab-separated lines that start with the job's name. It is followed by the first start, the longest and the usual pause
-/// and the word <c>job</c>; or by the word <c>source</c> and the source; or by the start, end and exit code of a run.
+/// Persists jobs as tab-separated lines that start with the job name. A summary line continues with the first start time, the maximum and
+/// expected intervals and the literal <c>job</c>. A source line continues with the literal <c>source</c> and the source name. A run line
+/// continues with the start time, end time and exit code.
 /// </summary>
 internal static class JobFile
 {
-    /// <summary>Part of the file format, so they must not change with the names of the enum's members.</summary>
+    /// <summary>These names are part of the file format and must not change if the enum members are renamed.</summary>
     private static readonly Dictionary<JobSource, string> SourceNames = new()
     {
         [JobSource.Local] = "Local",
@@ -16,14 +17,14 @@ internal static class JobFile
         [JobSource.Timer] = "Timer",
     };
 
-    public static ImmutableSortedDictionary<string, Job> Read(string? file, long nowMs, Action<string> log)
+    public static ImmutableSortedDictionary<string, Job> Read(string? path, long nowMs, Action<string> log)
     {
         var jobs = ImmutableSortedDictionary.Create<string, Job>(StringComparer.Ordinal);
         try
         {
-            foreach (var words in (file is not null && File.Exists(file) ? File.ReadAllLines(file) : []).Select(line => line.Split('\t')))
+            foreach (var fields in (path is not null && File.Exists(path) ? File.ReadAllLines(path) : []).Select(line => line.Split('\t')))
             {
-                if (Apply(jobs.GetValueOrDefault(words[0]) ?? new Job(words[0], []), words[1..], nowMs) is { } job)
+                if (ApplyLine(jobs.GetValueOrDefault(fields[0]) ?? new Job(fields[0], []), fields[1..], nowMs) is { } job)
                 {
                     jobs = jobs.SetItem(job.Name, job);
                 }
@@ -31,15 +32,15 @@ internal static class JobFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            log($"{file}: the past runs of jobs can't be read: {e.Message}");
+            log($"{path}: the past runs of jobs can't be read: {e.Message}");
         }
 
         return jobs;
     }
 
-    public static void Write(string? file, IEnumerable<Job> jobs, Action<string> log)
+    public static void Write(string? path, IEnumerable<Job> jobs, Action<string> log)
     {
-        if (file is null)
+        if (path is null)
         {
             return;
         }
@@ -47,32 +48,32 @@ internal static class JobFile
         var lines = jobs.SelectMany(job => job.Runs
             .Select(run => Invariant($"{job.Name}\t{run.StartedMs}\t{run.EndedMs}\t{run.ExitCode}\n"))
             .Prepend($"{job.Name}\tsource\t{SourceNames[job.Source]}\n")
-            .Prepend(Invariant($"{job.Name}\t{job.SinceMs}\t{job.LongestPauseMs}\t{job.UsualPauseMs}\tjob\n")));
+            .Prepend(Invariant($"{job.Name}\t{job.FirstStartMs}\t{job.MaxIntervalMs}\t{job.ExpectedIntervalMs}\tjob\n")));
         try
         {
-            FileModes.WriteAtomically(file, Encoding.UTF8.GetBytes(string.Concat(lines)), FileModes.OwnerFile);
+            FileModes.WriteAtomically(path, Encoding.UTF8.GetBytes(string.Concat(lines)), FileModes.OwnerFile);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            log($"{file}: the runs of jobs can't be kept: {e.Message}");
+            log($"{path}: the runs of jobs can't be kept: {e.Message}");
         }
     }
 
-    /// <summary>Null if the line is damaged or of an unknown kind.</summary>
-    private static Job? Apply(Job job, string[] words, long nowMs)
+    /// <summary>Applies one line to a job. Returns null if the line is malformed or of an unknown type.</summary>
+    private static Job? ApplyLine(Job job, string[] fields, long nowMs)
     {
-        if (words is ["source", var name] && SourceNames.FirstOrDefault(s => s.Value == name) is { Value: not null, Key: var source })
+        if (fields is ["source", var name] && SourceNames.FirstOrDefault(s => s.Value == name) is { Value: not null, Key: var source })
         {
             return job with { Source = source };
         }
 
-        // A time is in the future if the clock was set back after it was stored.
-        return words.Select(w => long.TryParse(w, CultureInfo.InvariantCulture, out var n) ? n : (long?)null).ToList() switch
+        // A stored time can be in the future if the clock was set back after it was written.
+        return fields.Select(w => long.TryParse(w, CultureInfo.InvariantCulture, out var n) ? n : (long?)null).ToList() switch
         {
-            [>= 0 and long since, >= 0 and long longest, >= 0 and long usual, null] =>
-                job with { SinceMs = Math.Min(since, nowMs), LongestPauseMs = longest, UsualPauseMs = usual },
-            [>= 0 and long started, >= 0 and long ended, >= int.MinValue and <= int.MaxValue and long code] =>
-                job with { Runs = job.Runs.Add(new JobRun(started, ended, (int)code)), LastStartMs = Math.Min(started, nowMs) },
+            [>= 0 and long firstStartMs, >= 0 and long maxIntervalMs, >= 0 and long expectedIntervalMs, null] =>
+                job with { FirstStartMs = Math.Min(firstStartMs, nowMs), MaxIntervalMs = maxIntervalMs, ExpectedIntervalMs = expectedIntervalMs },
+            [>= 0 and long startedMs, >= 0 and long endedMs, >= int.MinValue and <= int.MaxValue and long exitCode] =>
+                job with { Runs = job.Runs.Add(new JobRun(startedMs, endedMs, (int)exitCode)), LastStartMs = Math.Min(startedMs, nowMs) },
             _ => null,
         };
     }

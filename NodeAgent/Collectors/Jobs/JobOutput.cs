@@ -2,16 +2,16 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 
-/// <summary>Keeps the last non-blank line of a job's standard error, as a terminal would show it.</summary>
+/// <summary>Captures the last non-blank line of a job's standard error, as a terminal would display it.</summary>
 internal sealed partial class JobOutput
 {
     private const int MaxLength = 300;
-    private const int MaxLineBytes = Credentials.MaxLength;
+    private const int MaxLineBytes = CredentialRedactor.MaxLength;
 
     private readonly Lock _lock = new();
     private readonly byte[] _line = new byte[MaxLineBytes];
     private int _length;
-    private string _last = "";
+    private string _lastLine = "";
 
     public string LastLine
     {
@@ -19,7 +19,7 @@ internal sealed partial class JobOutput
         {
             lock (_lock)
             {
-                return SafeName.Of(Credentials.Redact(CurrentOrLast()), MaxLength);
+                return SafeName.Sanitize(CredentialRedactor.Redact(GetCurrentOrLastLine()), MaxLength);
             }
         }
     }
@@ -31,28 +31,28 @@ internal sealed partial class JobOutput
             while (true)
             {
                 // Progress bars redraw their line after a carriage return.
-                var end = bytes.IndexOfAny((byte)'\n', (byte)'\r');
-                var length = Math.Min(end < 0 ? bytes.Length : end, MaxLineBytes - _length);
+                var lineEnd = bytes.IndexOfAny((byte)'\n', (byte)'\r');
+                var length = Math.Min(lineEnd < 0 ? bytes.Length : lineEnd, MaxLineBytes - _length);
                 bytes[..length].CopyTo(_line.AsSpan(_length));
                 _length += length;
-                if (end < 0)
+                if (lineEnd < 0)
                 {
                     return;
                 }
 
-                _last = CurrentOrLast();
+                _lastLine = GetCurrentOrLastLine();
                 _length = 0;
-                bytes = bytes[(end + 1)..];
+                bytes = bytes[(lineEnd + 1)..];
             }
         }
     }
 
-    private string CurrentOrLast() =>
-        EscapeSequence().Replace(Encoding.UTF8.GetString(_line, 0, _length), "").Replace('\t', ' ').Trim() is { Length: > 0 } text
+    private string GetCurrentOrLastLine() =>
+        EscapeSequenceRegex().Replace(Encoding.UTF8.GetString(_line, 0, _length), "").Replace('\t', ' ').Trim() is { Length: > 0 } text
             ? text
-            : _last;
+            : _lastLine;
 
-    // ECMA-48: control sequences such as colors, operating system commands such as links, and short sequences such as ESC ( B.
+    // Matches ECMA-48 control sequences (colors), operating system commands (links) and short sequences such as ESC ( B.
     [GeneratedRegex(@"\e(\[[0-?]*[ -/]*[@-~]|\][^\a\e]*(\a|\e\\)|[ -/]*[0-~])")]
-    private static partial Regex EscapeSequence();
+    private static partial Regex EscapeSequenceRegex();
 }

@@ -6,8 +6,8 @@ using ClusterMonitor.NodeAgent.Helper;
 namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 
 /// <summary>
-/// Runs the command of <c>NodeAgent job</c> on Linux as env(1) would, except that its standard error passes through this process.
-/// Takes over this process's signals until it is disposed.
+/// Runs the command of <c>NodeAgent job</c> on Linux like env(1), but pipes its standard error through this process. Intercepts this
+/// process's signals until it is disposed.
 /// </summary>
 internal sealed unsafe partial class JobProcess : IDisposable
 {
@@ -26,60 +26,65 @@ internal sealed unsafe partial class JobProcess : IDisposable
     private const short Writable = 0x4; // POLLOUT
     private const short HungUp = 0x10; // POLLHUP
 
-    // The default of /proc/sys/fs/pipe-max-size, so that one read empties the pipe.
+    // This matches the default /proc/sys/fs/pipe-max-size, so one read drains the pipe.
     private const int BufferBytes = 1 << 20;
 
-    // Lives until the last writer closes the pipe, and keeps draining it if standard error fails.
-    private const string Relay = "trap '' HUP INT QUIT TERM PIPE TTOU; cat >&2; exec cat >/dev/null";
+    // The relay runs until the last writer closes the pipe, and keeps draining the pipe if writing to standard error fails.
+    private const string RelayScript = "trap '' HUP INT QUIT TERM PIPE TTOU; cat >&2; exec cat >/dev/null";
 
-    // HUP, INT, QUIT, USR1, USR2, ALRM, TERM. The runtime leaves a signal alone that was ignored at startup.
-    private static readonly int[] Forwarded = [1, SigInt, SigQuit, 10, 12, 14, 15];
+    // SIGHUP, SIGINT, SIGQUIT, SIGUSR1, SIGUSR2, SIGALRM and SIGTERM. The runtime does not handle signals that were ignored at startup.
+    private static readonly int[] ForwardedSignals = [1, SigInt, SigQuit, 10, 12, 14, 15];
 
     private readonly Lock _lock = new();
-    private readonly List<int> _pending = [];
+    private readonly List<int> _pendingSignals = [];
     private readonly PosixSignalRegistration[] _registrations;
     private ChildProcess? _child;
 
     public JobProcess()
     {
-        _registrations = [.. Forwarded.Select(number => PosixSignalRegistration.Create((PosixSignal)number, context =>
+        _registrations = [.. ForwardedSignals.Select(number => PosixSignalRegistration.Create((PosixSignal)number, context =>
         {
             context.Cancel = true;
-            Forward(number);
+            ForwardSignal(number);
         }))];
 
-        // If SIGCHLD is ignored the kernel discards the exit status, and as PID 1 the runtime's handler would collect it.
+        // Restore the default SIGCHLD disposition. If the signal is ignored, the kernel discards the exit status, and as PID 1 the
+        // runtime's handler would reap the child.
         _ = signal(SigChld, 0);
     }
 
-    /// <summary>False after <c>2&gt;&amp;-</c>. The descriptor then belongs to a file that the runtime has opened.</summary>
+    /// <summary>
+    /// Gets a value indicating whether standard error is open. After <c>2&gt;&amp;-</c>, descriptor 2 refers to a file opened by the
+    /// runtime.
+    /// </summary>
     public static bool HasStandardError => fcntl(StandardError, GetDescriptorFlags, 0) == 0;
 
-    /// <summary>Terminates this process with a signal, so that its parent sees how the command ended. Writes no core dump.</summary>
-    public static void Raise(int number)
+    /// <summary>Terminates this process with a signal, without a core dump, so that the parent sees how the command exited.</summary>
+    public static void Raise(int signalNumber)
     {
         _ = prctl(SetDumpable, 0, 0, 0, 0);
-        _ = signal(number, 0);
-        _ = raise(number);
+        _ = signal(signalNumber, 0);
+        _ = raise(signalNumber);
     }
 
-    /// <summary>Returns when the command exits, even if it leaves processes behind.</summary>
-    /// <param name="assignments">The number of leading <c>NAME=value</c> arguments, which go into the environment.</param>
+    /// <summary>Runs the command and returns when it exits, even if its background processes are still running.</summary>
+    /// <param name="assignmentCount">The number of leading <c>NAME=value</c> arguments to add to the environment.</param>
     /// <exception cref="Win32Exception">The command cannot be started.</exception>
-    public ChildExit Run(string[] command, int assignments, IReadOnlyDictionary<string, string> environment, JobOutput errors)
+    public ChildExit Run(string[] command, int assignmentCount, IReadOnlyDictionary<string, string> environment, JobOutput stderr)
     {
-        // The runtime and this program change the environment, and .NET strings lose bytes that are not UTF-8.
+        // Read the original values from /proc, because the environment is modified at startup and .NET strings lose bytes that are not
+        // valid UTF-8.
         var managed = ChildStartInfo.Create(command, environment);
-        var arguments = RawCommand(managed.Command);
+        var arguments = GetRawArguments(managed.Command);
         var variables = ReadProcList("environ") ?? [.. managed.Environment];
-        foreach (var assignment in arguments.Take(assignments))
+        foreach (var assignment in arguments.Take(assignmentCount))
         {
             var prefix = assignment[..(Array.IndexOf(assignment, (byte)'=') + 1)];
             variables.RemoveAll(variable => variable.AsSpan().StartsWith(prefix));
             variables.Add(assignment);
         }
 
-        var start = new ChildStartInfo(arguments[assignments..], variables)
+        var startInfo = new ChildStartInfo(arguments[assignmentCount..], variables)
         {
             Input = ChildStream.Inherit,
             Output = ChildStream.Inherit,
@@ -88,14 +93,14 @@ internal sealed unsafe partial class JobProcess : IDisposable
             InheritSignals = true,
             InheritNetRaw = true,
         };
-        using var child = ChildProcess.Start(start);
+        using var child = ChildProcess.Start(startInfo);
         lock (_lock)
         {
             _child = child;
-            _pending.ForEach(child.Signal);
+            _pendingSignals.ForEach(child.SendSignal);
         }
 
-        if (!CopyErrors(child, errors))
+        if (!CopyStandardError(child, stderr))
         {
             StartRelay(child.StandardError.SafePipeHandle);
         }
@@ -105,7 +110,7 @@ internal sealed unsafe partial class JobProcess : IDisposable
 
     public void Dispose() => Array.ForEach(_registrations, registration => registration.Dispose());
 
-    private static List<byte[]> RawCommand(IReadOnlyList<byte[]> decoded)
+    private static List<byte[]> GetRawArguments(IReadOnlyList<byte[]> decoded)
     {
         var raw = ReadProcList("cmdline")?.TakeLast(decoded.Count).ToList();
         return raw?.Count == decoded.Count && raw.Zip(decoded).All(a => !Utf8.IsValid(a.First) || a.First.SequenceEqual(a.Second))
@@ -113,7 +118,7 @@ internal sealed unsafe partial class JobProcess : IDisposable
             : [.. decoded];
     }
 
-    /// <summary>The NUL-terminated entries of a file in /proc/self; null if /proc is not available.</summary>
+    /// <summary>Returns the NUL-terminated entries of a file in /proc/self, or null if /proc is unavailable.</summary>
     private static List<byte[]>? ReadProcList(string name)
     {
         try
@@ -133,18 +138,18 @@ internal sealed unsafe partial class JobProcess : IDisposable
         }
     }
 
-    /// <summary>Copies until the command exits. Returns false if another process still has the pipe open.</summary>
-    private static bool CopyErrors(ChildProcess child, JobOutput errors)
+    /// <summary>Copies standard error until the command exits. Returns false if another process still has the pipe open.</summary>
+    private static bool CopyStandardError(ChildProcess child, JobOutput stderr)
     {
-        // Closed when this process exits, because the continuation may run after this method has returned.
-        var exited = eventfd(0, EventCloseOnExec);
-        _ = child.Exited.ContinueWith(_ => eventfd_write(exited, 1), TaskScheduler.Default);
+        // The descriptor stays open until this process exits, because the continuation may run after this method returns.
+        var exitEventFd = eventfd(0, EventCloseOnExec);
+        _ = child.Exited.ContinueWith(_ => eventfd_write(exitEventFd, 1), TaskScheduler.Default);
         var pipe = (int)child.StandardError.SafePipeHandle.DangerousGetHandle();
         var buffer = new byte[BufferBytes];
-        var files = stackalloc PollFile[] { new(pipe, Readable), new(exited, Readable) };
+        var files = stackalloc PollFile[] { new(pipe, Readable), new(exitEventFd, Readable) };
         for (var hasExited = false; !hasExited;)
         {
-            // Checked before the poll, so that the last pass sees everything that the command wrote.
+            // Check before polling so that the last iteration reads all of the command's output.
             hasExited = child.Exited.IsCompleted;
             if (Poll(files, 2, hasExited ? 0 : -1) > 0 && files[0].Returned != 0)
             {
@@ -156,8 +161,8 @@ internal sealed unsafe partial class JobProcess : IDisposable
                         return true;
                     }
 
-                    errors.Append(buffer.AsSpan(0, Math.Max(0, length)));
-                    WriteError(bytes, length);
+                    stderr.Append(buffer.AsSpan(0, Math.Max(0, length)));
+                    WriteStandardError(bytes, length);
                 }
             }
         }
@@ -165,8 +170,10 @@ internal sealed unsafe partial class JobProcess : IDisposable
         return Poll(files, 1, 0) > 0 && files[0].Returned == HungUp;
     }
 
-    /// <summary>Drops what cannot be written, as on a full disk. The command's result must still be reported.</summary>
-    private static void WriteError(byte* bytes, nint length)
+    /// <summary>
+    /// Writes to standard error and discards data on failure, such as a full disk, so that the command's result is still reported.
+    /// </summary>
+    private static void WriteStandardError(byte* bytes, nint length)
     {
         var output = new PollFile(StandardError, Writable);
         while (length > 0 && HasStandardError)
@@ -184,19 +191,21 @@ internal sealed unsafe partial class JobProcess : IDisposable
         }
     }
 
-    /// <summary>Hands the pipe to a process that outlives this one. Without a reader, a background process would die of SIGPIPE.</summary>
+    /// <summary>
+    /// Passes the pipe to a process that outlives this one. Without a reader, background processes would be killed by SIGPIPE.
+    /// </summary>
     private static void StartRelay(SafeHandle pipe)
     {
-        // It must not keep inherited files open, such as the lock of flock(1).
+        // The relay must not hold inherited descriptors, such as a flock(1) lock.
         foreach (var path in Directory.Exists("/proc/self/fd") ? Directory.GetFileSystemEntries("/proc/self/fd") : [])
         {
-            if (int.Parse(Path.GetFileName(path), CultureInfo.InvariantCulture) is > StandardError and var file)
+            if (int.Parse(Path.GetFileName(path), CultureInfo.InvariantCulture) is > StandardError and var descriptor)
             {
-                _ = fcntl(file, SetDescriptorFlags, CloseOnExec);
+                _ = fcntl(descriptor, SetDescriptorFlags, CloseOnExec);
             }
         }
 
-        var start = ChildStartInfo.Create(["/bin/sh", "-c", Relay], [new("PATH", "/usr/bin:/bin")]) with
+        var startInfo = ChildStartInfo.Create(["/bin/sh", "-c", RelayScript], [new("PATH", "/usr/bin:/bin")]) with
         {
             InputHandle = pipe,
             Error = HasStandardError ? ChildStream.Inherit : ChildStream.Null,
@@ -205,47 +214,50 @@ internal sealed unsafe partial class JobProcess : IDisposable
         };
         try
         {
-            ChildProcess.Start(start).Dispose();
+            ChildProcess.Start(startInfo).Dispose();
         }
         catch (Win32Exception e)
         {
             var warning = Encoding.UTF8.GetBytes($"NodeAgent: background processes of the job lose their standard error: {e.Message}\n");
             fixed (byte* bytes = warning)
             {
-                WriteError(bytes, warning.Length);
+                WriteStandardError(bytes, warning.Length);
             }
         }
     }
 
     private static int Poll(PollFile* files, nuint count, int timeoutMs)
     {
-        int ready;
+        int readyCount;
         do
         {
-            ready = poll(files, count, timeoutMs);
+            readyCount = poll(files, count, timeoutMs);
         }
-        while (ready < 0 && Marshal.GetLastPInvokeError() == Interrupted);
+        while (readyCount < 0 && Marshal.GetLastPInvokeError() == Interrupted);
 
-        return ready;
+        return readyCount;
     }
 
-    /// <summary>Whether this process group is in the foreground of a terminal: fields pgrp and tpgid of proc_pid_stat(5).</summary>
+    /// <summary>
+    /// Determines whether this process group is in the foreground of a terminal by comparing the pgrp and tpgid fields of proc_pid_stat(5).
+    /// </summary>
     private static bool IsInForeground() => ReadProcList("stat") is [var stat]
-        && Encoding.UTF8.GetString(stat).Split(") ")[^1].Split(' ') is [_, _, var group, _, _, var foreground, ..]
-        && group == foreground;
+        && Encoding.UTF8.GetString(stat).Split(") ")[^1].Split(' ') is [_, _, var processGroup, _, _, var foregroundGroup, ..]
+        && processGroup == foregroundGroup;
 
-    private void Forward(int number)
+    private void ForwardSignal(int signalNumber)
     {
         lock (_lock)
         {
             if (_child is null)
             {
-                _pending.Add(number);
+                _pendingSignals.Add(signalNumber);
             }
-            else if (number is not (SigInt or SigQuit) || !IsInForeground())
+            else if (signalNumber is not (SigInt or SigQuit) || !IsInForeground())
             {
-                // A terminal sends Ctrl+C to the whole group, and many programs take a second one as "abort without cleanup".
-                _child.Signal(number);
+                // Do not forward terminal signals. The terminal already sends Ctrl+C to the whole group, and many programs skip cleanup on
+                // a second one.
+                _child.SendSignal(signalNumber);
             }
         }
     }
@@ -277,6 +289,6 @@ internal sealed unsafe partial class JobProcess : IDisposable
     [LibraryImport("libc")]
     private static partial int prctl(int option, nuint a, nuint b, nuint c, nuint d);
 
-    // struct pollfd.
+    // Matches the layout of struct pollfd.
     private readonly record struct PollFile(int File, short Events, short Returned = 0);
 }

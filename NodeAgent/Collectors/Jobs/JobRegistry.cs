@@ -1,28 +1,28 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 
 /// <summary>
-/// The jobs of this machine: those that timers of systemd start, and those whose runs are reported. Their newest runs are kept in a file,
-/// as only several of them show what is usual. Used by several threads.
+/// Tracks the jobs on this node, including systemd timer jobs and reported jobs. Recent runs are persisted because a baseline requires
+/// several runs. This type is thread-safe.
 /// </summary>
-/// <param name="file">Null: nothing is kept.</param>
-internal sealed class JobRegistry(string? file, TimeProvider time, Action<string> log)
+/// <param name="path">The path of the history file, or null to disable persistence.</param>
+internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Action<string> log)
 {
     public const int MaxNameLength = 100;
 
     private const int MaxJobsPerSource = 200;
 
-    // Smaller differences between the wall clock and the monotonic clock are drift.
+    // Smaller differences between the wall clock and the monotonic clock are treated as drift.
     private const long MinClockStepMs = 10_000;
 
-    /// <summary>A job that has not run for this long is forgotten.</summary>
-    private static readonly TimeSpan KeepFor = TimeSpan.FromDays(90);
+    /// <summary>A job is removed if it has not run for this long.</summary>
+    private static readonly TimeSpan Retention = TimeSpan.FromDays(90);
 
-    /// <summary>How long a rejected report is shown as a fault.</summary>
+    /// <summary>How long a rejected report is shown as an error.</summary>
     private static readonly TimeSpan ErrorLifetime = TimeSpan.FromHours(1);
 
     private readonly Lock _lock = new();
     private readonly SortedDictionary<JobSource, (string Text, long Time)> _errors = [];
-    private ImmutableSortedDictionary<string, Job> _jobs = JobFile.Read(file, time.GetUtcNow().ToUnixTimeMilliseconds(), log);
+    private ImmutableSortedDictionary<string, Job> _jobs = JobFile.Read(path, timeProvider.GetUtcNow().ToUnixTimeMilliseconds(), log);
     private long? _clockOffsetMs;
 
     public IReadOnlyCollection<Job> All
@@ -37,24 +37,24 @@ internal sealed class JobRegistry(string? file, TimeProvider time, Action<string
         }
     }
 
-    /// <summary>The sources that have recently had a report rejected, each with the reason.</summary>
-    public IReadOnlyList<string> Faults
+    /// <summary>Gets one error message for each source that recently had a report rejected.</summary>
+    public IReadOnlyList<string> Errors
     {
         get
         {
             lock (_lock)
             {
-                return [.. _errors.Values.Where(e => time.GetElapsedTime(e.Time) < ErrorLifetime).Select(e => e.Text)];
+                return [.. _errors.Values.Where(e => timeProvider.GetElapsedTime(e.Time) < ErrorLifetime).Select(e => e.Text)];
             }
         }
     }
 
     public static bool IsValidName(string name) => name.Length is > 0 and <= MaxNameLength && !name.Any(char.IsControl);
 
-    /// <summary>A program reports that a job has started, or ended.</summary>
-    /// <param name="durationMs">0: since its start was reported.</param>
-    /// <returns>The fault of the report; null: it was taken.</returns>
-    public string? Report(string name, bool started, int exitCode, long durationMs, string output, JobSource source = JobSource.Local)
+    /// <summary>Records the start or end of a job run.</summary>
+    /// <param name="durationMs">The duration of the run, or 0 to measure it from the reported start.</param>
+    /// <returns>An error message, or null if the report was accepted.</returns>
+    public string? Report(string name, bool isStart, int exitCode, long durationMs, string output, JobSource source = JobSource.Local)
     {
         if (!IsValidName(name))
         {
@@ -70,17 +70,17 @@ internal sealed class JobRegistry(string? file, TimeProvider time, Action<string
             }
 
             var job = _jobs.GetValueOrDefault(name) ?? new Job(name, []) { Source = source };
-            var begun = durationMs > 0 ? Math.Max(0, now - durationMs) : job.Last is { EndedMs: 0 } ? job.LastStartMs ?? now : now;
-            _jobs = _jobs.SetItem(name, job.With(started
+            var startedMs = durationMs > 0 ? Math.Max(0, now - durationMs) : job.LastRun is { EndedMs: 0 } ? job.LastStartMs ?? now : now;
+            _jobs = _jobs.SetItem(name, job.With(isStart
                 ? new JobRun(now, 0, 0)
-                : new JobRun(begun, now, exitCode, SafeName.Of(Encoding.UTF8.GetBytes(Credentials.Redact(output))))));
-            JobFile.Write(file, _jobs.Values, log);
+                : new JobRun(startedMs, now, exitCode, SafeName.Sanitize(Encoding.UTF8.GetBytes(CredentialRedactor.Redact(output))))));
+            JobFile.Write(path, _jobs.Values, log);
             return null;
         }
     }
 
-    /// <summary>Removes a job and its runs. A job with a timer comes back when systemd is next read.</summary>
-    public void Forget(string name)
+    /// <summary>Removes a job and its runs. A timer job is added again the next time systemd is polled.</summary>
+    public void Remove(string name)
     {
         lock (_lock)
         {
@@ -88,66 +88,66 @@ internal sealed class JobRegistry(string? file, TimeProvider time, Action<string
             {
                 _jobs = _jobs.Remove(name);
                 _errors.Remove(job.Source);
-                JobFile.Write(file, _jobs.Values, log);
+                JobFile.Write(path, _jobs.Values, log);
             }
         }
     }
 
-    /// <summary>Records a rejected report. The first error stays, so that a flood of bad reports does not flood the log.</summary>
+    /// <summary>Records a rejected report. Only the first error is kept, so that repeated invalid reports do not flood the log.</summary>
     public void SetError(JobSource source, string error)
     {
         lock (_lock)
         {
-            var text = _errors.TryGetValue(source, out var last) && time.GetElapsedTime(last.Time) < ErrorLifetime
+            var text = _errors.TryGetValue(source, out var last) && timeProvider.GetElapsedTime(last.Time) < ErrorLifetime
                 ? last.Text
                 : $"{(source == JobSource.Api ? "API" : "local")} job reports ({error})";
-            _errors[source] = (text, time.GetTimestamp());
+            _errors[source] = (text, timeProvider.GetTimestamp());
         }
     }
 
-    /// <summary>Replaces the jobs that have timers with those that systemd has now.</summary>
+    /// <summary>Replaces the timer jobs with the timers that systemd currently reports.</summary>
     public void SetTimers(IReadOnlyDictionary<string, TimerStatus> timers)
     {
         lock (_lock)
         {
             Refresh();
-            var before = _jobs;
+            var previous = _jobs;
             foreach (var (name, timer) in timers)
             {
                 _jobs = _jobs.SetItem(name, (_jobs.GetValueOrDefault(name) ?? new Job(name, [])).With(timer));
             }
 
             _jobs = _jobs.RemoveRange(_jobs.Values.Where(j => j.HasTimer && !timers.ContainsKey(j.Name)).Select(j => j.Name));
-            if (!Stored(_jobs).SequenceEqual(Stored(before)))
+            if (!GetPersistedRuns(_jobs).SequenceEqual(GetPersistedRuns(previous)))
             {
-                JobFile.Write(file, _jobs.Values, log);
+                JobFile.Write(path, _jobs.Values, log);
             }
         }
 
-        static IEnumerable<(JobSource, JobRun)> Stored(ImmutableSortedDictionary<string, Job> jobs) =>
+        static IEnumerable<(JobSource, JobRun)> GetPersistedRuns(ImmutableSortedDictionary<string, Job> jobs) =>
             jobs.Values.SelectMany(job => job.Runs.Select(run => (job.Source, run)));
     }
 
     private string Reject(JobSource source, string name, string error)
     {
-        SetError(source, $"\"{SafeName.Of(name, 60)}\" was dropped: {error}");
+        SetError(source, $"\"{SafeName.Sanitize(name, 60)}\" was dropped: {error}");
         return error;
     }
 
-    /// <summary>Compensates for a step of the wall clock and removes expired jobs. Returns the time in Unix milliseconds.</summary>
+    /// <summary>Compensates for wall clock steps, removes expired jobs and returns the current time in Unix milliseconds.</summary>
     private long Refresh()
     {
-        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        var offset = now - (long)time.GetElapsedTime(0).TotalMilliseconds;
-        var step = offset - (_clockOffsetMs ?? offset);
-        _clockOffsetMs = offset;
+        var now = timeProvider.GetUtcNow().ToUnixTimeMilliseconds();
+        var offsetMs = now - (long)timeProvider.GetElapsedTime(0).TotalMilliseconds;
+        var stepMs = offsetMs - (_clockOffsetMs ?? offsetMs);
+        _clockOffsetMs = offsetMs;
         foreach (var (name, job) in _jobs)
         {
-            if (Math.Abs(step) >= MinClockStepMs)
+            if (Math.Abs(stepMs) >= MinClockStepMs)
             {
-                _jobs = _jobs.SetItem(name, job.AfterClockStep(step));
+                _jobs = _jobs.SetItem(name, job.AdjustForClockStep(stepMs));
             }
-            else if (job.Timer is null && now - (job.LastStartMs ?? 0) > KeepFor.TotalMilliseconds)
+            else if (job.Timer is null && now - (job.LastStartMs ?? 0) > Retention.TotalMilliseconds)
             {
                 _jobs = _jobs.Remove(name);
             }

@@ -1,15 +1,15 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 
-/// <summary>The last run of each job, for somebody who looks; those in trouble first.</summary>
+/// <summary>Provides the live job list with the last run of each job. Unhealthy jobs are listed first.</summary>
 internal sealed class RunningJobs(JobRegistry jobs) : ILiveTable
 {
-    private static readonly string[] Good = ["good", "running", "waiting"];
+    private static readonly string[] HealthyStates = ["good", "running", "waiting"];
 
-    public bool HasLooked => true;
+    public bool HasBaseline => true;
 
-    public object Look(TimeProvider time)
+    public object CreateSnapshot(TimeProvider timeProvider)
     {
-        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        var now = timeProvider.GetUtcNow().ToUnixTimeMilliseconds();
         return new WorkloadList
         {
             TimeMs = now,
@@ -20,12 +20,12 @@ internal sealed class RunningJobs(JobRegistry jobs) : ILiveTable
                     {
                         Engine = job.HasTimer ? "systemd" : "",
                         Name = job.Name,
-                        State = job.State(now),
-                        InTrouble = !Good.Contains(job.State(now)),
-                        StartedMs = job.Last?.StartedMs ?? 0,
-                        DurationMs = job.Last?.DurationMs ?? 0,
+                        State = job.GetState(now),
+                        InTrouble = !HealthyStates.Contains(job.GetState(now)),
+                        StartedMs = job.LastRun?.StartedMs ?? 0,
+                        DurationMs = job.LastRun?.DurationMs ?? 0,
                         NextMs = job.Timer?.NextMs ?? 0,
-                        Output = job.LastEnded?.Output ?? "",
+                        Output = job.LastCompletedRun?.Output ?? "",
                     })
                     .OrderByDescending(w => w.InTrouble)
                     .ThenByDescending(w => w.StartedMs),
@@ -33,7 +33,7 @@ internal sealed class RunningJobs(JobRegistry jobs) : ILiveTable
         };
     }
 
-    public void Forget()
+    public void Reset()
     {
     }
 }

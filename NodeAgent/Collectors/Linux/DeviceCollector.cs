@@ -1,15 +1,15 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// A collector of one file of /proc that lists devices, which come and go. /sys shows which of them count. That is looked up again each
-/// minute: a name may be given to another device, and a device may be put upon another.
+/// A base class for collectors that read a dynamic device list from one file in /proc. Data from /sys determines which devices are
+/// included. That data is refreshed every minute, because names can be reused and devices can be stacked.
 /// </summary>
-internal abstract class DeviceCollector(string name, string path, int columns) : ICollector
+internal abstract class DeviceCollector(string name, string path, int countersPerDevice) : ICollector
 {
-    private const int ForgetEvery = 60;
+    private const int CacheResetIntervalTicks = 60;
 
     private readonly KernelFile _file = new(path);
-    private readonly DeviceTable _devices = new(columns);
+    private readonly DeviceTable _devices = new(countersPerDevice);
 
     public string Name => name;
 
@@ -17,14 +17,14 @@ internal abstract class DeviceCollector(string name, string path, int columns) :
 
     public void Read(in CollectorTick tick)
     {
-        if (tick.Number % ForgetEvery == 0)
+        if (tick.Number % CacheResetIntervalTicks == 0)
         {
-            ForgetLayers();
+            ClearDeviceCache();
         }
 
         if (Parse(_file.Read(), _devices))
         {
-            Descriptors = _devices.Describe(DescriptorsOf);
+            Descriptors = _devices.CreateDescriptors(CreateDescriptors);
         }
     }
 
@@ -32,10 +32,10 @@ internal abstract class DeviceCollector(string name, string path, int columns) :
 
     public void Dispose() => _file.Dispose();
 
-    protected abstract void ForgetLayers();
+    protected abstract void ClearDeviceCache();
 
-    /// <summary>Reads a row for each device that counts. True when the devices are others than before.</summary>
-    protected abstract bool Parse(ReadOnlySpan<byte> text, DeviceTable into);
+    /// <summary>Parses one row per included device and returns true if the device list changed.</summary>
+    protected abstract bool Parse(ReadOnlySpan<byte> text, DeviceTable devices);
 
-    protected abstract IEnumerable<MetricDescriptor> DescriptorsOf(string device);
+    protected abstract IEnumerable<MetricDescriptor> CreateDescriptors(string device);
 }

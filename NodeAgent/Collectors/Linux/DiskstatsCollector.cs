@@ -1,51 +1,52 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>Reads, writes and busy time of whole disks: /proc/diskstats, see the kernel's admin-guide/iostats.</summary>
+/// <summary>Collects reads, writes and busy time of whole disks from /proc/diskstats. See the kernel's admin-guide/iostats.</summary>
 /// <remarks>
-/// Only disks with I/O of their own (see <see cref="DiskLayers"/>), and no partitions, so that the sum over devices is the machine's.
-/// A disk that was never read or written since boot is left out until it is.
+/// Partitions and virtual devices (see <see cref="PhysicalDiskFilter"/>) are excluded so that the sum over all devices equals the host total. A
+/// disk is omitted until its first read or write since boot.
 /// </remarks>
-internal sealed class DiskstatsCollector(string proc, string sys) : DeviceCollector("diskstats", $"{proc}/diskstats", SystemColumns.OfDisk)
+internal sealed class DiskstatsCollector(string procPath, string sysPath) : DeviceCollector("diskstats", $"{procPath}/diskstats", SystemMetrics.DiskSeriesCount)
 {
-    // A sector is 512 bytes here, whatever the disk's own is.
+    // /proc/diskstats always uses 512-byte sectors, regardless of the disk's sector size.
     private const int SectorBytes = 512;
 
-    private readonly DiskLayers _layers = new(sys);
+    private readonly PhysicalDiskFilter _diskFilter = new(sysPath);
 
     /// <summary>
-    /// Lines of "major minor name" and at least 11 numbers: reads, merged, sectors, ms; the same for writes; in flight, ms busy, ms
-    /// weighted. Later kernels add discards and flushes behind them. True when the disks are others than before.
+    /// Parses /proc/diskstats and returns true if the disk list changed. Each line has the major number, minor number and name, followed by
+    /// at least 11 counters. These are the operations, merges, sectors and milliseconds for reads and then writes, the in-flight count, the
+    /// busy time and the weighted time. Newer kernels append discard and flush counters.
     /// </summary>
-    public static bool Parse(ReadOnlySpan<byte> text, DiskLayers layers, DeviceTable into)
+    public static bool Parse(ReadOnlySpan<byte> text, PhysicalDiskFilter diskFilter, DeviceTable devices)
     {
-        into.BeginRead();
-        var lines = new KernelText(text);
-        while (lines.NextLine(out var line))
+        devices.BeginRead();
+        var lines = new KernelTextReader(text);
+        while (lines.TryReadLine(out var line))
         {
-            var major = line.NextNumber();
+            var major = line.ReadInt64();
             line.Skip(1);
-            var name = line.NextWord();
-            if (name.IsEmpty || IsPartition(name, into) || !layers.HasOwnTraffic(major, name) || IsCountedPath(name, text))
+            var name = line.ReadToken();
+            if (name.IsEmpty || IsPartition(name, devices) || !diskFilter.IsPhysicalDisk(major, name) || IsDuplicateNvmePath(name, text))
             {
                 continue;
             }
 
-            var reads = line.NextNumber();
+            var reads = line.ReadInt64();
             line.Skip(1);
-            var sectorsRead = line.NextNumber();
-            var readMs = line.NextNumber();
-            var writes = line.NextNumber();
+            var sectorsRead = line.ReadInt64();
+            var readMs = line.ReadInt64();
+            var writes = line.ReadInt64();
             line.Skip(1);
-            var sectorsWritten = line.NextNumber();
-            var writeMs = line.NextNumber();
+            var sectorsWritten = line.ReadInt64();
+            var writeMs = line.ReadInt64();
             line.Skip(1);
-            var busyMs = line.NextNumber();
+            var busyMs = line.ReadInt64();
             if (reads == 0 && writes == 0)
             {
                 continue;
             }
 
-            var row = into.Add(name);
+            var row = devices.Add(name);
             row[0] = Math.Min(sectorsRead, long.MaxValue / SectorBytes) * SectorBytes;
             row[1] = Math.Min(sectorsWritten, long.MaxValue / SectorBytes) * SectorBytes;
             row[2] = reads;
@@ -55,37 +56,38 @@ internal sealed class DiskstatsCollector(string proc, string sys) : DeviceCollec
             row[6] = busyMs;
         }
 
-        return into.EndRead();
+        return devices.EndRead();
     }
 
-    protected override void ForgetLayers() => _layers.Forget();
+    protected override void ClearDeviceCache() => _diskFilter.ClearCache();
 
-    protected override bool Parse(ReadOnlySpan<byte> text, DeviceTable into) => Parse(text, _layers, into);
+    protected override bool Parse(ReadOnlySpan<byte> text, DeviceTable devices) => Parse(text, _diskFilter, devices);
 
-    // nvme0c1n2 is a path to nvme0n2. Since Linux 6.2 or so the disk counts what goes over its paths; before, only they did.
-    private static bool IsCountedPath(ReadOnlySpan<byte> name, ReadOnlySpan<byte> text)
+    // nvme0c1n2 is a multipath path to nvme0n2. Since about Linux 6.2, the disk includes the I/O of its paths. Older kernels count it only
+    // on the paths.
+    private static bool IsDuplicateNvmePath(ReadOnlySpan<byte> name, ReadOnlySpan<byte> text)
     {
-        var path = name.StartsWith("nvme"u8) ? name.IndexOf((byte)'c') : -1;
-        if (path < 0)
+        var controllerIndex = name.StartsWith("nvme"u8) ? name.IndexOf((byte)'c') : -1;
+        if (controllerIndex < 0)
         {
             return false;
         }
 
-        byte[] disk = [(byte)' ', .. name[..path], .. name[name.LastIndexOf((byte)'n')..], (byte)' '];
-        var at = text.IndexOf(disk);
-        if (at < 0)
+        byte[] disk = [(byte)' ', .. name[..controllerIndex], .. name[name.LastIndexOf((byte)'n')..], (byte)' '];
+        var offset = text.IndexOf(disk);
+        if (offset < 0)
         {
             return false;
         }
 
-        var counters = new KernelText(text[(at + disk.Length)..]);
-        var reads = counters.NextNumber();
+        var counters = new KernelTextReader(text[(offset + disk.Length)..]);
+        var reads = counters.ReadInt64();
         counters.Skip(3);
-        return reads + counters.NextNumber() > 0;
+        return reads + counters.ReadInt64() > 0;
     }
 
-    // sda1 is a partition of sda, nvme0n1p2 of nvme0n1, if that disk is listed above it, as the kernel does;
-    // xvda1 without an xvda is a disk of its own (as some clouds have them).
+    // A device such as sda1 or nvme0n1p2 is a partition only if its parent disk is listed before it. Some clouds expose xvda1 without xvda,
+    // in which case it is a disk.
     private static bool IsPartition(ReadOnlySpan<byte> name, DeviceTable disks)
     {
         var parent = name.TrimEnd("0123456789"u8);
@@ -101,7 +103,7 @@ internal sealed class DiskstatsCollector(string proc, string sys) : DeviceCollec
 
         for (var d = 0; d < disks.Count; d++)
         {
-            if (disks.RawName(d).SequenceEqual(parent))
+            if (disks.GetRawName(d).SequenceEqual(parent))
             {
                 return true;
             }
@@ -110,5 +112,5 @@ internal sealed class DiskstatsCollector(string proc, string sys) : DeviceCollec
         return false;
     }
 
-    protected override IEnumerable<MetricDescriptor> DescriptorsOf(string device) => SystemColumns.Disk(device);
+    protected override IEnumerable<MetricDescriptor> CreateDescriptors(string device) => SystemMetrics.DescribeDisk(device);
 }

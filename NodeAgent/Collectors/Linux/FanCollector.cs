@@ -1,25 +1,25 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// Fans: /sys/class/hwmon/hwmon*/fan*_input (kernel: hwmon/sysfs-interface). Standing still is normal for many; the chip's own alarm
-/// counts, of a fan that has turned without it.
+/// Collects fan speeds from /sys/class/hwmon/hwmon*/fan*_input (see the kernel's hwmon/sysfs-interface). Many fans stop in normal
+/// operation, so a fan is reported as failed only if the chip raises an alarm and the fan has previously run without one.
 /// </summary>
-internal sealed class FanCollector(string sys, HardwareInventory inventory) : LowFrequencyCollector("fan", 30)
+internal sealed class FanCollector(string sysPath, HardwareInventory inventory) : LowFrequencyCollector("fan", 30)
 {
-    protected override void Look(Readings into, long tick, TimeSpan elapsed)
+    protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
     {
-        foreach (var chip in SysFolder.Folders($"{sys}/class/hwmon", "hwmon*"))
+        foreach (var chip in Sysfs.GetDirectories($"{sysPath}/class/hwmon", "hwmon*"))
         {
-            foreach (var input in Directory.GetFiles(chip, "fan*_input").OrderBy(SysFolder.NumberIn))
+            foreach (var inputPath in Directory.GetFiles(chip, "fan*_input").OrderBy(Sysfs.ParseIndex))
             {
-                var fan = input[..^"_input".Length];
-                var label = KernelFile.TextOf($"{fan}_label") ?? Path.GetFileName(fan);
-                var name = into.Unlike("fan", $"{KernelFile.TextOf($"{chip}/name") ?? Path.GetFileName(chip)} {label}");
-                var speed = SysFolder.Number(input);
-                var hasAlarm = SysFolder.Number($"{fan}_alarm") > 0 || SysFolder.Number($"{fan}_fault") > 0;
-                var wasGood = inventory.Best("fan", name, speed > 0 && !hasAlarm ? 1 : 0) > 0;
-                into.Gauge("hw.fan.speed", "rpm", 0, speed, ("type", "fan"), ("device", name));
-                into.Part("fan", name, wasGood && hasAlarm ? PartState.Failed : PartState.Good);
+                var fanPrefix = inputPath[..^"_input".Length];
+                var label = KernelFile.ReadTextOrNull($"{fanPrefix}_label") ?? Path.GetFileName(fanPrefix);
+                var name = readings.GetUniqueDeviceName("fan", $"{KernelFile.ReadTextOrNull($"{chip}/name") ?? Path.GetFileName(chip)} {label}");
+                var speed = Sysfs.ReadNumber(inputPath);
+                var hasAlarm = Sysfs.ReadNumber($"{fanPrefix}_alarm") > 0 || Sysfs.ReadNumber($"{fanPrefix}_fault") > 0;
+                var hasBeenHealthy = inventory.UpdateBestState("fan", name, speed > 0 && !hasAlarm ? 1 : 0) > 0;
+                readings.AddGauge("hw.fan.speed", "rpm", 0, speed, ("type", "fan"), ("device", name));
+                readings.AddHealth("fan", name, hasBeenHealthy && hasAlarm ? PartState.Failed : PartState.Good);
             }
         }
     }

@@ -1,17 +1,17 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>Space and inodes of local file systems: statvfs(3) of what <see cref="MountTable"/> picks.</summary>
+/// <summary>Collects space and inode usage with statvfs(3) for the local file systems selected by <see cref="MountTable"/>.</summary>
 internal sealed class FilesystemCollector(string root) : ICollector
 {
-    private const int Columns = 7;
+    private const int SeriesPerMount = 7;
 
-    // Mounting is rare, and the table of a machine full of containers is long.
-    private const int ReadMountsEvery = 5;
+    // Mounts rarely change, and the mount table is large on hosts with many containers.
+    private const int MountRefreshIntervalTicks = 5;
 
     private readonly KernelFile _file = new($"{root}/proc/self/mountinfo");
-    private byte[] _table = [];
+    private byte[] _mountInfo = [];
     private List<Mount> _mounts = [];
-    private List<BackgroundRead<FileSystemSize?>?> _slow = [];
+    private List<BackgroundReader<FileSystemSize?>?> _backgroundReaders = [];
     private long[] _values = [];
 
     public string Name => "filesystem";
@@ -19,46 +19,46 @@ internal sealed class FilesystemCollector(string root) : ICollector
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
     /// <summary>
-    /// Used, free to users, reserved for root, all, used / (used + free) as df(1) has it, and inodes used and free; sizes in bytes.
-    /// A file system that counts no blocks or inodes gives missing values.
+    /// Writes the used, available, reserved and total bytes, the utilization as computed by df(1), and the used and free inodes. Values are
+    /// missing if the file system does not report blocks or inodes.
     /// </summary>
-    public static void Measure(in FileSystemSize size, Span<long> into)
+    public static void WriteUsage(in FileSystemSize size, Span<long> destination)
     {
-        into.Fill(MetricValue.Missing);
-        if (size.Blocks > 0 && size.Free <= size.Blocks && size.Available <= size.Free)
+        destination.Fill(MetricValue.Missing);
+        if (size.Blocks > 0 && size.FreeBlocks <= size.Blocks && size.AvailableBlocks <= size.FreeBlocks)
         {
-            var used = size.Blocks - size.Free;
-            into[0] = used * size.BlockBytes;
-            into[1] = size.Available * size.BlockBytes;
-            into[2] = (size.Free - size.Available) * size.BlockBytes;
-            into[3] = size.Blocks * size.BlockBytes;
-            into[4] = Share.Of(used, used + size.Available);
+            var used = size.Blocks - size.FreeBlocks;
+            destination[0] = used * size.BlockBytes;
+            destination[1] = size.AvailableBlocks * size.BlockBytes;
+            destination[2] = (size.FreeBlocks - size.AvailableBlocks) * size.BlockBytes;
+            destination[3] = size.Blocks * size.BlockBytes;
+            destination[4] = PermyriadMath.FromRatio(used, used + size.AvailableBlocks);
         }
 
         if (size.Inodes > 0 && size.FreeInodes <= size.Inodes)
         {
-            into[5] = size.Inodes - size.FreeInodes;
-            into[6] = size.FreeInodes;
+            destination[5] = size.Inodes - size.FreeInodes;
+            destination[6] = size.FreeInodes;
         }
     }
 
     public void Read(in CollectorTick tick)
     {
-        if (tick.Number % ReadMountsEvery == 0 || _table.Length == 0)
+        if (tick.Number % MountRefreshIntervalTicks == 0 || _mountInfo.Length == 0)
         {
             ReadMounts();
         }
 
         for (var m = 0; m < _mounts.Count; m++)
         {
-            var into = _values.AsSpan(m * Columns, Columns);
-            if ((_slow[m] is { } slow ? slow.Newest(tick.Number) : Ask(_mounts[m].Path)) is { } size)
+            var destination = _values.AsSpan(m * SeriesPerMount, SeriesPerMount);
+            if ((_backgroundReaders[m] is { } reader ? reader.GetLatest(tick.Number) : QuerySize(_mounts[m].Path)) is { } size)
             {
-                Measure(size, into);
+                WriteUsage(size, destination);
             }
             else
             {
-                into.Fill(MetricValue.Missing);
+                destination.Fill(MetricValue.Missing);
             }
         }
     }
@@ -67,52 +67,52 @@ internal sealed class FilesystemCollector(string root) : ICollector
 
     public void Dispose() => _file.Dispose();
 
-    // Disks fill slowly.
-    private static BackgroundRead<FileSystemSize?> Slowly(byte[] path) => new("statvfs", () => Ask(path), readEvery: 10, goodFor: 30);
+    // Disk usage changes slowly, so a 10-second interval is sufficient.
+    private static BackgroundReader<FileSystemSize?> CreateBackgroundReader(byte[] path) => new("statvfs", () => QuerySize(path), intervalTicks: 10, maxAgeTicks: 30);
 
-    private static FileSystemSize? Ask(byte[] path) => Native.TryGetFileSystemSize(path, out var size) ? size : null;
+    private static FileSystemSize? QuerySize(byte[] path) => NativeMethods.TryGetFileSystemSize(path, out var size) ? size : null;
 
     private void ReadMounts()
     {
-        var table = _file.Read();
-        if (table.SequenceEqual(_table))
+        var mountInfo = _file.Read();
+        if (mountInfo.SequenceEqual(_mountInfo))
         {
             return;
         }
 
-        _table = table.ToArray();
-        var mounts = MountTable.Parse(table, root);
+        _mountInfo = mountInfo.ToArray();
+        var mounts = MountTable.Parse(mountInfo, root);
         if (mounts
-            .Select(m => (m.Mountpoint, m.Device, m.Type, m.MayHang))
-            .SequenceEqual(_mounts.Select(m => (m.Mountpoint, m.Device, m.Type, m.MayHang))))
+            .Select(m => (m.Mountpoint, m.Device, m.Type, m.CanHang))
+            .SequenceEqual(_mounts.Select(m => (m.Mountpoint, m.Device, m.Type, m.CanHang))))
         {
             return;
         }
 
         _mounts = mounts;
-        _slow = [.. mounts.Select(m => m.MayHang ? Slowly(m.Path) : null)];
-        _values = new long[mounts.Count * Columns];
-        Descriptors = [.. mounts.SelectMany(DescriptorsOf)];
+        _backgroundReaders = [.. mounts.Select(m => m.CanHang ? CreateBackgroundReader(m.Path) : null)];
+        _values = new long[mounts.Count * SeriesPerMount];
+        Descriptors = [.. mounts.SelectMany(CreateDescriptors)];
     }
 
-    private static IEnumerable<MetricDescriptor> DescriptorsOf(Mount mount)
+    private static IEnumerable<MetricDescriptor> CreateDescriptors(Mount mount)
     {
         foreach (var state in new[] { "used", "free", "reserved" })
         {
-            yield return Of("system.filesystem.usage", "By", 0, ("state", state));
+            yield return CreateGauge("system.filesystem.usage", "By", 0, ("state", state));
         }
 
-        yield return Of("system.filesystem.limit", "By", 0);
-        yield return Of("system.filesystem.utilization", "1", -4);
-        yield return Of("system.filesystem.inodes.usage", "{inode}", 0, ("state", "used"));
-        yield return Of("system.filesystem.inodes.usage", "{inode}", 0, ("state", "free"));
+        yield return CreateGauge("system.filesystem.limit", "By", 0);
+        yield return CreateGauge("system.filesystem.utilization", "1", -4);
+        yield return CreateGauge("system.filesystem.inodes.usage", "{inode}", 0, ("state", "used"));
+        yield return CreateGauge("system.filesystem.inodes.usage", "{inode}", 0, ("state", "free"));
 
-        MetricDescriptor Of(string name, string unit, int scale, params ReadOnlySpan<(string Key, string Value)> more) =>
+        MetricDescriptor CreateGauge(string name, string unit, int scale, params ReadOnlySpan<(string Key, string Value)> extraAttributes) =>
             MetricDescriptor.Of(
                 name,
                 unit,
                 MetricKind.Gauge,
                 scale,
-                [("device", mount.Device), ("mountpoint", mount.Mountpoint), ("type", mount.Type), .. more]);
+                [("device", mount.Device), ("mountpoint", mount.Mountpoint), ("type", mount.Type), .. extraAttributes]);
     }
 }

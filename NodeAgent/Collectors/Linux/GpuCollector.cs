@@ -1,60 +1,60 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// GPUs of AMD and Intel: /sys/class/drm/cardN (kernel: gpu/amdgpu, ABI/testing/sysfs-driver-intel-*). One that sleeps is not asked, as
-/// that would wake it.
+/// Collects AMD and Intel GPU metrics from /sys/class/drm/cardN (see the kernel's gpu/amdgpu and ABI/testing/sysfs-driver-intel-*).
+/// Suspended GPUs are not queried, because a query would wake them.
 /// </summary>
-internal sealed class GpuCollector(string sys, HardwareInventory inventory) : LowFrequencyCollector("gpu", 5)
+internal sealed class GpuCollector(string sysPath, HardwareInventory inventory) : LowFrequencyCollector("gpu", 5)
 {
-    private const string Amd = "0x1002";
-    private const string Intel = "0x8086";
+    private const string AmdVendorId = "0x1002";
+    private const string IntelVendorId = "0x8086";
 
-    private readonly Dictionary<string, long> _counters = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _offBus = new(StringComparer.Ordinal);
-    private readonly GpuPresence _presence = new(sys, inventory, "gpu");
+    private readonly Dictionary<string, long> _previousCounters = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _offBusAddresses = new(StringComparer.Ordinal);
+    private readonly GpuPresence _presence = new(sysPath, inventory, "gpu");
 
-    /// <summary>Whether the kernel has put a device to sleep, or is doing so.</summary>
-    /// <param name="device">Its folder in /sys.</param>
-    public static bool Sleeps(string device) => KernelFile.TextOf($"{device}/power/runtime_status") is "suspended" or "suspending";
+    /// <summary>Determines whether a device is suspended or is being suspended.</summary>
+    /// <param name="device">The device's sysfs directory.</param>
+    public static bool IsSuspended(string device) => KernelFile.ReadTextOrNull($"{device}/power/runtime_status") is "suspended" or "suspending";
 
-    protected override void Look(Readings into, long tick, TimeSpan elapsed)
+    protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
     {
         var gpus = new List<GpuReading>();
-        foreach (var card in SysFolder.Folders($"{sys}/class/drm", "card*"))
+        foreach (var card in Sysfs.GetDirectories($"{sysPath}/class/drm", "card*"))
         {
             if (Path.GetFileName(card).Contains('-', StringComparison.Ordinal))
             {
-                continue; // card0-DP-1 is a connector
+                continue; // Skip connectors such as card0-DP-1.
             }
 
             var device = $"{card}/device";
-            var vendor = KernelFile.TextOf($"{device}/vendor");
-            if (vendor is not (Amd or Intel))
+            var vendor = KernelFile.ReadTextOrNull($"{device}/vendor");
+            if (vendor is not (AmdVendorId or IntelVendorId))
             {
-                continue; // NVIDIA's have a library; the rest only draws
+                continue; // NVIDIA uses NVML; others are display-only.
             }
 
-            var name = SafeName.Unlike(
-                KernelFile.TextOf($"{device}/product_name") ?? (vendor == Amd ? "AMD GPU" : "Intel GPU"), gpus.ConvertAll(g => g.Name));
+            var name = SafeName.MakeUnique(
+                KernelFile.ReadTextOrNull($"{device}/product_name") ?? (vendor == AmdVendorId ? "AMD GPU" : "Intel GPU"), gpus.ConvertAll(g => g.Name));
             var address = Path.GetFileName(new DirectoryInfo(device).LinkTarget ?? card);
-            var sleeps = Sleeps(device);
-            if (!sleeps && IsOffBus(device))
+            var isSuspended = IsSuspended(device);
+            if (!isSuspended && IsOffBus(device))
             {
-                // A reset looks the same for a moment, so only the second reading counts.
-                gpus.Add(new GpuReading(name) { Address = address, State = _offBus.Add(address) ? PartState.Good : PartState.Failed });
+                // A GPU reset briefly has the same symptom, so report a failure only on the second consecutive reading.
+                gpus.Add(new GpuReading(name) { Address = address, State = _offBusAddresses.Add(address) ? PartState.Good : PartState.Failed });
                 continue;
             }
 
-            _offBus.Remove(address);
-            var gpu = sleeps ? new GpuReading(name) : vendor == Amd ? ReadAmd(name, device) : ReadIntel(name, card, elapsed);
+            _offBusAddresses.Remove(address);
+            var gpu = isSuspended ? new GpuReading(name) : vendor == AmdVendorId ? ReadAmd(name, device) : ReadIntel(name, card, elapsed);
             gpus.Add(gpu with { Address = address, State = PartState.Good });
         }
 
-        gpus.ForEach(gpu => gpu.AddTo(into));
-        _presence.AddMissing(into, gpus, tick);
+        gpus.ForEach(gpu => gpu.AddTo(readings));
+        _presence.AddMissing(readings, gpus, tick);
     }
 
-    // A device that fell off the bus keeps its files, but its PCI vendor id reads as ffff. So does that of an SR-IOV function.
+    // A device that fell off the bus keeps its sysfs files, but its PCI vendor ID reads as ffff. SR-IOV virtual functions also report ffff.
     private static bool IsOffBus(string device)
     {
         try
@@ -64,76 +64,76 @@ internal sealed class GpuCollector(string sys, HardwareInventory inventory) : Lo
                 return false;
             }
 
-            using var config = Native.OpenUnlocked($"{device}/config");
+            using var config = NativeMethods.OpenUnlocked($"{device}/config");
             Span<byte> vendor = stackalloc byte[2];
             return RandomAccess.Read(config, vendor, 0) == 2 && vendor is [0xff, 0xff];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return false; // it was just removed, which the next reading shows, or this user may not read it
+            return false; // The device was removed, or access is denied.
         }
     }
 
     private static GpuReading ReadAmd(string name, string device)
     {
-        var used = SysFolder.Number($"{device}/mem_info_vram_used");
-        var limit = SysFolder.Number($"{device}/mem_info_vram_total");
+        var used = Sysfs.ReadNumber($"{device}/mem_info_vram_used");
+        var limit = Sysfs.ReadNumber($"{device}/mem_info_vram_total");
 
-        // One without a maker of its memory has a part of the machine's, and takes more as it needs.
-        if (KernelFile.TextOf($"{device}/mem_info_vram_vendor") is null or "unknown"
-            && SysFolder.Number($"{device}/mem_info_gtt_used") is >= 0 and var more
-            && SysFolder.Number($"{device}/mem_info_gtt_total") is >= 0 and var most && used >= 0 && limit >= 0)
+        // A GPU without a VRAM vendor is integrated and allocates additional system memory (GTT) on demand.
+        if (KernelFile.ReadTextOrNull($"{device}/mem_info_vram_vendor") is null or "unknown"
+            && Sysfs.ReadNumber($"{device}/mem_info_gtt_used") is >= 0 and var gttUsed
+            && Sysfs.ReadNumber($"{device}/mem_info_gtt_total") is >= 0 and var gttTotal && used >= 0 && limit >= 0)
         {
-            (used, limit) = (used + more, limit + most);
+            (used, limit) = (used + gttUsed, limit + gttTotal);
         }
 
-        var sensors = SysFolder.Folders($"{device}/hwmon", "hwmon*").FirstOrDefault();
-        var power = SysFolder.Number($"{sensors}/power1_average");
+        var hwmonPath = Sysfs.GetDirectories($"{device}/hwmon", "hwmon*").FirstOrDefault();
+        var power = Sysfs.ReadNumber($"{hwmonPath}/power1_average");
         return new GpuReading(name)
         {
-            Utilization = SysFolder.Number($"{device}/gpu_busy_percent") is >= 0 and var percent ? percent * 100 : MetricValue.Missing,
+            Utilization = Sysfs.ReadNumber($"{device}/gpu_busy_percent") is >= 0 and var percent ? percent * 100 : MetricValue.Missing,
             Memory = (used, limit),
-            Microwatts = power >= 0 ? power : SysFolder.Number($"{sensors}/power1_input"),
+            Microwatts = power >= 0 ? power : Sysfs.ReadNumber($"{hwmonPath}/power1_input"),
         };
     }
 
-    // Its drivers count how long it rests, and the energy that it took.
+    // Intel drivers expose only cumulative idle time and energy, so utilization and power are computed from deltas.
     private GpuReading ReadIntel(string name, string card, TimeSpan elapsed)
     {
-        string[] resting =
+        string[] idleResidencyFiles =
         [
-            .. SysFolder.Folders($"{card}/gt", "gt*").Select(g => $"{g}/rc6_residency_ms"),
-            .. SysFolder.Folders($"{card}/device", "tile*")
-                .SelectMany(t => SysFolder.Folders(t, "gt*"))
+            .. Sysfs.GetDirectories($"{card}/gt", "gt*").Select(g => $"{g}/rc6_residency_ms"),
+            .. Sysfs.GetDirectories($"{card}/device", "tile*")
+                .SelectMany(t => Sysfs.GetDirectories(t, "gt*"))
                 .Select(g => $"{g}/gtidle/idle_residency_ms"),
         ];
-        var sensors = SysFolder.Folders($"{card}/device/hwmon", "hwmon*").FirstOrDefault();
-        var busiest = resting
-            .Select(file => Since(file, elapsed))
+        var hwmonPath = Sysfs.GetDirectories($"{card}/device/hwmon", "hwmon*").FirstOrDefault();
+        var maxUtilization = idleResidencyFiles
+            .Select(file => ReadCounterDelta(file, elapsed))
             .Where(ms => ms is not null)
             .Select(ms => 10_000 - Math.Clamp((long)(10_000 * ms!.Value / elapsed.TotalMilliseconds), 0, 10_000))
             .DefaultIfEmpty(MetricValue.Missing)
             .Max();
-        var energy = Since($"{sensors}/energy1_input", elapsed); // µJ
+        var energy = ReadCounterDelta($"{hwmonPath}/energy1_input", elapsed); // µJ
         return new GpuReading(name)
         {
-            Utilization = busiest,
+            Utilization = maxUtilization,
             Microwatts = energy is { } used ? (long)(used / elapsed.TotalSeconds) : MetricValue.Missing,
         };
     }
 
-    // How much a counter has grown; null without a look before.
-    private long? Since(string file, TimeSpan elapsed)
+    // Returns the increase since the previous reading, or null if there is no valid previous reading.
+    private long? ReadCounterDelta(string file, TimeSpan elapsed)
     {
-        var now = SysFolder.Number(file);
-        var isKnown = _counters.TryGetValue(file, out var before);
-        if (now == MetricValue.Missing)
+        var current = Sysfs.ReadNumber(file);
+        var hasPrevious = _previousCounters.TryGetValue(file, out var previous);
+        if (current == MetricValue.Missing)
         {
-            _counters.Remove(file);
+            _previousCounters.Remove(file);
             return null;
         }
 
-        _counters[file] = now;
-        return isKnown && now >= before && elapsed > TimeSpan.Zero ? now - before : null;
+        _previousCounters[file] = current;
+        return hasPrevious && current >= previous && elapsed > TimeSpan.Zero ? current - previous : null;
     }
 }

@@ -1,29 +1,29 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>Reports GPUs that the machine had and that their driver no longer lists.</summary>
-/// <param name="type">Their type in the inventory; each collector has its own.</param>
-internal sealed class GpuPresence(string sys, HardwareInventory inventory, string type)
+/// <summary>Reports previously seen GPUs that their driver no longer lists.</summary>
+/// <param name="partType">The inventory part type, which is unique to each collector.</param>
+internal sealed class GpuPresence(string sysPath, HardwareInventory inventory, string partType)
 {
-    // In ticks, which are seconds: the driver may be loading or reloading.
-    private const int Grace = 60;
+    // Allows time for the driver to load or reload. One tick is one second.
+    private const int GracePeriodTicks = 60;
 
-    public List<KnownPart> Expected => inventory.Expected(type);
+    public List<KnownPart> ExpectedGpus => inventory.GetExpected(partType);
 
-    public void AddMissing(Readings into, IEnumerable<GpuReading> present, long tick)
+    public void AddMissing(Readings readings, IEnumerable<GpuReading> present, long tick)
     {
-        // External GPUs and SR-IOV functions come and go.
+        // External GPUs and SR-IOV virtual functions can be removed at any time, so they are not tracked.
         var parts = present
-            .Where(g => KernelFile.TextOf($"{Folder(g.Address)}/removable") != "removable" && !Path.Exists($"{Folder(g.Address)}/physfn"))
+            .Where(g => KernelFile.ReadTextOrNull($"{GetDevicePath(g.Address)}/removable") != "removable" && !Path.Exists($"{GetDevicePath(g.Address)}/physfn"))
             .Select(g => new KnownPart(g.Address, g.Name));
-        foreach (var (gpu, state) in inventory.Track(type, [.. parts], tick, Grace))
+        foreach (var (gpu, state) in inventory.Track(partType, [.. parts], tick, GracePeriodTicks))
         {
-            // Under these drivers it is passed through to a virtual machine.
-            if (Path.GetFileName(new DirectoryInfo($"{Folder(gpu.Id)}/driver").LinkTarget) is not ("vfio-pci" or "pci-stub" or "pciback"))
+            // A GPU bound to one of these drivers is passed through to a virtual machine.
+            if (Path.GetFileName(new DirectoryInfo($"{GetDevicePath(gpu.Id)}/driver").LinkTarget) is not ("vfio-pci" or "pci-stub" or "pciback"))
             {
-                into.Part("gpu", gpu.Name, state);
+                readings.AddHealth("gpu", gpu.Name, state);
             }
         }
     }
 
-    private string Folder(string address) => $"{sys}/bus/pci/devices/{address}";
+    private string GetDevicePath(string address) => $"{sysPath}/bus/pci/devices/{address}";
 }

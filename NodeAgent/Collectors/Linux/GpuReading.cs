@@ -1,30 +1,30 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>One look at a GPU. Values that it doesn't have, or not while it sleeps, are missing.</summary>
-/// <param name="Name">Unlike that of any other GPU of the machine.</param>
+/// <summary>One reading of a GPU. Values are missing if they are unsupported or the GPU is suspended.</summary>
+/// <param name="Name">The GPU name, which is unique on the host.</param>
 internal sealed record GpuReading(string Name)
 {
-    /// <summary>Its PCI address, such as 0000:65:00.0.</summary>
+    /// <summary>Gets the PCI address, such as 0000:65:00.0.</summary>
     public string Address { get; init; } = "";
 
-    /// <summary>Share of time that it worked, in 1/10000.</summary>
+    /// <summary>Gets the fraction of time that the GPU was busy, in units of 1/10000.</summary>
     public long Utilization { get; init; } = MetricValue.Missing;
 
-    /// <summary>Bytes of its memory in use, and all.</summary>
+    /// <summary>Gets the used and total memory, in bytes.</summary>
     public (long Used, long Limit) Memory { get; init; } = (MetricValue.Missing, MetricValue.Missing);
 
     public long Microwatts { get; init; } = MetricValue.Missing;
 
-    /// <summary>Whole degrees Celsius, where the kernel has no sensor for it.</summary>
+    /// <summary>Gets the temperature in whole degrees Celsius. Set only if the kernel does not expose a sensor for the GPU.</summary>
     public long? Celsius { get; init; }
 
-    /// <summary>Errors in its memory that could not be corrected, since its driver was loaded; null where nobody counts.</summary>
+    /// <summary>Gets the number of uncorrectable memory errors since the driver was loaded, or null if errors are not tracked.</summary>
     public long? Errors { get; init; }
 
-    /// <summary>Null: unknown.</summary>
+    /// <summary>Gets the health state, or null if it is unknown.</summary>
     public PartState? State { get; init; }
 
-    /// <summary>The same columns without values.</summary>
+    /// <summary>Returns a copy that has the same series, with all measurements marked as missing.</summary>
     public GpuReading WithoutValues() => new(Name)
     {
         Address = Address,
@@ -33,26 +33,26 @@ internal sealed record GpuReading(string Name)
         State = State,
     };
 
-    public void AddTo(Readings into)
+    public void AddTo(Readings readings)
     {
         (string, string) device = ("device", Name);
-        into.Gauge("hw.gpu.utilization", "1", -4, Utilization, device);
-        into.Gauge("hw.gpu.memory.usage", "By", 0, Memory.Used, device);
-        into.Gauge("hw.gpu.memory.limit", "By", 0, Memory.Limit, device);
-        into.Gauge("hw.power", "W", -6, Microwatts, ("type", "gpu"), device);
+        readings.AddGauge("hw.gpu.utilization", "1", -4, Utilization, device);
+        readings.AddGauge("hw.gpu.memory.usage", "By", 0, Memory.Used, device);
+        readings.AddGauge("hw.gpu.memory.limit", "By", 0, Memory.Limit, device);
+        readings.AddGauge("hw.power", "W", -6, Microwatts, ("type", "gpu"), device);
         if (Celsius is { } celsius)
         {
-            into.Gauge("hw.temperature", "Cel", 0, celsius, ("sensor", Name));
+            readings.AddGauge("hw.temperature", "Cel", 0, celsius, ("sensor", Name));
         }
 
         if (Errors is { } errors)
         {
-            into.Counter("hw.errors", "{error}", 0, errors, ("type", "gpu"), device);
+            readings.AddCounter("hw.errors", "{error}", 0, errors, ("type", "gpu"), device);
         }
 
         if (State is { } state)
         {
-            into.Part("gpu", Name, state);
+            readings.AddHealth("gpu", Name, state);
         }
     }
 }

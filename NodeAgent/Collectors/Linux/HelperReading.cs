@@ -4,29 +4,31 @@ using ClusterMonitor.NodeAgent.Helper;
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// The helper's answer to one task, which is requested again after a while. Where the helper is not installed, or the owner of the machine
-/// doesn't allow the task, there are no facts, and that is no fault.
+/// Periodically runs a helper task and caches its response. If the helper is not installed or the task is not allowed, the result has no
+/// data and no error.
 /// </summary>
-/// <param name="parse">Reads a line of the answer.</param>
-/// <param name="askEvery">In ticks, which are seconds.</param>
-internal sealed class HelperReading<T>(HelperClient helper, string task, Func<string, T> parse, int askEvery)
+/// <param name="parse">Parses one line of the response.</param>
+/// <param name="intervalTicks">The interval between requests, in one-second ticks.</param>
+internal sealed class HelperReading<T>(HelperClient helper, string task, Func<string, T> parse, int intervalTicks)
 {
-    private readonly BackgroundRead<(IReadOnlyList<T>? Facts, string? Fault)?> _reading =
-        new(task, () => Ask(helper, task, parse), askEvery, goodFor: int.MaxValue);
+    private readonly BackgroundReader<(IReadOnlyList<T>? Facts, string? Fault)?> _reader =
+        new(task, () => QueryHelper(helper, task, parse), intervalTicks, maxAgeTicks: int.MaxValue);
 
-    public long MeasuredAt => _reading.MeasuredAt;
+    public long MeasuredAtTick => _reader.MeasuredAtTick;
 
-    /// <summary>Null before the first answer; with a fault for people when the helper failed.</summary>
-    public (IReadOnlyList<T>? Facts, string? Fault)? Newest(long tick) =>
-        helper.IsThere ? _reading.Newest(tick) : (null, null);
+    /// <summary>
+    /// Returns the latest result, or null before the first response. The result contains an error message if the helper failed.
+    /// </summary>
+    public (IReadOnlyList<T>? Facts, string? Fault)? GetLatest(long tick) =>
+        helper.IsAvailable ? _reader.GetLatest(tick) : (null, null);
 
-    private static (IReadOnlyList<T>? Facts, string? Fault)? Ask(HelperClient helper, string task, Func<string, T> parse)
+    private static (IReadOnlyList<T>? Facts, string? Fault)? QueryHelper(HelperClient helper, string task, Func<string, T> parse)
     {
         try
         {
-            return ([.. helper.AskAsync(task).GetAwaiter().GetResult().Select(parse)], null);
+            return ([.. helper.RequestAsync(task).GetAwaiter().GetResult().Select(parse)], null);
         }
-        catch (IOException e) when (e.Message.Contains(HelperServer.Refused, StringComparison.Ordinal))
+        catch (IOException e) when (e.Message.Contains(HelperServer.RefusedPrefix, StringComparison.Ordinal))
         {
             return (null, null);
         }

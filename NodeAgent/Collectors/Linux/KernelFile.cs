@@ -3,10 +3,10 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>A file of /proc or /sys that is kept open and read from its start at each tick, without allocating.</summary>
+/// <summary>Reads a procfs or sysfs file repeatedly. The handle and the buffer are reused to avoid allocating on every tick.</summary>
 internal sealed class KernelFile(string path) : IDisposable
 {
-    // No such file is larger; one that claims to be is not what it should be. Command lines may have 6 MiB, see execve(2).
+    // Exceeds the largest legitimate file: a command line can be up to 6 MiB. See execve(2).
     private const int MaxBytes = 8 * 1024 * 1024;
 
     private SafeFileHandle? _handle;
@@ -14,11 +14,11 @@ internal sealed class KernelFile(string path) : IDisposable
 
     public string Path => path;
 
-    /// <summary>All of it; valid until the next read.</summary>
-    /// <exception cref="IOException">It is not there, or cannot be read.</exception>
+    /// <summary>Reads the entire file. The returned span is valid until the next read.</summary>
+    /// <exception cref="IOException">The file does not exist or cannot be read.</exception>
     public ReadOnlySpan<byte> Read()
     {
-        _handle ??= Native.OpenUnlocked(path);
+        _handle ??= NativeMethods.OpenUnlocked(path);
         try
         {
             return ReadAll(_handle, path, ref _buffer);
@@ -30,8 +30,8 @@ internal sealed class KernelFile(string path) : IDisposable
         }
     }
 
-    /// <summary>All of an open file, in a buffer that grows as it needs.</summary>
-    /// <exception cref="IOException">It cannot be read, or has no end.</exception>
+    /// <summary>Reads an open file to the end, growing the buffer as needed.</summary>
+    /// <exception cref="IOException">The file cannot be read or exceeds the maximum size.</exception>
     public static ReadOnlySpan<byte> ReadAll(SafeFileHandle file, string path, ref byte[] buffer)
     {
         var length = 0;
@@ -47,21 +47,21 @@ internal sealed class KernelFile(string path) : IDisposable
                 Array.Resize(ref buffer, length * 2);
             }
 
-            // The kernel hands out lists in pieces; only zero bytes mean the end.
-            var read = RandomAccess.Read(file, buffer.AsSpan(length), length);
-            if (read == 0)
+            // The kernel can return short reads, so only a zero-length read indicates the end of the file.
+            var bytesRead = RandomAccess.Read(file, buffer.AsSpan(length), length);
+            if (bytesRead == 0)
             {
                 return buffer.AsSpan(0, length);
             }
 
-            length += read;
+            length += bytesRead;
         }
     }
 
     /// <summary>
-    /// A short text that is read once, such as a device's name, made safe to show; null if the file is missing or empty.
+    /// Reads a short value, such as a device name, and sanitizes it for display. Returns null if the file is missing, unreadable or empty.
     /// </summary>
-    public static string? TextOf(string path)
+    public static string? ReadTextOrNull(string path)
     {
         try
         {
@@ -71,21 +71,21 @@ internal sealed class KernelFile(string path) : IDisposable
             }
 
             using var file = new KernelFile(path);
-            var text = SafeName.Of(file.Read().Trim(" \n"u8), 60);
+            var text = SafeName.Sanitize(file.Read().Trim(" \n"u8), 60);
             return text.Length == 0 ? null : text;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return null; // it has disappeared, or this user may not read it
+            return null; // The file was removed or access was denied.
         }
     }
 
-    /// <summary>Whether a folder has such entries; it may be gone.</summary>
-    public static bool HasAny(string folder, string pattern)
+    /// <summary>Returns true if the directory exists and contains an entry that matches the pattern.</summary>
+    public static bool HasEntries(string directory, string pattern)
     {
         try
         {
-            return Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder, pattern).Any();
+            return Directory.Exists(directory) && Directory.EnumerateFileSystemEntries(directory, pattern).Any();
         }
         catch (DirectoryNotFoundException)
         {
@@ -100,114 +100,121 @@ internal sealed class KernelFile(string path) : IDisposable
     }
 }
 
-/// <summary>Reads the words and numbers of the kernel's text files, one after the other. A missing one reads as 0 or empty.</summary>
-internal ref struct KernelText(ReadOnlySpan<byte> text)
+/// <summary>A forward-only tokenizer for procfs and sysfs text. Missing tokens are read as 0 or as an empty span.</summary>
+internal ref struct KernelTextReader(ReadOnlySpan<byte> text)
 {
-    private ReadOnlySpan<byte> _rest = text;
+    private ReadOnlySpan<byte> _remaining = text;
 
-    public readonly ReadOnlySpan<byte> Rest => _rest;
+    public readonly ReadOnlySpan<byte> Remaining => _remaining;
 
-    /// <summary>The number behind a key, which is quicker to find than by reading each line; missing without the key.</summary>
-    /// <param name="skip">Words between the key and the number.</param>
-    public static long Find(ReadOnlySpan<byte> text, ReadOnlySpan<byte> key, int skip = 0)
+    /// <summary>
+    /// Returns the number that follows a key, or <see cref="MetricValue.Missing"/> if the key is not found. This is faster than parsing
+    /// line by line.
+    /// </summary>
+    /// <param name="skipTokens">The number of tokens between the key and the value.</param>
+    public static long FindNumber(ReadOnlySpan<byte> text, ReadOnlySpan<byte> key, int skipTokens = 0)
     {
-        var at = text.IndexOf(key);
-        var rest = new KernelText(at < 0 ? default : text[(at + key.Length)..]);
-        rest.Skip(skip);
-        return at < 0 ? MetricValue.Missing : rest.NextNumber();
+        var index = text.IndexOf(key);
+        var reader = new KernelTextReader(index < 0 ? default : text[(index + key.Length)..]);
+        reader.Skip(skipTokens);
+        return index < 0 ? MetricValue.Missing : reader.ReadInt64();
     }
 
-    /// <summary>The next line without its end; false behind the last.</summary>
-    public bool NextLine(out KernelText line)
+    /// <summary>Reads the next line, excluding the line terminator. Returns false at the end of the input.</summary>
+    public bool TryReadLine(out KernelTextReader line)
     {
-        if (_rest.IsEmpty)
+        if (_remaining.IsEmpty)
         {
             line = default;
             return false;
         }
 
-        var end = _rest.IndexOf((byte)'\n');
-        line = new KernelText(end < 0 ? _rest : _rest[..end]);
-        _rest = end < 0 ? default : _rest[(end + 1)..];
+        var end = _remaining.IndexOf((byte)'\n');
+        line = new KernelTextReader(end < 0 ? _remaining : _remaining[..end]);
+        _remaining = end < 0 ? default : _remaining[(end + 1)..];
         return true;
     }
 
-    public ReadOnlySpan<byte> NextWord()
+    public ReadOnlySpan<byte> ReadToken()
     {
-        SkipSpaces();
-        var end = _rest.IndexOfAny((byte)' ', (byte)'\t', (byte)'\n');
-        var word = end < 0 ? _rest : _rest[..end];
-        _rest = _rest[word.Length..];
-        return word;
+        SkipWhitespace();
+        var end = _remaining.IndexOfAny((byte)' ', (byte)'\t', (byte)'\n');
+        var token = end < 0 ? _remaining : _remaining[..end];
+        _remaining = _remaining[token.Length..];
+        return token;
     }
 
-    /// <summary>The next number, which must be the next word; 0 if it is not, <see cref="long.MaxValue"/> if it is larger.</summary>
-    public long NextNumber()
+    /// <summary>
+    /// Parses the next token as an unsigned integer, clamped to <see cref="long.MaxValue"/>. Returns 0 if the token is not a number.
+    /// </summary>
+    public long ReadInt64()
     {
-        SkipSpaces();
-        if (!Utf8Parser.TryParse(_rest, out ulong value, out var length))
+        SkipWhitespace();
+        if (!Utf8Parser.TryParse(_remaining, out ulong value, out var length))
         {
-            NextWord();
+            ReadToken();
             return 0;
         }
 
-        _rest = _rest[length..];
+        _remaining = _remaining[length..];
         return value > long.MaxValue ? long.MaxValue : (long)value;
     }
 
-    /// <summary>The next word as a decimal number times 10^<paramref name="decimals"/>: "1.25" is 125 for 2 decimals.</summary>
-    public long NextDecimal(int decimals)
+    /// <summary>
+    /// Parses the next token as a decimal number scaled by 10^<paramref name="decimals"/>. For example, "1.25" with 2 decimals returns 125.
+    /// </summary>
+    public long ReadFixedPoint(int decimals)
     {
-        var word = NextWord();
-        var negative = word.StartsWith("-"u8);
-        var left = decimals;
-        var behindPoint = false;
+        var token = ReadToken();
+        var isNegative = token.StartsWith("-"u8);
+        var remainingDecimals = decimals;
+        var isFraction = false;
         long value = 0;
-        foreach (var c in negative ? word[1..] : word)
+        foreach (var c in isNegative ? token[1..] : token)
         {
             if (c == '.')
             {
-                behindPoint = true;
+                isFraction = true;
             }
             else if (c is < (byte)'0' or > (byte)'9' || value > long.MaxValue / 100)
             {
                 return 0;
             }
-            else if (!behindPoint || left > 0)
+            else if (!isFraction || remainingDecimals > 0)
             {
                 value = (value * 10) + (c - '0');
-                left -= behindPoint ? 1 : 0;
+                remainingDecimals -= isFraction ? 1 : 0;
             }
         }
 
-        for (; left > 0; left--)
+        for (; remainingDecimals > 0; remainingDecimals--)
         {
             value *= 10;
         }
 
-        return negative ? -value : value;
+        return isNegative ? -value : value;
     }
 
-    /// <summary>Reads up to a separator and passes it; false, and nothing read, when there is none.</summary>
-    public bool NextUntil(byte separator, out ReadOnlySpan<byte> before)
+    /// <summary>Reads up to the separator and advances past it. Returns false without advancing if the separator is not found.</summary>
+    public bool TryReadTo(byte separator, out ReadOnlySpan<byte> segment)
     {
-        var at = _rest.IndexOf(separator);
-        before = at < 0 ? default : _rest[..at];
-        _rest = at < 0 ? _rest : _rest[(at + 1)..];
-        return at >= 0;
+        var index = _remaining.IndexOf(separator);
+        segment = index < 0 ? default : _remaining[..index];
+        _remaining = index < 0 ? _remaining : _remaining[(index + 1)..];
+        return index >= 0;
     }
 
-    public void Skip(int words)
+    public void Skip(int tokenCount)
     {
-        for (; words > 0; words--)
+        for (; tokenCount > 0; tokenCount--)
         {
-            NextWord();
+            ReadToken();
         }
     }
 
-    private void SkipSpaces()
+    private void SkipWhitespace()
     {
-        var start = _rest.IndexOfAnyExcept((byte)' ', (byte)'\t');
-        _rest = start < 0 ? default : _rest[start..];
+        var start = _remaining.IndexOfAnyExcept((byte)' ', (byte)'\t');
+        _remaining = start < 0 ? default : _remaining[start..];
     }
 }

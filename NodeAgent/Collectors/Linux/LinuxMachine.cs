@@ -5,25 +5,24 @@ using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>A machine with Linux, by the files of /proc and /sys.</summary>
-/// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
-/// <param name="jobs">Takes the runs of what timers start; null: nobody asks for them.</param>
-/// <param name="inventory">The parts that the machine has had; null: nothing is known.</param>
+/// <summary>Provides the collectors for a Linux host, based on /proc and /sys.</summary>
+/// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
+/// <param name="jobs">The registry that records runs of systemd timers, or null to discard them.</param>
+/// <param name="inventory">The previously detected hardware, or null to start with an empty inventory.</param>
 internal sealed class LinuxMachine(string root, TimeProvider time, JobRegistry? jobs = null, HardwareInventory? inventory = null) : IMachine
 {
     private readonly string _proc = $"{root}/proc";
     private readonly string _sys = $"{root}/sys";
-    private readonly ContainerNames _containers = ContainerNames.Of(root, time);
-    private readonly SystemdWatch _systemd = new(new SystemdBus(root, time), jobs ?? new JobRegistry(null, time, _ => { }), time);
+    private readonly ContainerNameResolver _containerNames = ContainerNameResolver.Resolve(root, time);
+    private readonly SystemdWatcher _systemd = new(new SystemdBus(root, time), jobs ?? new JobRegistry(null, time, _ => { }), time);
 
-    public ILocalPrograms Programs { get; } = new LinuxPrograms(root);
+    public ILocalPrograms Programs { get; } = new LinuxProgramRunner(root);
 
-    public MachineInfo Look() => MachineInfoReader.Read(time, root);
+    public MachineInfo GetMachineInfo() => MachineInfoReader.Read(time, root);
 
-    /// <summary>A new collector needs its file and a line here.</summary>
-    public IEnumerable<ICollector> Collectors(WatchedCommands watched)
+    public IEnumerable<ICollector> CreateCollectors(WatchedCommands watched)
     {
-        var parts = inventory ?? new HardwareInventory();
+        var hardware = inventory ?? new HardwareInventory();
         var helper = new HelperClient(root, time);
         return
         [
@@ -36,20 +35,20 @@ internal sealed class LinuxMachine(string root, TimeProvider time, JobRegistry? 
             new NetDevCollector(_proc, _sys),
             new PressureCollector(_proc),
             new TemperatureCollector(_sys),
-            new FanCollector(_sys, parts),
+            new FanCollector(_sys, hardware),
             new PowerSupplyCollector(_sys),
-            new UpsCollector(root, parts),
-            new GpuCollector(_sys, parts),
-            new NvidiaCollector(_proc, _sys, parts),
-            new RaidCollector(_sys, parts),
-            new PoolCollector(_proc, _sys, helper, parts),
+            new UpsCollector(root, hardware),
+            new GpuCollector(_sys, hardware),
+            new NvidiaCollector(_proc, _sys, hardware),
+            new RaidCollector(_sys, hardware),
+            new PoolCollector(_proc, _sys, helper, hardware),
             new UptimeCollector(_proc),
             new ProcessCollector(_proc),
             new WatchedProcessCollector(_proc, watched),
-            new DiskHealthCollector(root, helper, parts),
+            new DiskHealthCollector(root, helper, hardware),
             new UpdatesCollector(root, helper, time),
-            new CgroupCollector(root, _containers),
-            new CgroupCollector(root, _containers, watched),
+            new CgroupCollector(root, _containerNames),
+            new CgroupCollector(root, _containerNames, watched),
             new UnitCollector("systemd", _systemd, watched),
         ];
     }
@@ -57,7 +56,7 @@ internal sealed class LinuxMachine(string root, TimeProvider time, JobRegistry? 
     public int? CountProcesses(string program)
     {
         var watched = new WatchedCommands();
-        watched.Use([program], []);
+        watched.Update([program], []);
         using var processes = new WatchedProcessCollector(_proc, watched);
         processes.Read(default);
         Span<long> count = [0];
@@ -65,9 +64,9 @@ internal sealed class LinuxMachine(string root, TimeProvider time, JobRegistry? 
         return (int)count[0];
     }
 
-    public ILiveTable Processes() => new RunningProcesses(_proc, $"{root}/etc/passwd");
+    public ILiveTable CreateProcessTable() => new LiveProcessTable(_proc, $"{root}/etc/passwd");
 
-    public ILiveTable Containers() => new RunningCgroups(root, _containers, _systemd, units: false);
+    public ILiveTable CreateContainerTable() => new LiveCgroupTable(root, _containerNames, _systemd, listUnits: false);
 
-    public ILiveTable Units() => new RunningCgroups(root, _containers, _systemd, units: true);
+    public ILiveTable CreateUnitTable() => new LiveCgroupTable(root, _containerNames, _systemd, listUnits: true);
 }

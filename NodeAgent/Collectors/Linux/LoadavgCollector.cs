@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>Load averages and the number of threads: /proc/loadavg, see proc_loadavg(5).</summary>
-internal sealed class LoadavgCollector(string proc) : ProcFileCollector($"{proc}/loadavg")
+/// <summary>Collects load averages and the thread count from /proc/loadavg. See proc_loadavg(5).</summary>
+internal sealed class LoadavgCollector(string procPath) : ProcFileCollector($"{procPath}/loadavg")
 {
     public override ImmutableArray<MetricDescriptor> Descriptors { get; } =
     [
@@ -11,13 +11,15 @@ internal sealed class LoadavgCollector(string proc) : ProcFileCollector($"{proc}
         MetricDescriptor.Of("system.linux.threads", "{thread}", MetricKind.Gauge, 0),
     ];
 
-    /// <summary>"0.08 0.25 0.18 1/99 8508": the averages, runnable/all threads, the process id given last.</summary>
+    /// <summary>
+    /// Parses a line such as "0.08 0.25 0.18 1/99 8508", which contains the load averages, runnable/total threads and the most recent PID.
+    /// </summary>
     public override void Parse(ReadOnlySpan<byte> text, Span<long> values)
     {
-        var words = new KernelText(text);
-        values[0] = words.NextDecimal(2);
-        values[1] = words.NextDecimal(2);
-        values[2] = words.NextDecimal(2);
-        values[3] = words.NextUntil((byte)'/', out _) ? words.NextNumber() : MetricValue.Missing;
+        var reader = new KernelTextReader(text);
+        values[0] = reader.ReadFixedPoint(2);
+        values[1] = reader.ReadFixedPoint(2);
+        values[2] = reader.ReadFixedPoint(2);
+        values[3] = reader.TryReadTo((byte)'/', out _) ? reader.ReadInt64() : MetricValue.Missing;
     }
 }

@@ -1,68 +1,70 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// A collector of a few things that change slowly, or cost much to read: each look finds and reads them all. Without any there are no
-/// columns, and that is no failure.
+/// Base class for collectors whose sources change slowly or are expensive to read. Each poll discovers and reads all sources. Finding no
+/// sources produces no series and is not an error.
 /// </summary>
-/// <param name="lookEvery">In ticks, which are seconds.</param>
-internal abstract class LowFrequencyCollector(string name, int lookEvery) : ICollector, ISlowCounters
+/// <param name="pollIntervalTicks">The poll interval in ticks. One tick is one second.</param>
+internal abstract class LowFrequencyCollector(string name, int pollIntervalTicks) : ICollector, ISlowCounters
 {
-    private const int PendingInterval = 3;
+    private const int PendingPollIntervalTicks = 3;
 
-    private long _next;
+    private long _nextPollTick;
     private long[] _values = [];
     private long[] _readTicks = [];
-    private TimeSpan _sinceLook;
+    private TimeSpan _elapsedSincePoll;
 
     public string Name => name;
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
-    public IReadOnlyList<string> Faults { get; private set; } = [];
+    public IReadOnlyList<string> Errors { get; private set; } = [];
 
-    /// <summary>Set by <see cref="Look"/> while it waits for another thread, to be called again sooner.</summary>
-    protected bool IsAnswerPending { get; set; }
+    /// <summary>
+    /// Gets or sets whether <see cref="Poll"/> is waiting for a background read. If true, the next poll is scheduled sooner.
+    /// </summary>
+    protected bool IsResponsePending { get; set; }
 
     public void Read(in CollectorTick tick)
     {
-        _sinceLook += tick.Elapsed;
-        if (tick.Number < _next)
+        _elapsedSincePoll += tick.Elapsed;
+        if (tick.Number < _nextPollTick)
         {
             return;
         }
 
-        var found = new Readings { MeasuredAt = tick.Number };
-        IsAnswerPending = false;
-        Look(found, tick.Number, _sinceLook);
-        _next = tick.Number + (IsAnswerPending ? Math.Min(PendingInterval, lookEvery) : lookEvery);
-        _sinceLook = TimeSpan.Zero;
-        _values = found.Values;
-        _readTicks = found.ReadTicks;
-        if (!found.Metrics.SequenceEqual(Descriptors))
+        var readings = new Readings { MeasuredAtTick = tick.Number };
+        IsResponsePending = false;
+        Poll(readings, tick.Number, _elapsedSincePoll);
+        _nextPollTick = tick.Number + (IsResponsePending ? Math.Min(PendingPollIntervalTicks, pollIntervalTicks) : pollIntervalTicks);
+        _elapsedSincePoll = TimeSpan.Zero;
+        _values = readings.Values;
+        _readTicks = readings.ReadTicks;
+        if (!readings.Metrics.SequenceEqual(Descriptors))
         {
-            Descriptors = [.. found.Metrics];
+            Descriptors = [.. readings.Metrics];
         }
     }
 
     public void Write(Span<long> values) => _values.CopyTo(values);
 
-    public ReadingTime ReadAt(int column) => new(_readTicks[column] * 1000);
+    public ReadingTime GetReadingTime(int column) => new(_readTicks[column] * 1000);
 
     public virtual void Dispose()
     {
     }
 
-    /// <summary>The sources that can't be read at present, with the reason in brackets; null: none.</summary>
-    protected void Report(string? fault)
+    /// <summary>Sets the list of unreadable sources, with the reason in parentheses. Pass null to clear the fault.</summary>
+    protected void SetFault(string? fault)
     {
-        if (Faults.FirstOrDefault() != fault)
+        if (Errors.FirstOrDefault() != fault)
         {
-            Faults = fault is null ? [] : [fault];
+            Errors = fault is null ? [] : [fault];
         }
     }
 
-    /// <param name="into">Takes what there is.</param>
-    /// <param name="tick">Number of the tick.</param>
-    /// <param name="elapsed">Time since the look before; zero at the first.</param>
-    protected abstract void Look(Readings into, long tick, TimeSpan elapsed);
+    /// <param name="readings">Receives the collected readings.</param>
+    /// <param name="tick">The current tick number.</param>
+    /// <param name="elapsed">The time since the previous poll, or zero on the first poll.</param>
+    protected abstract void Poll(Readings readings, long tick, TimeSpan elapsed);
 }

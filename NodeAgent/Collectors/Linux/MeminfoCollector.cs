@@ -1,79 +1,79 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>Memory and swap: /proc/meminfo, see proc_meminfo(5).</summary>
+/// <summary>Collects memory and swap usage from /proc/meminfo. See proc_meminfo(5).</summary>
 /// <remarks>
-/// "Used" is what cannot be had without swapping: total - available, as free(1) counts it. The states add up to the total:
-/// cached is the page cache that the kernel would give back, and the cache of ZFS (ARC), of which "available" does not know.
+/// Used memory is total minus available, as in free(1). The states add up to the total. The cached state includes the reclaimable page
+/// cache and the ZFS ARC, which MemAvailable does not account for.
 /// </remarks>
-internal sealed class MeminfoCollector(string proc) : ProcFileCollector($"{proc}/meminfo")
+internal sealed class MeminfoCollector(string procPath) : ProcFileCollector($"{procPath}/meminfo")
 {
-    // The module of ZFS may be loaded later.
-    private const int SearchZfsEvery = 60;
+    // The ZFS module can be loaded after the agent starts.
+    private const int ZfsDetectionIntervalTicks = 60;
 
-    private readonly KernelFile _arcstats = new($"{proc}/spl/kstat/zfs/arcstats");
+    private readonly KernelFile _arcstats = new($"{procPath}/spl/kstat/zfs/arcstats");
     private bool _hasArc;
 
     public override ImmutableArray<MetricDescriptor> Descriptors { get; } =
     [
-        Bytes("system.memory.limit"),
-        Bytes("system.memory.usage", ("state", "used")),
-        Bytes("system.memory.usage", ("state", "free")),
-        Bytes("system.memory.usage", ("state", "buffers")),
-        Bytes("system.memory.usage", ("state", "cached")),
+        CreateBytesGauge("system.memory.limit"),
+        CreateBytesGauge("system.memory.usage", ("state", "used")),
+        CreateBytesGauge("system.memory.usage", ("state", "free")),
+        CreateBytesGauge("system.memory.usage", ("state", "buffers")),
+        CreateBytesGauge("system.memory.usage", ("state", "cached")),
         MetricDescriptor.Of("system.memory.utilization", "1", MetricKind.Gauge, -4, ("state", "used")),
-        Bytes("system.linux.memory.available"),
-        Bytes("system.linux.memory.dirty"),
-        Bytes("system.linux.memory.shared"),
-        Bytes("system.linux.memory.slab.usage", ("state", "reclaimable")),
-        Bytes("system.linux.memory.slab.usage", ("state", "unreclaimable")),
-        Bytes("system.paging.usage", ("state", "used")),
-        Bytes("system.paging.usage", ("state", "free")),
+        CreateBytesGauge("system.linux.memory.available"),
+        CreateBytesGauge("system.linux.memory.dirty"),
+        CreateBytesGauge("system.linux.memory.shared"),
+        CreateBytesGauge("system.linux.memory.slab.usage", ("state", "reclaimable")),
+        CreateBytesGauge("system.linux.memory.slab.usage", ("state", "unreclaimable")),
+        CreateBytesGauge("system.paging.usage", ("state", "used")),
+        CreateBytesGauge("system.paging.usage", ("state", "free")),
         MetricDescriptor.Of("system.paging.utilization", "1", MetricKind.Gauge, -4, ("state", "used")),
     ];
 
-    /// <summary>All memory of the machine in bytes; missing if the file does not have it.</summary>
-    public static long Total(ReadOnlySpan<byte> text) => BytesOf(text, "MemTotal:"u8);
+    /// <summary>Returns the total memory in bytes, or <see cref="MetricValue.Missing"/> if MemTotal is not present.</summary>
+    public static long ParseTotalBytes(ReadOnlySpan<byte> text) => ParseBytes(text, "MemTotal:"u8);
 
-    /// <summary>Lines of "Key:   number kB". Keys that a kernel lacks are missing.</summary>
+    /// <summary>Parses lines in the format "Key: number kB". Keys that the kernel does not provide are reported as missing.</summary>
     public override void Parse(ReadOnlySpan<byte> text, Span<long> values)
     {
-        var total = Total(text);
+        var total = ParseTotalBytes(text);
         if (total <= 0)
         {
-            throw new InvalidDataException($"{proc}/meminfo has no MemTotal");
+            throw new InvalidDataException($"{procPath}/meminfo has no MemTotal");
         }
 
-        var free = BytesOf(text, "\nMemFree:"u8);
-        var buffers = BytesOf(text, "\nBuffers:"u8);
-        var shared = BytesOf(text, "\nShmem:"u8);
-        var available = BytesOf(text, "\nMemAvailable:"u8);
+        var free = ParseBytes(text, "\nMemFree:"u8);
+        var buffers = ParseBytes(text, "\nBuffers:"u8);
+        var shared = ParseBytes(text, "\nShmem:"u8);
+        var available = ParseBytes(text, "\nMemAvailable:"u8);
         if (available == MetricValue.Missing)
         {
-            // Kernels before 3.14 do not estimate it.
-            available = Known(free) + Known(buffers) + Known(BytesOf(text, "\nCached:"u8)) - Known(shared);
+            // Kernels before 3.14 do not provide MemAvailable.
+            available = ZeroIfMissing(free) + ZeroIfMissing(buffers) + ZeroIfMissing(ParseBytes(text, "\nCached:"u8)) - ZeroIfMissing(shared);
         }
 
-        available += Math.Clamp(ShrinkableArc(), 0, Math.Max(0, total - available));
+        available += Math.Clamp(GetReclaimableArcBytes(), 0, Math.Max(0, total - available));
         var used = Math.Clamp(total - available, 0, total);
         values[0] = total;
         values[1] = used;
         values[2] = free;
         values[3] = buffers;
-        values[4] = Math.Max(0, total - used - Known(free) - Known(buffers));
-        values[5] = Share.Of(used, total);
+        values[4] = Math.Max(0, total - used - ZeroIfMissing(free) - ZeroIfMissing(buffers));
+        values[5] = PermyriadMath.FromRatio(used, total);
         values[6] = available;
-        values[7] = BytesOf(text, "\nDirty:"u8);
+        values[7] = ParseBytes(text, "\nDirty:"u8);
         values[8] = shared;
-        values[9] = BytesOf(text, "\nSReclaimable:"u8);
-        values[10] = BytesOf(text, "\nSUnreclaim:"u8);
-        ParseSwap(BytesOf(text, "\nSwapTotal:"u8), BytesOf(text, "\nSwapFree:"u8), values[11..]);
+        values[9] = ParseBytes(text, "\nSReclaimable:"u8);
+        values[10] = ParseBytes(text, "\nSUnreclaim:"u8);
+        ParseSwap(ParseBytes(text, "\nSwapTotal:"u8), ParseBytes(text, "\nSwapFree:"u8), values[11..]);
     }
 
     public override void Read(in CollectorTick tick)
     {
-        if (tick.Number % SearchZfsEvery == 0)
+        if (tick.Number % ZfsDetectionIntervalTicks == 0)
         {
-            _hasArc = File.Exists(_arcstats.Path) && !IsOfContainer();
+            _hasArc = File.Exists(_arcstats.Path) && !IsMeminfoVirtualized();
         }
 
         base.Read(tick);
@@ -93,16 +93,16 @@ internal sealed class MeminfoCollector(string proc) : ProcFileCollector($"{proc}
             return;
         }
 
-        var used = Math.Max(0, total - Known(free));
+        var used = Math.Max(0, total - ZeroIfMissing(free));
         values[0] = used;
         values[1] = free;
-        values[2] = Share.Of(used, total);
+        values[2] = PermyriadMath.FromRatio(used, total);
     }
 
     /// <summary>
-    /// Bytes that ZFS would give back of its cache: "size" without "c_min", below which it does not shrink. Lines of "name type number".
+    /// Returns the ARC size minus c_min, the minimum size of the cache. Lines in arcstats have the format "name type value".
     /// </summary>
-    private long ShrinkableArc()
+    private long GetReclaimableArcBytes()
     {
         if (!_hasArc)
         {
@@ -112,28 +112,27 @@ internal sealed class MeminfoCollector(string proc) : ProcFileCollector($"{proc}
         try
         {
             var text = _arcstats.Read();
-            return Known(KernelText.Find(text, "\nsize "u8, skip: 1)) - Known(KernelText.Find(text, "\nc_min "u8, skip: 1));
+            return ZeroIfMissing(KernelTextReader.FindNumber(text, "\nsize "u8, skipTokens: 1)) - ZeroIfMissing(KernelTextReader.FindNumber(text, "\nc_min "u8, skipTokens: 1));
         }
         catch (IOException)
         {
-            _hasArc = false; // the module was unloaded
+            _hasArc = false; // The module was unloaded.
             return 0;
         }
     }
 
-    // A container with memory of its own (lxcfs) has a file of its own mounted over meminfo, and sees the host's ARC, which is no part of
-    // it.
-    private bool IsOfContainer()
+    // lxcfs mounts a per-container file over /proc/meminfo, but arcstats still describes the host, so the ARC must be ignored.
+    private bool IsMeminfoVirtualized()
     {
-        using var mounts = new KernelFile($"{proc}/self/mountinfo");
+        using var mounts = new KernelFile($"{procPath}/self/mountinfo");
         return File.Exists(mounts.Path) && mounts.Read().IndexOf(" /proc/meminfo "u8) >= 0;
     }
 
-    private static long BytesOf(ReadOnlySpan<byte> text, ReadOnlySpan<byte> key) =>
-        KernelText.Find(text, key) is >= 0 and var kib ? Math.Min(kib, long.MaxValue / 1024) * 1024 : MetricValue.Missing;
+    private static long ParseBytes(ReadOnlySpan<byte> text, ReadOnlySpan<byte> key) =>
+        KernelTextReader.FindNumber(text, key) is >= 0 and var kib ? Math.Min(kib, long.MaxValue / 1024) * 1024 : MetricValue.Missing;
 
-    private static long Known(long value) => value == MetricValue.Missing ? 0 : value;
+    private static long ZeroIfMissing(long value) => value == MetricValue.Missing ? 0 : value;
 
-    private static MetricDescriptor Bytes(string name, params ReadOnlySpan<(string Key, string Value)> attributes) =>
+    private static MetricDescriptor CreateBytesGauge(string name, params ReadOnlySpan<(string Key, string Value)> attributes) =>
         MetricDescriptor.Of(name, "By", MetricKind.Gauge, 0, attributes);
 }

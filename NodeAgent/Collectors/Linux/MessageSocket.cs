@@ -2,22 +2,22 @@ using System.Runtime.InteropServices;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>A Unix socket to which all users of this machine may send messages, one in each datagram.</summary>
+/// <summary>A Unix datagram socket that accepts messages from all local users, one message per datagram.</summary>
 internal sealed partial class MessageSocket : IDisposable
 {
-    private const UnixFileMode Everybody = FileModes.GroupFile | UnixFileMode.GroupWrite | UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
+    private const UnixFileMode WorldReadWrite = FileModes.GroupFile | UnixFileMode.GroupWrite | UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
 
-    // From <sys/socket.h>, for x86 and Arm.
-    private const int SocketLevel = 1; // SOL_SOCKET
-    private const int PassCredentials = 16; // SO_PASSCRED
-    private const int Credentials = 2; // SCM_CREDENTIALS
+    // Values from <sys/socket.h> for x86 and Arm.
+    private const int SolSocket = 1; // SOL_SOCKET
+    private const int SoPassCred = 16; // SO_PASSCRED
+    private const int ScmCredentials = 2; // SCM_CREDENTIALS
 
     private readonly string _path;
     private readonly Socket _socket;
 
-    /// <exception cref="IOException">Another agent has it.</exception>
-    /// <exception cref="SocketException">The folder may not be written, or its path is too long.</exception>
-    public MessageSocket(string path, int mostBytes, Action<ReadOnlyMemory<byte>, uint?> take)
+    /// <exception cref="IOException">The socket is in use by another agent.</exception>
+    /// <exception cref="SocketException">The directory is not writable or the path is too long.</exception>
+    public MessageSocket(string path, int maxBytes, Action<ReadOnlyMemory<byte>, uint?> onMessage)
     {
         _path = path;
         if (Send(path, []))
@@ -25,15 +25,15 @@ internal sealed partial class MessageSocket : IDisposable
             throw new IOException("another agent of this machine has it");
         }
 
-        File.Delete(path); // of an agent that was killed
-        _socket = New();
+        File.Delete(path); // Remove a stale socket file.
+        _socket = CreateSocket();
         try
         {
-            _socket.SetRawSocketOption(SocketLevel, PassCredentials, BitConverter.GetBytes(1));
+            _socket.SetRawSocketOption(SolSocket, SoPassCred, BitConverter.GetBytes(1));
             _socket.Bind(new UnixDomainSocketEndPoint(path));
             if (!OperatingSystem.IsWindows())
             {
-                File.SetUnixFileMode(path, Everybody);
+                File.SetUnixFileMode(path, WorldReadWrite);
             }
         }
         catch
@@ -42,17 +42,17 @@ internal sealed partial class MessageSocket : IDisposable
             throw;
         }
 
-        _ = ReceiveAsync(new byte[mostBytes + 1], take);
+        _ = ReceiveAsync(new byte[maxBytes + 1], onMessage);
     }
 
     public static bool Send(string path, byte[] message)
     {
-        using var socket = New();
+        using var socket = CreateSocket();
         socket.SendTimeout = 1000;
         try
         {
             socket.Connect(new UnixDomainSocketEndPoint(path));
-            _ = message.Length > 0 ? socket.Send(message) : 0; // an empty one only asks whether somebody listens
+            _ = message.Length > 0 ? socket.Send(message) : 0; // An empty message only checks for a listener.
             return true;
         }
         catch (SocketException)
@@ -67,55 +67,55 @@ internal sealed partial class MessageSocket : IDisposable
         File.Delete(_path);
     }
 
-    private static Socket New() => new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+    private static Socket CreateSocket() => new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
 
     [LibraryImport("libc")]
     private static unsafe partial nint recvmsg(SafeHandle socket, MessageHeader* header, int flags);
 
-    private async Task ReceiveAsync(byte[] buffer, Action<ReadOnlyMemory<byte>, uint?> take)
+    private async Task ReceiveAsync(byte[] buffer, Action<ReadOnlyMemory<byte>, uint?> onMessage)
     {
         while (true)
         {
             try
             {
-                // Socket can't return the sender's credentials, so it only waits for a message.
+                // The Socket API does not expose the sender's credentials, so peek to wait for a message and then read it with recvmsg.
                 await _socket.ReceiveAsync(buffer.AsMemory(0, 1), SocketFlags.Peek).ConfigureAwait(false);
-                if (Receive(buffer, out var user) is >= 0 and var length)
+                if (Receive(buffer, out var senderUid) is >= 0 and var length)
                 {
-                    take(buffer.AsMemory(0, length), user);
+                    onMessage(buffer.AsMemory(0, length), senderUid);
                 }
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
-                return; // disposed
+                return; // The socket was disposed.
             }
         }
     }
 
     /// <summary>
-    /// Returns the length, or -1. The control buffer has room for the credentials only, so the kernel closes any file descriptors that
-    /// come with a message (unix(7)).
+    /// Returns the message length, or -1 on error. The control buffer only fits the credentials, so the kernel closes any file descriptors
+    /// passed with the message. See unix(7).
     /// </summary>
-    private unsafe int Receive(byte[] buffer, out uint? user)
+    private unsafe int Receive(byte[] buffer, out uint? senderUid)
     {
         fixed (byte* data = buffer)
         {
-            var vector = stackalloc nint[] { (nint)data, buffer.Length };
+            var ioVector = stackalloc nint[] { (nint)data, buffer.Length };
             var control = default(CredentialsMessage);
             var header = new MessageHeader
             {
-                Vectors = (nint)vector,
+                Vectors = (nint)ioVector,
                 VectorCount = 1,
                 Control = (nint)(&control),
                 ControlLength = sizeof(CredentialsMessage),
             };
             var length = (int)recvmsg(_socket.SafeHandle, &header, 0);
-            user = control is { Level: SocketLevel, Type: Credentials } ? control.User : null;
+            senderUid = control is { Level: SolSocket, Type: ScmCredentials } ? control.User : null;
             return length;
         }
     }
 
-    /// <summary>struct msghdr.</summary>
+    /// <summary>Corresponds to the native <c>struct msghdr</c>.</summary>
     [StructLayout(LayoutKind.Sequential)]
     private struct MessageHeader
     {
@@ -128,7 +128,7 @@ internal sealed partial class MessageSocket : IDisposable
         public int Flags;
     }
 
-    /// <summary>struct cmsghdr, followed by struct ucred.</summary>
+    /// <summary>Corresponds to a native <c>struct cmsghdr</c> followed by a <c>struct ucred</c>.</summary>
     [StructLayout(LayoutKind.Sequential)]
     private struct CredentialsMessage
     {

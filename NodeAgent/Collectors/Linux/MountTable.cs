@@ -1,30 +1,29 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>One mounted file system. The path is the kernel's own bytes, ended by a zero, as a system call wants it.</summary>
+/// <summary>Represents a mounted file system. The path holds the raw kernel bytes and is null-terminated for use in system calls.</summary>
 internal sealed record Mount(byte[] Path, string Mountpoint, string Device, string Type)
 {
-    /// <summary>Asking it goes through a program, or over the network: there may never be an answer.</summary>
-    public bool MayHang { get; init; }
+    /// <summary>Gets whether access goes through FUSE or the network and can therefore block indefinitely.</summary>
+    public bool CanHang { get; init; }
 }
 
-/// <summary>Reads /proc/self/mountinfo, see proc_pid_mountinfo(5), and picks what is worth watching.</summary>
+/// <summary>Parses /proc/self/mountinfo and selects the file systems to monitor. See proc_pid_mountinfo(5).</summary>
 internal static class MountTable
 {
-    // On the network, or in a program of somebody. Their space is watched where they are. All of FUSE but disks (fuseblk) belongs to them.
-    private static readonly HashSet<string> Elsewhere = new(StringComparer.Ordinal)
+    // Network and FUSE file systems (except fuseblk) are skipped because their capacity is monitored on the host that stores the data.
+    private static readonly HashSet<string> RemoteTypes = new(StringComparer.Ordinal)
     {
         "autofs", "nfs", "nfs4", "cifs", "smb3", "ceph", "glusterfs", "9p", "virtiofs", "afs", "ncpfs", "lustre", "gpfs", "fuse",
     };
 
-    // Images made full on purpose, and what only shows other file systems, or lives in memory without a limit.
-    private static readonly HashSet<string> WithoutSpace = new(StringComparer.Ordinal)
+    // Read-only images are always full, and union and in-memory file systems have no disk capacity of their own.
+    private static readonly HashSet<string> ExcludedTypes = new(StringComparer.Ordinal)
     {
         "squashfs", "iso9660", "udf", "erofs", "cramfs", "romfs", "ramfs", "devtmpfs", "overlay", "aufs", "tmpfs",
     };
 
-    // Where every machine has small ones of its own that nobody fills.
-    // Those of containers come and go with them.
-    private static readonly string[] PrivateMemory =
+    // These paths hold small system tmpfs mounts that do not fill up, and short-lived container mounts.
+    private static readonly string[] ExcludedTmpfsPaths =
     [
         "/sys", "/proc", "/dev", "/run/user", "/run/lock", "/run/credentials", "/run/containerd", "/run/docker", "/run/containers",
         "/run/netns", "/run/k3s",
@@ -32,143 +31,149 @@ internal static class MountTable
         "/var/lib/lxd", "/var/snap",
     ];
 
-    // Secrets and the like of a pod, in whichever folder the kubelet has its own.
-    private const string KubernetesVolume = "/volumes/kubernetes.io~";
+    // Matches pod volumes such as secrets, regardless of the kubelet root directory.
+    private const string KubernetesVolumeMarker = "/volumes/kubernetes.io~";
 
-    // File systems on disks whose device number identifies no disk, because it is the file system's own.
-    private static readonly HashSet<string> WithoutDevice = new(StringComparer.Ordinal) { "btrfs", "zfs", "bcachefs", "f2fs" };
+    // These disk-backed file systems can have an anonymous device number that does not identify a block device.
+    private static readonly HashSet<string> AnonymousDeviceTypes = new(StringComparer.Ordinal) { "btrfs", "zfs", "bcachefs", "f2fs" };
 
     /// <summary>
-    /// "36 35 98:0 /mnt1 /mnt2 rw,noatime master:1 - ext3 /dev/root rw": id, parent, device number, root, mount point, options, any number
-    /// of fields, a dash, type, source. Each local file system once, at the mount point that shows most of it.
+    /// Returns each local file system once, at the mount point that exposes the largest part of its tree. A line such as "36 35 98:0 /mnt1
+    /// /mnt2 rw,noatime master:1 - ext3 /dev/root rw" contains the ID, parent ID, device number, root, mount point, options, optional
+    /// fields, a dash, type and source.
     /// </summary>
-    /// <param name="root">Where the machine's root is mounted, without a slash at the end: what lies elsewhere is the agent's
-    /// container.</param>
+    /// <param name="root">
+    /// The mount point of the host root file system, without a trailing slash. Mounts outside this path belong to the agent's container and
+    /// are ignored.
+    /// </param>
     public static List<Mount> Parse(ReadOnlySpan<byte> text, string root = "")
     {
-        var byDevice = new Dictionary<string, (Mount Mount, int Depth)>(StringComparer.Ordinal);
-        var elsewhere = new List<byte[]>();
-        var lines = new KernelText(text);
-        while (lines.NextLine(out var line))
+        var mountsByDevice = new Dictionary<string, (Mount Mount, int Depth)>(StringComparer.Ordinal);
+        var remotePrefixes = new List<byte[]>();
+        var lines = new KernelTextReader(text);
+        while (lines.TryReadLine(out var line))
         {
             line.Skip(2);
-            var number = SafeName.Of(line.NextWord());
-            var shown = line.NextWord();
-            var depth = shown.Length;
-            var path = Unescape(line.NextWord());
-            var place = Below(root, path);
-            var dash = line.Rest.IndexOf(" - "u8);
-            if (dash < 0 || place.Length < 2 || place[0] != '/')
+            var deviceNumber = SafeName.Sanitize(line.ReadToken());
+            var mountRoot = line.ReadToken();
+            var depth = mountRoot.Length;
+            var path = Unescape(line.ReadToken());
+            var hostPath = ToHostPath(root, path);
+            var separatorIndex = line.Remaining.IndexOf(" - "u8);
+            if (separatorIndex < 0 || hostPath.Length < 2 || hostPath[0] != '/')
             {
                 continue;
             }
 
-            // A later mount on the same place hides the earlier one, also one that is not asked itself: the question would go to it.
-            foreach (var hidden in byDevice.Where(m => m.Value.Mount.Path.AsSpan().SequenceEqual(path)).Select(m => m.Key).ToList())
+            // A later mount at the same path shadows the earlier one. This also applies to unmonitored mounts, because statvfs resolves to
+            // the topmost mount.
+            foreach (var shadowed in mountsByDevice.Where(m => m.Value.Mount.Path.AsSpan().SequenceEqual(path)).Select(m => m.Key).ToList())
             {
-                byDevice.Remove(hidden);
+                mountsByDevice.Remove(shadowed);
             }
 
-            var rest = new KernelText(line.Rest[(dash + 3)..]);
-            var type = SafeName.Of(rest.NextWord(), 40);
-            var source = rest.NextWord();
-            if (IsElsewhere(type))
+            var fields = new KernelTextReader(line.Remaining[(separatorIndex + 3)..]);
+            var type = SafeName.Sanitize(fields.ReadToken(), 40);
+            var source = fields.ReadToken();
+            if (IsRemote(type))
             {
-                elsewhere.Add([.. path.AsSpan(..^1), (byte)'/']);
+                remotePrefixes.Add([.. path.AsSpan(..^1), (byte)'/']);
                 continue;
             }
 
-            // Systems that are updated as a whole have their root in an image, which is always full; their disk is mounted beside it.
-            var isImage = type == "overlay" && rest.NextWord().StartsWith("ro"u8);
-            if (isImage || (!IsLocal(type, number, place) && !(type == "tmpfs" && IsShared(place, shown, source))))
+            // Immutable distributions use a read-only root image that is always full. The data disk is mounted separately.
+            var isImage = type == "overlay" && fields.ReadToken().StartsWith("ro"u8);
+            if (isImage || (!IsLocal(type, deviceNumber, hostPath) && !(type == "tmpfs" && IsSharedTmpfs(hostPath, mountRoot, source))))
             {
                 continue;
             }
 
-            var mount = new Mount(path, SafeName.Of(place[..^1]), SafeName.Of(Unescape(source).AsSpan(..^1)), type)
+            var mount = new Mount(path, SafeName.Sanitize(hostPath[..^1]), SafeName.Sanitize(Unescape(source).AsSpan(..^1)), type)
             {
-                MayHang = type == "fuseblk" || elsewhere.Exists(e => path.AsSpan().StartsWith(e)),
+                CanHang = type == "fuseblk" || remotePrefixes.Exists(e => path.AsSpan().StartsWith(e)),
             };
 
-            // Of bind mounts the one with the shortest root shows most, and of those the shortest path is the best known.
-            if (!byDevice.TryGetValue(number, out var known) || depth < known.Depth
-                || (depth == known.Depth && path.Length < known.Mount.Path.Length))
+            // Among bind mounts, prefer the shortest root because it exposes the most, then the shortest mount point.
+            if (!mountsByDevice.TryGetValue(deviceNumber, out var existing) || depth < existing.Depth
+                || (depth == existing.Depth && path.Length < existing.Mount.Path.Length))
             {
-                byDevice[number] = (mount, depth);
+                mountsByDevice[deviceNumber] = (mount, depth);
             }
         }
 
-        return Distinct(byDevice.Values.Select(v => v.Mount).OrderBy(m => m.Mountpoint, StringComparer.Ordinal));
+        return MakeNamesUnique(mountsByDevice.Values.Select(v => v.Mount).OrderBy(m => m.Mountpoint, StringComparer.Ordinal));
     }
 
-    /// <summary>Converts a path to that of the machine whose root is mounted there; empty when it is not below that.</summary>
-    private static ReadOnlySpan<byte> Below(string root, ReadOnlySpan<byte> path)
+    /// <summary>Converts a path to the corresponding host path. Returns an empty span if the path is outside the host root.</summary>
+    private static ReadOnlySpan<byte> ToHostPath(string root, ReadOnlySpan<byte> path)
     {
         var prefix = Encoding.UTF8.GetBytes(root);
         return !path.StartsWith(prefix) ? [] : path[prefix.Length..] is [0] ? "/\0"u8 : path[prefix.Length..];
     }
 
-    private static bool IsLocal(string type, string number, ReadOnlySpan<byte> path)
+    private static bool IsLocal(string type, string deviceNumber, ReadOnlySpan<byte> path)
     {
-        // The root of a container is an overlay, and all it has.
+        // The root overlay is often the only file system in a container.
         if (path.SequenceEqual("/\0"u8) && type is "overlay" or "tmpfs")
         {
             return true;
         }
 
-        return !WithoutSpace.Contains(type) && (!number.StartsWith("0:", StringComparison.Ordinal) || WithoutDevice.Contains(type));
+        return !ExcludedTypes.Contains(type) && (!deviceNumber.StartsWith("0:", StringComparison.Ordinal) || AnonymousDeviceTypes.Contains(type));
     }
 
-    private static bool IsElsewhere(string type) => Elsewhere.Contains(type) || type.StartsWith("fuse.", StringComparison.Ordinal);
+    private static bool IsRemote(string type) => RemoteTypes.Contains(type) || type.StartsWith("fuse.", StringComparison.Ordinal);
 
     /// <summary>
-    /// A file system in memory is interesting where programs share it: a full /run or /tmp stops them. It always has a limit, half of the
-    /// memory if it was given none, and then the kernel shows no size among its options (tmpfs(5)).
+    /// Returns true for shared tmpfs mounts such as /run and /tmp, which cause application failures when full. A tmpfs without a size
+    /// option is still limited to half of the memory. See tmpfs(5).
     /// </summary>
-    /// <param name="path">Where it is mounted.</param>
-    /// <param name="shown">The folder in it that is mounted there. A part of one belongs to whoever mounted the whole.</param>
-    /// <param name="source">Engines of containers call the memory that they give to one <c>shm</c>, wherever they keep it.</param>
-    private static bool IsShared(ReadOnlySpan<byte> path, ReadOnlySpan<byte> shown, ReadOnlySpan<byte> source)
+    /// <param name="path">The mount point.</param>
+    /// <param name="mountRoot">The directory of the file system that is mounted. Bind mounts of subdirectories are excluded.</param>
+    /// <param name="source">
+    /// The mount source. Container engines use <c>shm</c> for per-container shared memory, regardless of the path.
+    /// </param>
+    private static bool IsSharedTmpfs(ReadOnlySpan<byte> path, ReadOnlySpan<byte> mountRoot, ReadOnlySpan<byte> source)
     {
-        var place = Encoding.UTF8.GetString(path).TrimEnd('\0') + "/";
-        return shown.SequenceEqual("/"u8) && !source.SequenceEqual("shm"u8)
-            && !place.Contains(KubernetesVolume, StringComparison.Ordinal)
-            && !PrivateMemory.Any(p => place.StartsWith(p + "/", StringComparison.Ordinal));
+        var hostPath = Encoding.UTF8.GetString(path).TrimEnd('\0') + "/";
+        return mountRoot.SequenceEqual("/"u8) && !source.SequenceEqual("shm"u8)
+            && !hostPath.Contains(KubernetesVolumeMarker, StringComparison.Ordinal)
+            && !ExcludedTmpfsPaths.Any(p => hostPath.StartsWith(p + "/", StringComparison.Ordinal));
     }
 
-    private static List<Mount> Distinct(IEnumerable<Mount> mounts)
+    private static List<Mount> MakeNamesUnique(IEnumerable<Mount> mounts)
     {
-        var taken = new HashSet<string>(StringComparer.Ordinal);
+        var usedNames = new HashSet<string>(StringComparer.Ordinal);
         var distinct = new List<Mount>();
         foreach (var mount in mounts)
         {
-            var unlike = mount with { Mountpoint = SafeName.Unlike(mount.Mountpoint, taken) };
-            taken.Add(unlike.Mountpoint);
-            distinct.Add(unlike);
+            var renamed = mount with { Mountpoint = SafeName.MakeUnique(mount.Mountpoint, usedNames) };
+            usedNames.Add(renamed.Mountpoint);
+            distinct.Add(renamed);
         }
 
         return distinct;
     }
 
-    // Space, tab, newline and backslash are written as \040, \011, \012 and \134.
+    // The kernel escapes space, tab, newline and backslash as \040, \011, \012 and \134.
     private static byte[] Unescape(ReadOnlySpan<byte> text)
     {
-        var plain = new byte[text.Length + 1];
+        var unescaped = new byte[text.Length + 1];
         var length = 0;
         for (var i = 0; i < text.Length; i++)
         {
             if (text[i] == '\\' && i + 3 < text.Length && IsOctal(text[i + 1]) && IsOctal(text[i + 2]) && IsOctal(text[i + 3]))
             {
-                plain[length++] = (byte)(((text[i + 1] - '0') << 6) | ((text[i + 2] - '0') << 3) | (text[i + 3] - '0'));
+                unescaped[length++] = (byte)(((text[i + 1] - '0') << 6) | ((text[i + 2] - '0') << 3) | (text[i + 3] - '0'));
                 i += 3;
             }
             else
             {
-                plain[length++] = text[i];
+                unescaped[length++] = text[i];
             }
         }
 
-        return plain[..(length + 1)];
+        return unescaped[..(length + 1)];
     }
 
     private static bool IsOctal(byte c) => c is >= (byte)'0' and <= (byte)'7';

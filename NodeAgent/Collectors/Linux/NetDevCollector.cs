@@ -1,72 +1,73 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>Bytes, packets, errors and drops of network interfaces: /proc/net/dev, see proc_net(5).</summary>
+/// <summary>Collects byte, packet, error and drop counters from /proc/net/dev. See proc_net(5).</summary>
 /// <remarks>
-/// Only interfaces that carry traffic into and out of the machine (see <see cref="NetworkLayers"/>), so that the sum over devices
-/// is the machine's. One without a single packet is left out.
+/// Only interfaces that carry external traffic are included (see <see cref="NetworkInterfaceClassifier"/>), so the sum over all devices equals the host
+/// total. Interfaces with no packets are omitted.
 /// </remarks>
-internal sealed class NetDevCollector(string proc, string sys) : DeviceCollector("netdev", $"{proc}/net/dev", SystemColumns.OfNetwork)
+internal sealed class NetDevCollector(string procPath, string sysPath) : DeviceCollector("netdev", $"{procPath}/net/dev", SystemMetrics.NetworkSeriesCount)
 {
-    private readonly NetworkLayers _layers = new(sys);
+    private readonly NetworkInterfaceClassifier _classifier = new(sysPath);
 
     /// <summary>
-    /// Two lines of headings, then "name: " and 16 numbers: bytes, packets, errors, drops, fifo, frame, compressed, multicast received;
-    /// bytes, packets, errors, drops, … sent. True when the interfaces are others than before.
+    /// Parses two header lines followed by one line per interface with 16 counters: eight for receive (bytes, packets, errors, drops, fifo,
+    /// frame, compressed, multicast) and eight for transmit.
     /// </summary>
-    public static bool Parse(ReadOnlySpan<byte> text, NetworkLayers layers, DeviceTable into)
+    /// <returns>True if the set of interfaces changed.</returns>
+    public static bool Parse(ReadOnlySpan<byte> text, NetworkInterfaceClassifier classifier, DeviceTable table)
     {
-        var rank = LowestRank(text, layers);
-        into.BeginRead();
-        var lines = new KernelText(text);
-        while (NextInterface(ref lines, out var name, out var received, out var sent))
+        var rank = FindLowestRank(text, classifier);
+        table.BeginRead();
+        var lines = new KernelTextReader(text);
+        while (TryReadActiveInterface(ref lines, out var name, out var received, out var sent))
         {
-            if (rank < NetworkLayers.Layer && layers.RankOf(name, rank == 0) == rank)
+            if (rank < NetworkInterfaceClassifier.ExcludedRank && classifier.GetRank(name, rank == 0) == rank)
             {
-                var row = into.Add(name);
+                var row = table.Add(name);
                 (row[0], row[2], row[4], row[6]) = received;
                 (row[1], row[3], row[5], row[7]) = sent;
             }
         }
 
-        return into.EndRead();
+        return table.EndRead();
     }
 
-    protected override void ForgetLayers() => _layers.Forget();
+    protected override void ClearDeviceCache() => _classifier.ClearCache();
 
-    protected override bool Parse(ReadOnlySpan<byte> text, DeviceTable into) => Parse(text, _layers, into);
+    protected override bool Parse(ReadOnlySpan<byte> text, DeviceTable table) => Parse(text, _classifier, table);
 
-    private static int LowestRank(ReadOnlySpan<byte> text, NetworkLayers layers)
+    private static int FindLowestRank(ReadOnlySpan<byte> text, NetworkInterfaceClassifier classifier)
     {
-        var lowest = NetworkLayers.Layer;
-        foreach (var cardsOnly in (ReadOnlySpan<bool>)[true, false])
+        var lowest = NetworkInterfaceClassifier.ExcludedRank;
+        foreach (var physicalOnly in (ReadOnlySpan<bool>)[true, false])
         {
-            var lines = new KernelText(text);
-            while (lowest > 0 && NextInterface(ref lines, out var name, out _, out _))
+            var lines = new KernelTextReader(text);
+            while (lowest > 0 && TryReadActiveInterface(ref lines, out var name, out _, out _))
             {
-                lowest = Math.Min(lowest, layers.RankOf(name, cardsOnly));
+                lowest = Math.Min(lowest, classifier.GetRank(name, physicalOnly));
             }
         }
 
         return lowest;
     }
 
-    /// <summary>The next one that has had a packet.</summary>
-    private static bool NextInterface(ref KernelText lines, out ReadOnlySpan<byte> name, out Counters received, out Counters sent)
+    /// <summary>Reads the next interface that has sent or received at least one packet.</summary>
+    private static bool TryReadActiveInterface(ref KernelTextReader lines, out ReadOnlySpan<byte> name, out Counters received, out Counters sent)
     {
-        while (lines.NextLine(out var line))
+        while (lines.TryReadLine(out var line))
         {
-            // A name may hold colons (old aliases do); the numbers never.
-            var colon = line.Rest.LastIndexOf((byte)':');
+            // Legacy alias names contain colons, so split at the last colon.
+            var colon = line.Remaining.LastIndexOf((byte)':');
             if (colon < 0)
             {
                 continue;
             }
 
-            name = line.Rest[..colon].Trim((byte)' ');
-            var numbers = new KernelText(line.Rest[(colon + 1)..]);
-            received = Counters.Next(ref numbers);
-            numbers.Skip(4);
-            sent = Counters.Next(ref numbers);
+            name = line.Remaining[..colon].Trim((byte)' ');
+            var reader = new KernelTextReader(line.Remaining[(colon + 1)..]);
+            received = Counters.Read(ref reader);
+            reader.Skip(4);
+            sent = Counters.Read(ref reader);
             if (!name.IsEmpty && (received.Packets > 0 || sent.Packets > 0))
             {
                 return true;
@@ -78,11 +79,11 @@ internal sealed class NetDevCollector(string proc, string sys) : DeviceCollector
         return false;
     }
 
-    protected override IEnumerable<MetricDescriptor> DescriptorsOf(string device) => SystemColumns.Network(device);
+    protected override IEnumerable<MetricDescriptor> CreateDescriptors(string device) => SystemMetrics.DescribeNetwork(device);
 
     private readonly record struct Counters(long Bytes, long Packets, long Errors, long Drops)
     {
-        public static Counters Next(ref KernelText numbers) =>
-            new(numbers.NextNumber(), numbers.NextNumber(), numbers.NextNumber(), numbers.NextNumber());
+        public static Counters Read(ref KernelTextReader reader) =>
+            new(reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64());
     }
 }

@@ -1,30 +1,30 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// NVIDIA's GPUs, on a thread of their own: the driver may not answer for seconds when one of them has failed. Without its driver
-/// (/proc/driver/nvidia) nothing is loaded.
+/// Collects NVIDIA GPU metrics on a dedicated thread, because the driver can block for seconds after a GPU failure. NVML is loaded only if
+/// /proc/driver/nvidia exists.
 /// </summary>
-internal sealed class NvidiaCollector(string proc, string sys, HardwareInventory inventory) : LowFrequencyCollector("nvidia", 5)
+internal sealed class NvidiaCollector(string procPath, string sysPath, HardwareInventory inventory) : LowFrequencyCollector("nvidia", 5)
 {
-    private readonly GpuPresence _presence = new(sys, inventory, "nvidia");
-    private BackgroundRead<IReadOnlyList<GpuReading>>? _gpus;
+    private readonly GpuPresence _presence = new(sysPath, inventory, "nvidia");
+    private BackgroundReader<IReadOnlyList<GpuReading>>? _backgroundRead;
 
-    protected override void Look(Readings into, long tick, TimeSpan elapsed)
+    protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
     {
-        if (_gpus is null && Directory.Exists($"{proc}/driver/nvidia/gpus"))
+        if (_backgroundRead is null && Directory.Exists($"{procPath}/driver/nvidia/gpus"))
         {
-            var source = new NvidiaGpus(proc, sys, () => Nvml.Open(), _presence.Expected);
-            _gpus = new BackgroundRead<IReadOnlyList<GpuReading>>("nvml", source.Look, readEvery: 5, goodFor: 30);
+            var source = new NvidiaGpuReader(procPath, sysPath, () => Nvml.Open(), _presence.ExpectedGpus);
+            _backgroundRead = new BackgroundReader<IReadOnlyList<GpuReading>>("nvml", source.Poll, intervalTicks: 5, maxAgeTicks: 30);
         }
 
-        // While the driver hangs there are no readings, so all known GPUs are missing.
-        var gpus = _gpus?.Newest(tick) ?? [];
-        into.MeasuredAt = _gpus?.MeasuredAt ?? tick;
+        // A hung driver produces no readings, so all known GPUs are reported as missing.
+        var gpus = _backgroundRead?.GetLatest(tick) ?? [];
+        readings.MeasuredAtTick = _backgroundRead?.MeasuredAtTick ?? tick;
         foreach (var gpu in gpus)
         {
-            gpu.AddTo(into);
+            gpu.AddTo(readings);
         }
 
-        _presence.AddMissing(into, gpus.Where(g => g.State is not null), tick);
+        _presence.AddMissing(readings, gpus.Where(g => g.State is not null), tick);
     }
 }

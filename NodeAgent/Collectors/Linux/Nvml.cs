@@ -3,150 +3,150 @@ using System.Runtime.InteropServices;
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// NVIDIA's library of measurements (NVML), loaded and open until it is disposed. It comes with the driver, so its functions are found by
-/// name: an old one lacks some. While it is open, a GPU stays awake.
+/// Wraps the NVIDIA Management Library (NVML). Functions are resolved by name because older drivers do not export all of them. GPUs cannot
+/// suspend until the instance is disposed.
 /// </summary>
 internal sealed unsafe class Nvml : IDisposable
 {
     public const string DefaultName = "NVIDIA GPU";
     public const int GpuIsLost = 15;
 
-    // Where distributions, containers and NixOS have it.
-    private static readonly string[] Places =
+    // The library locations used by common distributions, container runtimes and NixOS.
+    private static readonly string[] LibraryPaths =
     [
         "libnvidia-ml.so.1", "/usr/lib/x86_64-linux-gnu/libnvidia-ml.so.1", "/usr/lib64/libnvidia-ml.so.1",
         "/usr/local/nvidia/lib64/libnvidia-ml.so.1", "/run/opengl-driver/lib/libnvidia-ml.so.1",
     ];
 
-    // nvmlReturn_t in nvml.h.
+    // nvmlReturn_t values from nvml.h.
     private const int InvalidArgument = 2;
     private const int NotSupported = 3;
     private const int NoPermission = 4;
     private const int NotFound = 6;
     private const int FunctionNotFound = 13;
 
-    private const int LongestName = 96;
+    private const int MaxNameLength = 96;
 
     private readonly nint _library;
 
     private Nvml(nint library) => _library = library;
 
-    /// <summary>Opens it.</summary>
-    /// <param name="path">Null: where the driver puts it.</param>
-    /// <exception cref="IOException">There is none, or it doesn't find its driver.</exception>
+    /// <summary>Loads and initializes the library.</summary>
+    /// <param name="path">The library path, or null to search the default locations.</param>
+    /// <exception cref="IOException">The library cannot be loaded or initialized.</exception>
     public static Nvml Open(string? path = null)
     {
         nint library = 0;
-        if (!Array.Exists(path is null ? Places : [path], p => NativeLibrary.TryLoad(p, out library)))
+        if (!Array.Exists(path is null ? LibraryPaths : [path], p => NativeLibrary.TryLoad(p, out library)))
         {
             throw new IOException("libnvidia-ml.so.1, which comes with the driver, can't be loaded");
         }
 
         var nvml = new Nvml(library);
-        var code = nvml.Find("nvmlInit_v2") is not 0 and var init ? ((delegate* unmanaged[Cdecl]<int>)init)() : FunctionNotFound;
+        var code = nvml.GetExport("nvmlInit_v2") is not 0 and var init ? ((delegate* unmanaged[Cdecl]<int>)init)() : FunctionNotFound;
         var hint = code == NoPermission ? "; check that this user may read /dev/nvidiactl" : "";
-        return code == 0 ? nvml : throw new IOException($"nvmlInit failed: {nvml.ErrorText(code)} (error {code}){hint}");
+        return code == 0 ? nvml : throw new IOException($"nvmlInit failed: {nvml.GetErrorString(code)} (error {code}){hint}");
     }
 
-    /// <summary>Whether an error can mean that a working GPU is not available to this process, as in a container.</summary>
+    /// <summary>Returns true if the error can indicate a healthy GPU that this process cannot access, for example in a container.</summary>
     public static bool IsAccessError(int error) => error is InvalidArgument or NotSupported or NoPermission or NotFound or FunctionNotFound;
 
-    /// <summary>Asks one GPU, which wakes it.</summary>
-    /// <param name="address">Its place on the bus, 0000:65:00.0.</param>
-    /// <param name="error">The reason if the result is null.</param>
+    /// <summary>Queries a GPU, which resumes the GPU if it is suspended.</summary>
+    /// <param name="address">The PCI address, for example 0000:65:00.0.</param>
+    /// <param name="error">The NVML error code if the result is null.</param>
     public GpuReading? Read(string address, out int error)
     {
         nint device = 0;
-        var place = stackalloc byte[32];
-        Encoding.ASCII.GetBytes(address.AsSpan(0, Math.Min(address.Length, 31)), new Span<byte>(place, 31));
-        var find = (delegate* unmanaged[Cdecl]<byte*, nint*, int>)Find("nvmlDeviceGetHandleByPciBusId_v2");
-        error = find == null ? FunctionNotFound : find(place, &device);
+        var busId = stackalloc byte[32];
+        Encoding.ASCII.GetBytes(address.AsSpan(0, Math.Min(address.Length, 31)), new Span<byte>(busId, 31));
+        var getHandle = (delegate* unmanaged[Cdecl]<byte*, nint*, int>)GetExport("nvmlDeviceGetHandleByPciBusId_v2");
+        error = getHandle == null ? FunctionNotFound : getHandle(busId, &device);
         if (error != 0)
         {
             return null;
         }
 
-        var name = stackalloc byte[LongestName];
-        var nameOf = (delegate* unmanaged[Cdecl]<nint, byte*, uint, int>)Find("nvmlDeviceGetName");
-        var hasName = nameOf != null && nameOf(device, name, LongestName) == 0;
+        var name = stackalloc byte[MaxNameLength];
+        var getName = (delegate* unmanaged[Cdecl]<nint, byte*, uint, int>)GetExport("nvmlDeviceGetName");
+        var hasName = getName != null && getName(device, name, MaxNameLength) == 0;
 
-        // The shares of time of the chip and of its memory's bus, in percent.
+        // nvmlUtilization_t holds the GPU and memory bus utilization in percent.
         var rates = stackalloc uint[2];
-        var utilization = (delegate* unmanaged[Cdecl]<nint, uint*, int>)Find("nvmlDeviceGetUtilizationRates");
-        error = utilization == null ? FunctionNotFound : utilization(device, rates);
-        var celsius = CelsiusOf(device);
+        var getUtilization = (delegate* unmanaged[Cdecl]<nint, uint*, int>)GetExport("nvmlDeviceGetUtilizationRates");
+        error = getUtilization == null ? FunctionNotFound : getUtilization(device, rates);
+        var celsius = GetTemperatureCelsius(device);
 
-        // A GPU that still reports its temperature responds, even if it has no utilization.
+        // A GPU that reports a temperature is considered responsive even if utilization is unavailable.
         if (error == GpuIsLost || (error != 0 && !IsAccessError(error) && celsius is null))
         {
             return null;
         }
 
-        return new GpuReading(hasName ? SafeName.Of(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(name), 60) : DefaultName)
+        return new GpuReading(hasName ? SafeName.Sanitize(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(name), 60) : DefaultName)
         {
             State = PartState.Good,
             Utilization = error == 0 ? rates[0] * 100 : MetricValue.Missing,
-            Memory = MemoryOf(device),
-            Microwatts = Number("nvmlDeviceGetPowerUsage", device) is { } milliwatts ? milliwatts * 1000 : MetricValue.Missing,
+            Memory = GetMemoryUsage(device),
+            Microwatts = QueryUInt32("nvmlDeviceGetPowerUsage", device) is { } milliwatts ? milliwatts * 1000 : MetricValue.Missing,
             Celsius = celsius,
-            Errors = ErrorsOf(device),
+            Errors = GetUncorrectedEccErrors(device),
         };
     }
 
     public void Dispose()
     {
-        if (Find("nvmlShutdown") is not 0 and var shutdown)
+        if (GetExport("nvmlShutdown") is not 0 and var shutdown)
         {
             ((delegate* unmanaged[Cdecl]<int>)shutdown)();
         }
     }
 
-    // The second version counts what the driver keeps for itself apart from what is used, as nvidia-smi does.
-    private (long Used, long Limit) MemoryOf(nint device)
+    // Prefer the v2 API, which excludes driver-reserved memory from used memory, as nvidia-smi does.
+    private (long Used, long Limit) GetMemoryUsage(nint device)
     {
-        const ulong Version = 40 | (2UL << 24); // bytes of the struct, and the number of its version
-        var words = stackalloc ulong[5]; // version; total, reserved, free, used
-        words[0] = Version;
-        var second = (delegate* unmanaged[Cdecl]<nint, ulong*, int>)Find("nvmlDeviceGetMemoryInfo_v2");
-        if (second != null && second(device, words) == 0)
+        const ulong Version = 40 | (2UL << 24); // Struct size in bytes and version number.
+        var fields = stackalloc ulong[5]; // version, total, reserved, free, used
+        fields[0] = Version;
+        var getMemoryInfoV2 = (delegate* unmanaged[Cdecl]<nint, ulong*, int>)GetExport("nvmlDeviceGetMemoryInfo_v2");
+        if (getMemoryInfoV2 != null && getMemoryInfoV2(device, fields) == 0)
         {
-            return ((long)words[4], (long)words[1]);
+            return ((long)fields[4], (long)fields[1]);
         }
 
-        var first = (delegate* unmanaged[Cdecl]<nint, ulong*, int>)Find("nvmlDeviceGetMemoryInfo"); // total, free, used
-        return first != null && first(device, words) == 0 ? ((long)words[2], (long)words[0]) : (MetricValue.Missing, MetricValue.Missing);
+        var getMemoryInfoV1 = (delegate* unmanaged[Cdecl]<nint, ulong*, int>)GetExport("nvmlDeviceGetMemoryInfo"); // total, free, used
+        return getMemoryInfoV1 != null && getMemoryInfoV1(device, fields) == 0 ? ((long)fields[2], (long)fields[0]) : (MetricValue.Missing, MetricValue.Missing);
     }
 
-    private long? CelsiusOf(nint device)
+    private long? GetTemperatureCelsius(nint device)
     {
-        const int Chip = 0;
+        const int GpuSensor = 0;
         uint celsius;
-        var call = (delegate* unmanaged[Cdecl]<nint, int, uint*, int>)Find("nvmlDeviceGetTemperature");
-        return call != null && call(device, Chip, &celsius) == 0 ? celsius : null;
+        var call = (delegate* unmanaged[Cdecl]<nint, int, uint*, int>)GetExport("nvmlDeviceGetTemperature");
+        return call != null && call(device, GpuSensor, &celsius) == 0 ? celsius : null;
     }
 
-    private long? ErrorsOf(nint device)
+    private long? GetUncorrectedEccErrors(nint device)
     {
         const int Uncorrected = 1;
-        const int SinceTheDriverWasLoaded = 0;
+        const int VolatileCounter = 0;
         ulong errors = 0;
-        var call = (delegate* unmanaged[Cdecl]<nint, int, int, ulong*, int>)Find("nvmlDeviceGetTotalEccErrors");
-        var answer = call == null ? -1 : call(device, Uncorrected, SinceTheDriverWasLoaded, &errors);
-        return answer == 0 ? (long)Math.Min(errors, long.MaxValue) : null;
+        var call = (delegate* unmanaged[Cdecl]<nint, int, int, ulong*, int>)GetExport("nvmlDeviceGetTotalEccErrors");
+        var result = call == null ? -1 : call(device, Uncorrected, VolatileCounter, &errors);
+        return result == 0 ? (long)Math.Min(errors, long.MaxValue) : null;
     }
 
-    private long? Number(string function, nint device)
+    private long? QueryUInt32(string function, nint device)
     {
         uint value;
-        var call = (delegate* unmanaged[Cdecl]<nint, uint*, int>)Find(function);
+        var call = (delegate* unmanaged[Cdecl]<nint, uint*, int>)GetExport(function);
         return call != null && call(device, &value) == 0 ? value : null;
     }
 
-    private string ErrorText(int code)
+    private string GetErrorString(int code)
     {
-        var call = (delegate* unmanaged[Cdecl]<int, byte*>)Find("nvmlErrorString");
-        return call == null ? "no description" : SafeName.Of(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(call(code)));
+        var call = (delegate* unmanaged[Cdecl]<int, byte*>)GetExport("nvmlErrorString");
+        return call == null ? "no description" : SafeName.Sanitize(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(call(code)));
     }
 
-    private nint Find(string function) => NativeLibrary.TryGetExport(_library, function, out var address) ? address : 0;
+    private nint GetExport(string function) => NativeLibrary.TryGetExport(_library, function, out var address) ? address : 0;
 }

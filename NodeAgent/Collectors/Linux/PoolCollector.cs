@@ -3,21 +3,21 @@ using ClusterMonitor.NodeAgent.Helper;
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// File systems that span disks: the state of ZFS's pools (/proc/spl/kstat/zfs/POOL/state), and missing disks and errors of btrfs
-/// (/sys/fs/btrfs/ID/devinfo). Only zpool(8) shows the errors of ZFS, so the helper runs it.
+/// Collects ZFS pool states from /proc/spl/kstat/zfs/POOL/state, and btrfs missing devices and errors from /sys/fs/btrfs/ID/devinfo. ZFS
+/// error counts are only available from zpool(8), which the helper runs.
 /// </summary>
-internal sealed class PoolCollector(string proc, string sys, HelperClient helper, HardwareInventory inventory)
+internal sealed class PoolCollector(string procPath, string sysPath, HelperClient helper, HardwareInventory inventory)
     : LowFrequencyCollector("pool", 30)
 {
-    // In ticks, which are seconds. Pools may be imported after the agent has started.
-    private const int ImportGrace = 120;
-    private const int ErrorsInterval = 300;
+    // Pools can be imported after the agent starts. One tick is one second.
+    private const int ImportGracePeriodTicks = 120;
+    private const int ErrorPollIntervalTicks = 300;
 
-    private readonly HelperReading<PoolErrors> _errors = new(helper, "pools", PoolErrors.Parse, ErrorsInterval);
-    private readonly HashSet<string> _imported = new(StringComparer.Ordinal);
+    private readonly HelperReading<PoolErrors> _errors = new(helper, "pools", PoolErrors.Parse, ErrorPollIntervalTicks);
+    private readonly HashSet<string> _importedPools = new(StringComparer.Ordinal);
 
-    /// <summary>A word of ZFS, see zpoolconcepts(7).</summary>
-    public static PartState? Judge(string? state) => state switch
+    /// <summary>Maps a ZFS pool state to a hardware state, or returns null if the state is not recognized. See zpoolconcepts(7).</summary>
+    public static PartState? ParseZfsState(string? state) => state switch
     {
         "ONLINE" => PartState.Good,
         "DEGRADED" => PartState.Degraded,
@@ -25,81 +25,81 @@ internal sealed class PoolCollector(string proc, string sys, HelperClient helper
         _ => null,
     };
 
-    /// <summary>Lines such as "write_errs 0"; their sum, missing without any.</summary>
-    public static long Errors(ReadOnlySpan<byte> text)
+    /// <summary>Sums counters such as "write_errs 0". Returns <see cref="MetricValue.Missing"/> if there are none.</summary>
+    public static long ParseErrorCount(ReadOnlySpan<byte> text)
     {
-        var lines = new KernelText(text);
+        var lines = new KernelTextReader(text);
         var sum = 0L;
-        var any = false;
-        while (lines.NextLine(out var line))
+        var hasCounters = false;
+        while (lines.TryReadLine(out var line))
         {
-            if (line.NextWord().EndsWith("_errs"u8))
+            if (line.ReadToken().EndsWith("_errs"u8))
             {
-                sum += Math.Min(line.NextNumber(), long.MaxValue / 16);
-                any = true;
+                sum += Math.Min(line.ReadInt64(), long.MaxValue / 16);
+                hasCounters = true;
             }
         }
 
-        return any ? sum : MetricValue.Missing;
+        return hasCounters ? sum : MetricValue.Missing;
     }
 
-    protected override void Look(Readings into, long tick, TimeSpan elapsed)
+    protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
     {
-        AddZfs(into, tick);
-        into.MeasuredAt = tick;
-        foreach (var system in SysFolder.Folders($"{sys}/fs/btrfs", "*-*").Where(s => Directory.Exists($"{s}/devinfo")))
+        AddZfs(readings, tick);
+        readings.MeasuredAtTick = tick;
+        foreach (var fileSystem in Sysfs.GetDirectories($"{sysPath}/fs/btrfs", "*-*").Where(s => Directory.Exists($"{s}/devinfo")))
         {
-            // Without a label it has the name of its first disk, as btrfs-filesystem(8) lists it.
-            var disk = SysFolder.Folders($"{system}/devices", "*").FirstOrDefault();
-            var name = into.Unlike("pool", KernelFile.TextOf($"{system}/label") ?? Path.GetFileName(disk ?? system));
-            var disks = SysFolder.Folders($"{system}/devinfo", "*").ToList();
-            into.Part("pool", name, disks.Exists(d => SysFolder.Number($"{d}/missing") > 0) ? PartState.Degraded : PartState.Good);
-            into.Counter("hw.errors", "{error}", 0, ErrorsOf(disks), ("type", "pool"), ("device", name));
+            // Fall back to the name of the first device if the file system has no label, as in btrfs-filesystem(8).
+            var disk = Sysfs.GetDirectories($"{fileSystem}/devices", "*").FirstOrDefault();
+            var name = readings.GetUniqueDeviceName("pool", KernelFile.ReadTextOrNull($"{fileSystem}/label") ?? Path.GetFileName(disk ?? fileSystem));
+            var disks = Sysfs.GetDirectories($"{fileSystem}/devinfo", "*").ToList();
+            readings.AddHealth("pool", name, disks.Exists(d => Sysfs.ReadNumber($"{d}/missing") > 0) ? PartState.Degraded : PartState.Good);
+            readings.AddCounter("hw.errors", "{error}", 0, ReadErrorCount(disks), ("type", "pool"), ("device", name));
         }
     }
 
-    private void AddZfs(Readings into, long tick)
+    private void AddZfs(Readings readings, long tick)
     {
-        var pools = SysFolder.Folders($"{proc}/spl/kstat/zfs", "*")
+        var pools = Sysfs.GetDirectories($"{procPath}/spl/kstat/zfs", "*")
             .Where(p => File.Exists($"{p}/state"))
-            .Select(p => (Name: SafeName.Of(Path.GetFileName(p)), State: Judge(KernelFile.TextOf($"{p}/state"))))
+            .Select(p => (Name: SafeName.Sanitize(Path.GetFileName(p)), State: ParseZfsState(KernelFile.ReadTextOrNull($"{p}/state"))))
             .ToList();
-        var answer = pools.Count > 0 ? _errors.Newest(tick) : (null, null);
-        IsAnswerPending = answer is null;
-        Report(answer?.Fault);
-        into.MeasuredAt = _errors.MeasuredAt;
+        var response = pools.Count > 0 ? _errors.GetLatest(tick) : (null, null);
+        IsResponsePending = response is null;
+        SetFault(response?.Fault);
+        readings.MeasuredAtTick = _errors.MeasuredAtTick;
         foreach (var (name, state) in pools)
         {
-            var errors = answer?.Facts?.FirstOrDefault(e => e.Pool == name);
-            into.Part("pool", name, state == PartState.Good && errors is { Data: > 0 } ? PartState.Degraded : state);
+            var errors = response?.Facts?.FirstOrDefault(e => e.Pool == name);
+            readings.AddHealth("pool", name, state == PartState.Good && errors is { DataErrors: > 0 } ? PartState.Degraded : state);
             if (errors is not null)
             {
-                into.Counter("hw.errors", "{error}", 0, errors.Device + errors.Data, ("type", "pool"), ("device", name));
+                readings.AddCounter("hw.errors", "{error}", 0, errors.DeviceErrors + errors.DataErrors, ("type", "pool"), ("device", name));
             }
         }
 
-        // A pool that loses its disks stays listed as SUSPENDED. One that leaves the list while the agent runs was exported.
-        foreach (var exported in _imported.Except(pools.Select(p => p.Name)).ToList())
+        // A pool that loses its disks remains listed as SUSPENDED, so a pool that disappears while the agent is running was exported.
+        foreach (var exported in _importedPools.Except(pools.Select(p => p.Name)).ToList())
         {
-            _imported.Remove(exported);
+            _importedPools.Remove(exported);
             inventory.Remove("pool", exported);
         }
 
-        _imported.UnionWith(pools.Where(p => p.State is PartState.Good or PartState.Degraded).Select(p => p.Name));
-        foreach (var (pool, state) in inventory.Track("pool", [.. _imported.Select(name => new KnownPart(name, name))], tick, ImportGrace))
+        _importedPools.UnionWith(pools.Where(p => p.State is PartState.Good or PartState.Degraded).Select(p => p.Name));
+        foreach (var (pool, state) in inventory.Track("pool", [.. _importedPools.Select(name => new KnownPart(name, name))], tick, ImportGracePeriodTicks))
         {
-            into.Part("pool", pool.Name, state);
+            readings.AddHealth("pool", pool.Name, state);
         }
     }
 
-    private static long ErrorsOf(List<string> disks)
+    private static long ReadErrorCount(List<string> disks)
     {
-        var known = disks.Select(ErrorsOf).Where(e => e != MetricValue.Missing).ToList();
-        return known.Count == 0 ? MetricValue.Missing : known.Sum();
+        var counts = disks.Select(ReadErrorCount).Where(e => e != MetricValue.Missing).ToList();
+        return counts.Count == 0 ? MetricValue.Missing : counts.Sum();
     }
 
-    // Kernels before 5.14 don't show them.
-    private static long ErrorsOf(string disk)
+    // error_stats requires Linux 5.14 or later.
+    private static long ReadErrorCount(string disk)
     {
         if (!File.Exists($"{disk}/error_stats"))
         {
@@ -107,6 +107,6 @@ internal sealed class PoolCollector(string proc, string sys, HelperClient helper
         }
 
         using var file = new KernelFile($"{disk}/error_stats");
-        return Errors(file.Read());
+        return ParseErrorCount(file.Read());
     }
 }

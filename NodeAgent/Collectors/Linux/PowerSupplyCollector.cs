@@ -1,39 +1,41 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>Batteries and mains: /sys/class/power_supply (kernel: ABI/testing/sysfs-class-power).</summary>
-internal sealed class PowerSupplyCollector(string sys) : LowFrequencyCollector("power-supply", 15)
+/// <summary>
+/// Collects battery and AC power status from /sys/class/power_supply. See ABI/testing/sysfs-class-power in the kernel documentation.
+/// </summary>
+internal sealed class PowerSupplyCollector(string sysPath) : LowFrequencyCollector("power-supply", 15)
 {
-    protected override void Look(Readings into, long tick, TimeSpan elapsed)
+    protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
     {
-        foreach (var supply in SysFolder.Folders($"{sys}/class/power_supply", "*"))
+        foreach (var supply in Sysfs.GetDirectories($"{sysPath}/class/power_supply", "*"))
         {
-            // The battery of a mouse or a headset is not the machine's.
-            if (KernelFile.TextOf($"{supply}/scope") == "Device" || SysFolder.Number($"{supply}/present") == 0)
+            // Skip the batteries of peripherals such as mice and headsets.
+            if (KernelFile.ReadTextOrNull($"{supply}/scope") == "Device" || Sysfs.ReadNumber($"{supply}/present") == 0)
             {
                 continue;
             }
 
             var name = Path.GetFileName(supply);
-            switch (KernelFile.TextOf($"{supply}/type"))
+            switch (KernelFile.ReadTextOrNull($"{supply}/type"))
             {
                 case "Mains":
-                    var online = SysFolder.Number($"{supply}/online");
-                    into.Is("mains", name, "disconnected", online == MetricValue.Missing ? null : online == 0);
+                    var online = Sysfs.ReadNumber($"{supply}/online");
+                    readings.AddStatus("mains", name, "disconnected", online == MetricValue.Missing ? null : online == 0);
                     break;
                 case "Battery":
-                    Add("battery");
+                    AddBattery("battery");
                     break;
                 case "UPS":
-                    Add("ups");
+                    AddBattery("ups");
                     break;
             }
 
-            void Add(string type)
+            void AddBattery(string type)
             {
-                var charge = SysFolder.Number($"{supply}/capacity");
-                into.Gauge("hw.battery.charge", "1", -2, charge, ("type", type), ("device", name));
-                into.Is(type, name, "discharging", KernelFile.TextOf($"{supply}/status") is { } status ? status == "Discharging" : null);
-                into.Part(type, name, KernelFile.TextOf($"{supply}/health") switch
+                var charge = Sysfs.ReadNumber($"{supply}/capacity");
+                readings.AddGauge("hw.battery.charge", "1", -2, charge, ("type", type), ("device", name));
+                readings.AddStatus(type, name, "discharging", KernelFile.ReadTextOrNull($"{supply}/status") is { } status ? status == "Discharging" : null);
+                readings.AddHealth(type, name, KernelFile.ReadTextOrNull($"{supply}/health") switch
                 {
                     "Dead" or "Unspecified failure" or "Over voltage" => PartState.Failed,
                     _ => PartState.Good,

@@ -1,43 +1,44 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// Time that tasks waited for CPU, I/O and memory: /proc/pressure/*, see the kernel's accounting/psi. Some distributions leave it off
-/// (CONFIG_PSI_DEFAULT_DISABLED): then there are no columns, and that is no failure.
+/// Collects pressure stall information (PSI) for CPU, I/O and memory from /proc/pressure. Some distributions disable PSI
+/// (CONFIG_PSI_DEFAULT_DISABLED), in which case no series are produced and no error is reported. See accounting/psi in the kernel
+/// documentation.
 /// </summary>
-internal sealed class PressureCollector(string proc) : ICollector
+internal sealed class PressureCollector(string procPath) : ICollector
 {
-    private const int SearchEvery = 60;
+    private const int RetryIntervalTicks = 60;
 
     private static readonly string[] Resources = ["cpu", "io", "memory"];
 
-    private static readonly ImmutableArray<MetricDescriptor> All =
+    private static readonly ImmutableArray<MetricDescriptor> AllDescriptors =
     [
         .. Resources.SelectMany(r => new[] { "some", "full" }.Select(type =>
             MetricDescriptor.Of("system.linux.psi.time", "s", MetricKind.Counter, -6, ("resource", r), ("type", type)))),
     ];
 
-    private readonly KernelFile[] _files = [.. Resources.Select(r => new KernelFile($"{proc}/pressure/{r}"))];
+    private readonly KernelFile[] _files = [.. Resources.Select(r => new KernelFile($"{procPath}/pressure/{r}"))];
     private readonly long[] _totals = new long[2 * Resources.Length];
-    private long _next;
+    private long _nextAttemptTick;
 
     public string Name => "pressure";
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
     /// <summary>
-    /// "some avg10=0.00 avg60=0.00 avg300=0.00 total=123" and a line "full …", which older kernels lack for cpu; the totals are
-    /// microseconds.
+    /// Parses the totals, in microseconds, from lines such as "some avg10=0.00 avg60=0.00 avg300=0.00 total=123". Older kernels omit the
+    /// "full" line for CPU.
     /// </summary>
     public static void Parse(ReadOnlySpan<byte> text, Span<long> totals)
     {
-        var full = text.IndexOf("\nfull "u8);
-        totals[0] = KernelText.Find(text, " total="u8);
-        totals[1] = full < 0 ? MetricValue.Missing : KernelText.Find(text[full..], " total="u8);
+        var fullIndex = text.IndexOf("\nfull "u8);
+        totals[0] = KernelTextReader.FindNumber(text, " total="u8);
+        totals[1] = fullIndex < 0 ? MetricValue.Missing : KernelTextReader.FindNumber(text[fullIndex..], " total="u8);
     }
 
     public void Read(in CollectorTick tick)
     {
-        if (tick.Number < _next)
+        if (tick.Number < _nextAttemptTick)
         {
             return;
         }
@@ -49,12 +50,12 @@ internal sealed class PressureCollector(string proc) : ICollector
                 Parse(_files[r].Read(), _totals.AsSpan(2 * r, 2));
             }
 
-            Descriptors = All;
+            Descriptors = AllDescriptors;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             Descriptors = [];
-            _next = tick.Number + SearchEvery;
+            _nextAttemptTick = tick.Number + RetryIntervalTicks;
         }
     }
 

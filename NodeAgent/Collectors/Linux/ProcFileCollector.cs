@@ -1,6 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>A collector of one file of /proc, whose columns never change. It has the file's name.</summary>
+/// <summary>
+/// Base class for collectors that read a fixed set of series from a single /proc file. The file name is used as the collector name.
+/// </summary>
 internal abstract class ProcFileCollector(string path) : ICollector
 {
     private readonly KernelFile _file = new(path);
@@ -10,7 +12,7 @@ internal abstract class ProcFileCollector(string path) : ICollector
 
     public abstract ImmutableArray<MetricDescriptor> Descriptors { get; }
 
-    /// <summary>Reads the file's text into one value per column.</summary>
+    /// <summary>Parses the file contents and writes one value per descriptor.</summary>
     public abstract void Parse(ReadOnlySpan<byte> text, Span<long> values);
 
     public virtual void Read(in CollectorTick tick)

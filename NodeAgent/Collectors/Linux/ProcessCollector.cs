@@ -1,96 +1,94 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>The number of processes, and the busiest of them: /proc/PID/stat, by <see cref="ProcessScan"/>.</summary>
-internal sealed class ProcessCollector(string proc, int top = 5) : ICollector, IProcessSource
+/// <summary>Collects the process count and the top processes by CPU usage from /proc/PID/stat, using <see cref="ProcessScanner"/>.</summary>
+internal sealed class ProcessCollector(string procPath, int topCount = 5) : ICollector, IProcessSource
 {
-    // The kernel's unit of CPU time in /proc: USER_HZ, 100 on every architecture that .NET runs on.
+    // CPU times in /proc are in units of USER_HZ, which is 100 on all architectures that .NET supports.
     private const int TicksPerSecond = 100;
 
-    private static readonly int PageBytes = Environment.SystemPageSize;
+    private static readonly int PageSizeBytes = Environment.SystemPageSize;
 
-    // A native program has the shell's limit of files, often 1024, and needs some for its links too.
-    private const int MostOpenFiles = 2048;
+    // A native executable inherits the shell's open file limit, often 1024, and also needs descriptors for network connections.
+    private const int MaxOpenFiles = 2048;
 
-    // So many processes take a second more between two looks: each look takes some milliseconds a thousand.
-    private const int ProcessesPerSecond = 10_000;
+    // A scan takes several milliseconds per thousand processes, so the interval grows by one second for each multiple of this count.
+    private const int ProcessesPerExtraTick = 10_000;
 
-    private readonly ProcessScan _scan = new(proc, Math.Min(MostOpenFiles, Native.MostOpenFiles() / 2));
-    private readonly int[] _busiest = new int[top];
-    private TimeSpan _elapsed;
-    private TimeSpan _since;
-    private long _next;
+    private readonly ProcessScanner _scanner = new(procPath, Math.Min(MaxOpenFiles, NativeMethods.GetMaxOpenFiles() / 2));
+    private readonly int[] _topIndexes = new int[topCount];
+    private TimeSpan _lastScanInterval;
+    private TimeSpan _elapsedSinceScan;
+    private long _nextScanTick;
 
     public string Name => "process";
 
-    public ImmutableArray<MetricDescriptor> Descriptors { get; } = [SystemColumns.Processes];
+    public ImmutableArray<MetricDescriptor> Descriptors { get; } = [SystemMetrics.Processes];
 
-    /// <summary>
-    /// The indexes of the busiest, busiest first: by CPU time since the last scan, and by memory where that is equal. Gives how many there
-    /// are.
-    /// </summary>
-    public static int Select(ReadOnlySpan<ProcessSlot> processes, Span<int> into)
+    /// <summary>Selects the indexes of the top processes, ordered by CPU time since the last scan and then by resident memory.</summary>
+    /// <returns>The number of indexes written.</returns>
+    public static int SelectTop(ReadOnlySpan<ProcessSlot> processes, Span<int> indexes)
     {
         var count = 0;
         for (var i = 0; i < processes.Length; i++)
         {
-            if (count == into.Length && !IsBusier(processes[i], processes[into[^1]]))
+            if (count == indexes.Length && !IsBusier(processes[i], processes[indexes[^1]]))
             {
                 continue;
             }
 
-            var place = count < into.Length ? count++ : count - 1;
-            for (; place > 0 && IsBusier(processes[i], processes[into[place - 1]]); place--)
+            var position = count < indexes.Length ? count++ : count - 1;
+            for (; position > 0 && IsBusier(processes[i], processes[indexes[position - 1]]); position--)
             {
-                into[place] = into[place - 1];
+                indexes[position] = indexes[position - 1];
             }
 
-            into[place] = i;
+            indexes[position] = i;
         }
 
         return count;
     }
 
-    /// <summary>Clock ticks in a time as 1/10000 of one core.</summary>
-    public static int Permyriad(long ticks, TimeSpan elapsed) =>
+    /// <summary>Converts the clock ticks used during an interval to CPU usage in units of 1/10000 of a core.</summary>
+    public static int ToCpuPermyriad(long ticks, TimeSpan elapsed) =>
         elapsed <= TimeSpan.Zero ? 0 : (int)Math.Min(int.MaxValue, Math.Round(ticks * (10_000.0 / TicksPerSecond) / elapsed.TotalSeconds));
 
     public void Read(in CollectorTick tick)
     {
-        _since += tick.Elapsed;
-        if (tick.Number < _next)
+        _elapsedSinceScan += tick.Elapsed;
+        if (tick.Number < _nextScanTick)
         {
             return;
         }
 
-        _scan.Run();
-        _elapsed = _since;
-        _since = TimeSpan.Zero;
-        _next = tick.Number + 1 + (_scan.Count / ProcessesPerSecond);
+        _scanner.Scan();
+        _lastScanInterval = _elapsedSinceScan;
+        _elapsedSinceScan = TimeSpan.Zero;
+        _nextScanTick = tick.Number + 1 + (_scanner.Count / ProcessesPerExtraTick);
     }
 
-    public void Write(Span<long> values) => values[0] = _scan.Count;
+    public void Write(Span<long> values) => values[0] = _scanner.Count;
 
-    public ImmutableArray<ProcessSample> Busiest()
+    public ImmutableArray<ProcessSample> GetTopProcesses()
     {
-        var processes = _scan.Processes;
-        var count = Select(processes, _busiest);
+        var processes = _scanner.Processes;
+        var count = SelectTop(processes, _topIndexes);
         var samples = ImmutableArray.CreateBuilder<ProcessSample>(count);
-        foreach (var i in _busiest.AsSpan(0, count))
+        foreach (var i in _topIndexes.AsSpan(0, count))
         {
             ref var process = ref processes[i];
-            process.Text ??= process.Name.ToString();
+            process.CachedName ??= process.Name.ToString();
             samples.Add(new ProcessSample(
                 process.Pid,
-                process.Text,
-                Permyriad(process.CpuDelta, _elapsed),
-                _scan.ReadResidentPages(process) * PageBytes,
+                process.CachedName,
+                ToCpuPermyriad(process.CpuDelta, _lastScanInterval),
+                _scanner.ReadResidentPages(process) * PageSizeBytes,
                 process.Threads));
         }
 
         return samples.MoveToImmutable();
     }
 
-    public void Dispose() => _scan.Dispose();
+    public void Dispose() => _scanner.Dispose();
 
     private static bool IsBusier(in ProcessSlot a, in ProcessSlot b) =>
         a.CpuDelta != b.CpuDelta ? a.CpuDelta > b.CpuDelta : a.ResidentPages > b.ResidentPages;

@@ -2,11 +2,11 @@ using System.Runtime.InteropServices;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>A process name as the kernel keeps it: at most 15 bytes, any bytes.</summary>
+/// <summary>Stores a kernel process name (comm), which consists of up to 15 arbitrary bytes.</summary>
 [StructLayout(LayoutKind.Sequential)]
 internal readonly record struct ProcessName(long Low, long High)
 {
-    public static ProcessName Of(ReadOnlySpan<byte> name)
+    public static ProcessName FromBytes(ReadOnlySpan<byte> name)
     {
         Span<byte> padded = stackalloc byte[16];
         padded.Clear();
@@ -20,41 +20,42 @@ internal readonly record struct ProcessName(long Low, long High)
         ReadOnlySpan<long> words = [Low, High];
         var bytes = MemoryMarshal.AsBytes(words);
         var end = bytes.IndexOf((byte)0);
-        return SafeName.Of(end < 0 ? bytes : bytes[..end]);
+        return SafeName.Sanitize(end < 0 ? bytes : bytes[..end]);
     }
 }
 
-/// <summary>The used fields of /proc/PID/stat, see proc_pid_stat(5): times in clock ticks, memory in pages.</summary>
+/// <summary>A subset of the fields in /proc/PID/stat. Times are in clock ticks and memory is in pages. See proc_pid_stat(5).</summary>
 internal readonly record struct ProcessStat(ProcessName Name, long CpuTicks, int Threads, long StartTicks, long ResidentPages)
 {
     /// <summary>
-    /// "8508 (name) S 1 …": the name may hold anything, blanks and brackets too, so it ends at the last bracket. False when malformed.
+    /// Parses a line such as "8508 (name) S 1 ...". The name can contain spaces and parentheses, so it extends to the last closing
+    /// parenthesis. Returns false if the line is malformed.
     /// </summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out ProcessStat stat)
     {
-        var open = text.IndexOf((byte)'(');
-        var close = text.LastIndexOf((byte)')');
-        if (open < 0 || close < open)
+        var nameStart = text.IndexOf((byte)'(');
+        var nameEnd = text.LastIndexOf((byte)')');
+        if (nameStart < 0 || nameEnd < nameStart)
         {
             stat = default;
             return false;
         }
 
-        // Fields are numbered from 1; behind the name comes field 3.
-        var fields = new KernelText(text[(close + 1)..]);
+        // Field numbers are 1-based, and the first field after the name is field 3.
+        var fields = new KernelTextReader(text[(nameEnd + 1)..]);
         fields.Skip(14 - 3);
-        var cpu = fields.NextNumber() + fields.NextNumber();
+        var cpuTicks = fields.ReadInt64() + fields.ReadInt64();
         fields.Skip(20 - 16);
-        var threads = fields.NextNumber();
+        var threads = fields.ReadInt64();
         fields.Skip(1);
-        var start = fields.NextNumber();
+        var startTicks = fields.ReadInt64();
         fields.Skip(1);
-        var resident = fields.NextNumber();
+        var residentPages = fields.ReadInt64();
         stat = new ProcessStat(
-            ProcessName.Of(text[(open + 1)..close]), cpu, (int)Math.Min(threads, int.MaxValue), start, Math.Min(resident, 1L << 42));
-        return threads > 0 || resident == 0;
+            ProcessName.FromBytes(text[(nameStart + 1)..nameEnd]), cpuTicks, (int)Math.Min(threads, int.MaxValue), startTicks, Math.Min(residentPages, 1L << 42));
+        return threads > 0 || residentPages == 0;
     }
 
-    /// <summary>The first number of /proc/PID/schedstat: nanoseconds on a CPU; 0 where the kernel does not count them.</summary>
-    public static long ParseRunTime(ReadOnlySpan<byte> text) => new KernelText(text).NextNumber();
+    /// <summary>Returns the CPU time in nanoseconds from /proc/PID/schedstat, or 0 if the kernel does not track it.</summary>
+    public static long ParseRunTime(ReadOnlySpan<byte> text) => new KernelTextReader(text).ReadInt64();
 }

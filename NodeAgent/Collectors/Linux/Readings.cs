@@ -1,68 +1,72 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>State of a part of the machine.</summary>
+/// <summary>The health of a hardware component.</summary>
 internal enum PartState
 {
     Good,
 
-    /// <summary>It works, and something about it is broken.</summary>
+    /// <summary>The component is operational but has a fault.</summary>
     Degraded,
     Failed,
 }
 
-/// <summary>Columns with their values, as one look at a source finds them.</summary>
+/// <summary>Accumulates the series and values collected during one poll.</summary>
 internal sealed class Readings
 {
     private readonly List<MetricDescriptor> _metrics = [];
     private readonly List<long> _values = [];
     private readonly List<long> _readTicks = [];
-    private readonly HashSet<MetricDescriptor> _taken = [];
+    private readonly HashSet<MetricDescriptor> _addedMetrics = [];
 
     public IReadOnlyList<MetricDescriptor> Metrics => _metrics;
 
     public long[] Values => [.. _values];
 
-    /// <summary>The tick at which the values that are added next were measured. It is earlier than now for a cached answer.</summary>
-    public long MeasuredAt { get; set; }
+    /// <summary>
+    /// Gets or sets the tick at which subsequently added values were measured. For cached responses, this is earlier than the current tick.
+    /// </summary>
+    public long MeasuredAtTick { get; set; }
 
-    /// <summary><see cref="MeasuredAt"/> of each column.</summary>
+    /// <summary>Gets the <see cref="MeasuredAtTick"/> value of each series.</summary>
     public long[] ReadTicks => [.. _readTicks];
 
-    public void Gauge(string name, string unit, int scale, long value, params ReadOnlySpan<(string Key, string Value)> attributes) =>
+    public void AddGauge(string name, string unit, int scale, long value, params ReadOnlySpan<(string Key, string Value)> attributes) =>
         Add(MetricDescriptor.Of(name, unit, MetricKind.Gauge, scale, attributes), value);
 
-    public void Counter(string name, string unit, int scale, long value, params ReadOnlySpan<(string Key, string Value)> attributes) =>
+    public void AddCounter(string name, string unit, int scale, long value, params ReadOnlySpan<(string Key, string Value)> attributes) =>
         Add(MetricDescriptor.Of(name, unit, MetricKind.Counter, scale, attributes), value);
 
-    /// <summary>A part of the machine that can break. Its columns are 1 while it is in their state; both are 0 while it is good.</summary>
-    /// <param name="type">The kind of part: raid, pool, fan.</param>
-    /// <param name="state">Null: unknown.</param>
-    /// <param name="more">Further attributes.</param>
-    public void Part(string type, string device, PartState? state, params ReadOnlySpan<(string Key, string Value)> more)
+    /// <summary>Adds the degraded and failed status series for a hardware component. Both are 0 when the component is healthy.</summary>
+    /// <param name="type">The component type, such as raid, pool or fan.</param>
+    /// <param name="state">The component state, or null if unknown.</param>
+    /// <param name="extraAttributes">Additional attributes for the series.</param>
+    public void AddHealth(string type, string device, PartState? state, params ReadOnlySpan<(string Key, string Value)> extraAttributes)
     {
-        Is(type, device, "degraded", state is { } s ? s == PartState.Degraded : null, more);
-        Is(type, device, "failed", state is { } f ? f == PartState.Failed : null, more);
+        AddStatus(type, device, "degraded", state is { } s ? s == PartState.Degraded : null, extraAttributes);
+        AddStatus(type, device, "failed", state is { } f ? f == PartState.Failed : null, extraAttributes);
     }
 
-    /// <summary>Whether a part of the machine is in one state; null: unknown.</summary>
-    public void Is(string type, string device, string state, bool? isSo, params ReadOnlySpan<(string Key, string Value)> more)
+    /// <summary>
+    /// Adds a status series that is 1 if the component is in the given state, 0 if not, and missing if the state is unknown.
+    /// </summary>
+    public void AddStatus(string type, string device, string state, bool? isInState, params ReadOnlySpan<(string Key, string Value)> extraAttributes)
     {
-        var value = isSo is { } so ? so ? 1 : 0 : MetricValue.Missing;
-        Gauge("hw.status", "1", 0, value, [("type", type), ("device", device), ("state", state), .. more]);
+        var value = isInState is { } flag ? flag ? 1 : 0 : MetricValue.Missing;
+        AddGauge("hw.status", "1", 0, value, [("type", type), ("device", device), ("state", state), .. extraAttributes]);
     }
 
-    /// <summary>A name that no other device of this type has here.</summary>
-    public string Unlike(string type, string device) => SafeName.Unlike(
+    /// <summary>Returns a name that is unique among the devices of the given type.</summary>
+    public string GetUniqueDeviceName(string type, string device) => SafeName.MakeUnique(
         device, [.. _metrics.Where(m => m.Attribute("type") == type).Select(m => m.Attribute("device")).OfType<string>()]);
 
-    // Two devices may have the same name; the first has the column.
+    // Device names are not guaranteed to be unique, so only the first occurrence of a series is kept.
     private void Add(MetricDescriptor metric, long value)
     {
-        if (_taken.Add(metric))
+        if (_addedMetrics.Add(metric))
         {
             _metrics.Add(metric);
             _values.Add(value);
-            _readTicks.Add(MeasuredAt);
+            _readTicks.Add(MeasuredAtTick);
         }
     }
 }

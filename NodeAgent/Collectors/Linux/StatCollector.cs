@@ -2,76 +2,78 @@ using System.Runtime.InteropServices;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>CPU time by state, in total and per core, context switches and new processes: /proc/stat, see proc_stat(5).</summary>
-internal sealed class StatCollector(string proc) : ICollector
+/// <summary>
+/// Collects total and per-core CPU time by state, context switches and process creation counts from /proc/stat. See proc_stat(5).
+/// </summary>
+internal sealed class StatCollector(string procPath) : ICollector
 {
-    /// <summary>The states in the file's order; guest time is part of user.</summary>
+    /// <summary>The CPU states in the order used by /proc/stat. Guest time is included in user time.</summary>
     public static readonly ImmutableArray<string> States = ["user", "nice", "system", "idle", "iowait", "irq", "softirq", "steal"];
 
-    private readonly KernelFile _file = new($"{proc}/stat");
-    private StatSnapshot _now = new();
-    private StatSnapshot _before = new();
-    private bool _comparable;
+    private readonly KernelFile _file = new($"{procPath}/stat");
+    private StatSnapshot _current = new();
+    private StatSnapshot _previous = new();
+    private bool _hasBaseline;
 
     public string Name => "stat";
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
-    public static void Parse(ReadOnlySpan<byte> text, StatSnapshot into)
+    public static void Parse(ReadOnlySpan<byte> text, StatSnapshot snapshot)
     {
-        into.Clear();
-        var lines = new KernelText(text);
-        while (lines.NextLine(out var line) && line.NextWord() is var key && key.StartsWith("cpu"u8))
+        snapshot.Clear();
+        var lines = new KernelTextReader(text);
+        while (lines.TryReadLine(out var line) && line.ReadToken() is var key && key.StartsWith("cpu"u8))
         {
-            var core = new KernelText(key[3..]);
-            into.AddRow(key.Length == 3 ? StatSnapshot.AllCores : (int)core.NextNumber(), ref line);
+            var core = new KernelTextReader(key[3..]);
+            snapshot.AddRow(key.Length == 3 ? StatSnapshot.AllCores : (int)core.ReadInt64(), ref line);
         }
 
-        into.Counters[0] = KernelText.Find(text, "\nctxt "u8);
-        into.Counters[1] = KernelText.Find(text, "\nprocesses "u8);
-        into.Counters[2] = KernelText.Find(text, "\nprocs_running "u8);
-        into.Counters[3] = KernelText.Find(text, "\nprocs_blocked "u8);
+        snapshot.Counters[0] = KernelTextReader.FindNumber(text, "\nctxt "u8);
+        snapshot.Counters[1] = KernelTextReader.FindNumber(text, "\nprocesses "u8);
+        snapshot.Counters[2] = KernelTextReader.FindNumber(text, "\nprocs_running "u8);
+        snapshot.Counters[3] = KernelTextReader.FindNumber(text, "\nprocs_blocked "u8);
     }
 
     public void Read(in CollectorTick tick)
     {
-        (_before, _now) = (_now, _before);
-        Parse(_file.Read(), _now);
-        _comparable = _now.SameRows(_before);
-        if (!_comparable || Descriptors.IsEmpty)
+        (_previous, _current) = (_current, _previous);
+        Parse(_file.Read(), _current);
+        _hasBaseline = _current.HasSameRows(_previous);
+        if (!_hasBaseline || Descriptors.IsEmpty)
         {
-            Descriptors = Describe(_now.Rows);
+            Descriptors = CreateDescriptors(_current.Rows);
         }
     }
 
     public void Write(Span<long> values)
     {
-        for (var row = 0; row < _now.Rows.Count; row++)
+        for (var row = 0; row < _current.Rows.Count; row++)
         {
-            var columns = values.Slice(row * States.Length, States.Length);
-            if (_comparable)
+            var rowValues = values.Slice(row * States.Length, States.Length);
+            if (_hasBaseline)
             {
-                Share.OfEach(_before.Times(row), _now.Times(row), columns);
+                PermyriadMath.FromDeltas(_previous.GetCpuTimes(row), _current.GetCpuTimes(row), rowValues);
             }
             else
             {
-                columns.Fill(MetricValue.Missing);
+                rowValues.Fill(MetricValue.Missing);
             }
         }
 
-        _now.Counters.CopyTo(values[^_now.Counters.Length..]);
+        _current.Counters.CopyTo(values[^_current.Counters.Length..]);
     }
 
     public void Dispose() => _file.Dispose();
 
-    private static ImmutableArray<MetricDescriptor> Describe(IReadOnlyList<int> rows)
+    private static ImmutableArray<MetricDescriptor> CreateDescriptors(IReadOnlyList<int> rows)
     {
         var descriptors = ImmutableArray.CreateBuilder<MetricDescriptor>((rows.Count * States.Length) + 4);
         foreach (var core in rows)
         {
             foreach (var state in States)
             {
-                descriptors.Add(SystemColumns.Cpu(core == StatSnapshot.AllCores ? null : core, state));
+                descriptors.Add(SystemMetrics.DescribeCpu(core == StatSnapshot.AllCores ? null : core, state));
             }
         }
 
@@ -92,21 +94,23 @@ internal sealed class StatSnapshot
 
     public IReadOnlyList<int> Rows => _rows;
 
-    /// <summary>Context switches, processes created, threads that can run, threads that wait for I/O.</summary>
+    /// <summary>
+    /// Gets the counts of context switches, processes created, runnable threads and threads blocked on I/O, in that order.
+    /// </summary>
     public long[] Counters { get; } = new long[4];
 
-    /// <summary>Clock ticks by state of a row.</summary>
-    public ReadOnlySpan<long> Times(int row) => _times.AsSpan(row * StatCollector.States.Length, StatCollector.States.Length);
+    /// <summary>Returns the clock ticks spent in each CPU state for the given row.</summary>
+    public ReadOnlySpan<long> GetCpuTimes(int row) => _times.AsSpan(row * StatCollector.States.Length, StatCollector.States.Length);
 
-    public bool SameRows(StatSnapshot other) =>
+    public bool HasSameRows(StatSnapshot other) =>
         CollectionsMarshal.AsSpan(_rows).SequenceEqual(CollectionsMarshal.AsSpan(other._rows));
 
     public void Clear() => _rows.Clear();
 
-    /// <summary>Adds a row; the first one counts if a core is listed twice.</summary>
-    public void AddRow(int core, ref KernelText numbers)
+    /// <summary>Adds a row for a core. Duplicate cores are ignored.</summary>
+    public void AddRow(int core, ref KernelTextReader reader)
     {
-        // The rows ascend; anything else would give two columns one name.
+        // Core numbers must be strictly increasing to prevent duplicate series.
         if (_rows.Count > 0 && core <= _rows[^1])
         {
             return;
@@ -122,7 +126,7 @@ internal sealed class StatSnapshot
         var times = _times.AsSpan((_rows.Count - 1) * width, width);
         foreach (ref var time in times)
         {
-            time = numbers.NextNumber();
+            time = reader.ReadInt64();
         }
     }
 }

@@ -1,62 +1,65 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// Temperatures: /sys/class/hwmon/hwmon*/temp*_input (kernel: hwmon/sysfs-interface), and where there are none,
-/// /sys/class/thermal/thermal_zone*/temp. Reading some sensors takes milliseconds, so they are read every 5 s, and the list of sensors
-/// once a minute. A machine without any (most virtual ones) has no columns; that is no failure.
+/// Collects temperatures from /sys/class/hwmon, falling back to /sys/class/thermal. Some sensors take milliseconds to read, so values are
+/// read every 5 seconds and sensors are rediscovered every minute. Hosts without sensors, such as most virtual machines, produce no series.
+/// See hwmon/sysfs-interface in the kernel documentation.
 /// </summary>
-internal sealed class TemperatureCollector(string sys) : ICollector
+internal sealed class TemperatureCollector(string sysPath) : ICollector
 {
-    private const int ReadEvery = 5;
-    private const int SearchEvery = 60;
+    private const int ReadIntervalTicks = 5;
+    private const int DiscoveryIntervalTicks = 60;
 
-    // Thousandths of a degree. Chips measure from -55 °C (LM75) to 150 °C; an input without a sensor reads as -128 or 127, the ends of a
-    // signed byte.
-    private const long Coldest = -55_000;
-    private const long Hottest = 150_000;
-    private const long Unconnected = 127_000;
+    // Sensor chips such as the LM75 measure from -55 °C up to 150 °C. A disconnected input reads as -128 or 127 °C, the limits of a signed
+    // byte.
+    private const long MinMilliCelsius = -55_000;
+    private const long MaxMilliCelsius = 150_000;
+    private const long DisconnectedMilliCelsius = 127_000;
 
     private readonly List<(string Path, KernelFile File, KernelFile? Fault)> _sensors = [];
     private long[] _milliCelsius = [];
-    private long _next;
-    private long _nextSearch;
+    private long _nextReadTick;
+    private long _nextDiscoveryTick;
 
     public string Name => "temperature";
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
-    /// <summary>Thousandths of a degree Celsius, one signed number; missing when no machine can be that cold or hot.</summary>
+    /// <summary>
+    /// Parses a temperature in millidegrees Celsius. Returns <see cref="MetricValue.Missing"/> if the value is out of range.
+    /// </summary>
     public static long Parse(ReadOnlySpan<byte> text)
     {
-        var word = new KernelText(text).NextWord();
-        return System.Buffers.Text.Utf8Parser.TryParse(word, out long value, out var length) && length == word.Length
-            && value is >= Coldest and <= Hottest and not Unconnected ? value : MetricValue.Missing;
+        var token = new KernelTextReader(text).ReadToken();
+        return System.Buffers.Text.Utf8Parser.TryParse(token, out long value, out var length) && length == token.Length
+            && value is >= MinMilliCelsius and <= MaxMilliCelsius and not DisconnectedMilliCelsius ? value : MetricValue.Missing;
     }
 
     public void Read(in CollectorTick tick)
     {
-        if (tick.Number < _next)
+        if (tick.Number < _nextReadTick)
         {
             return;
         }
 
-        if (tick.Number >= _nextSearch)
+        if (tick.Number >= _nextDiscoveryTick)
         {
-            Search();
-            _nextSearch = tick.Number + SearchEvery;
+            DiscoverSensors();
+            _nextDiscoveryTick = tick.Number + DiscoveryIntervalTicks;
         }
 
-        _next = tick.Number + ReadEvery;
+        _nextReadTick = tick.Number + ReadIntervalTicks;
         for (var s = 0; s < _sensors.Count; s++)
         {
             try
             {
-                var isFaulty = _sensors[s].Fault is { } fault && new KernelText(fault.Read()).NextNumber() != 0;
+                var isFaulty = _sensors[s].Fault is { } fault && new KernelTextReader(fault.Read()).ReadInt64() != 0;
                 _milliCelsius[s] = isFaulty ? MetricValue.Missing : Parse(_sensors[s].File.Read());
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // A sensor that sleeps (a disk in standby) or is gone has no value; the search finds out which.
+                // The sensor is suspended (for example, a disk in standby) or was removed. Removed sensors are dropped during the next
+                // discovery.
                 _milliCelsius[s] = MetricValue.Missing;
             }
         }
@@ -75,50 +78,50 @@ internal sealed class TemperatureCollector(string sys) : ICollector
         _sensors.Clear();
     }
 
-    private void Search()
+    private void DiscoverSensors()
     {
-        var found = FindHwmon().ToList();
-        if (found.Count == 0)
+        var discovered = FindHwmonSensors().ToList();
+        if (discovered.Count == 0)
         {
-            found = [.. FindZones()];
+            discovered = [.. FindThermalZones()];
         }
 
-        if (found.Select(s => s.Path).SequenceEqual(_sensors.Select(s => s.Path)))
+        if (discovered.Select(s => s.Path).SequenceEqual(_sensors.Select(s => s.Path)))
         {
             return;
         }
 
         Dispose();
         var labels = new List<string>();
-        foreach (var (path, chip, sensor) in found)
+        foreach (var (path, chip, sensor) in discovered)
         {
-            var unlike = SafeName.Unlike($"{chip} {sensor}", labels);
-            labels.Add(unlike);
+            var label = SafeName.MakeUnique($"{chip} {sensor}", labels);
+            labels.Add(label);
 
-            // In this file the driver reports a broken or disconnected sensor; few have it.
+            // Some drivers provide a fault attribute that indicates a broken or disconnected sensor.
             var fault = path.Replace("_input", "_fault", StringComparison.Ordinal);
             _sensors.Add((path, new KernelFile(path), fault != path && File.Exists(fault) ? new KernelFile(fault) : null));
         }
 
-        _milliCelsius = new long[found.Count];
+        _milliCelsius = new long[discovered.Count];
         Descriptors = [.. labels.Select(l => MetricDescriptor.Of("hw.temperature", "Cel", MetricKind.Gauge, -3, ("sensor", l)))];
     }
 
-    private IEnumerable<(string Path, string Chip, string Sensor)> FindHwmon()
+    private IEnumerable<(string Path, string Chip, string Sensor)> FindHwmonSensors()
     {
-        foreach (var chip in SysFolder.Folders($"{sys}/class/hwmon", "hwmon*"))
+        foreach (var chip in Sysfs.GetDirectories($"{sysPath}/class/hwmon", "hwmon*"))
         {
-            var name = KernelFile.TextOf(Path.Combine(chip, "name")) ?? Path.GetFileName(chip);
-            foreach (var input in Directory.GetFiles(chip, "temp*_input").OrderBy(SysFolder.NumberIn))
+            var name = KernelFile.ReadTextOrNull(Path.Combine(chip, "name")) ?? Path.GetFileName(chip);
+            foreach (var input in Directory.GetFiles(chip, "temp*_input").OrderBy(Sysfs.ParseIndex))
             {
                 var sensor = Path.GetFileName(input)[..^"_input".Length];
-                yield return (input, name, KernelFile.TextOf(Path.Combine(chip, sensor + "_label")) ?? sensor);
+                yield return (input, name, KernelFile.ReadTextOrNull(Path.Combine(chip, sensor + "_label")) ?? sensor);
             }
         }
     }
 
-    private IEnumerable<(string Path, string Chip, string Sensor)> FindZones() =>
-        SysFolder.Folders($"{sys}/class/thermal", "thermal_zone*")
+    private IEnumerable<(string Path, string Chip, string Sensor)> FindThermalZones() =>
+        Sysfs.GetDirectories($"{sysPath}/class/thermal", "thermal_zone*")
             .Where(z => File.Exists(Path.Combine(z, "temp")))
-            .Select(z => (Path.Combine(z, "temp"), Path.GetFileName(z), KernelFile.TextOf(Path.Combine(z, "type")) ?? "temp"));
+            .Select(z => (Path.Combine(z, "temp"), Path.GetFileName(z), KernelFile.ReadTextOrNull(Path.Combine(z, "type")) ?? "temp"));
 }

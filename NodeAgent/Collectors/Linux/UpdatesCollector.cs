@@ -3,77 +3,79 @@ using ClusterMonitor.NodeAgent.Helper;
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// Updates that wait, the age of their lists, and whether a newer kernel waits for a restart. They are counted again when
-/// something was installed or the lists were renewed: that costs seconds.
+/// Collects the number of pending updates, the package index age, and whether a reboot is required. Counting updates takes several seconds,
+/// so the result is cached and refreshed when the package database or index changes.
 /// </summary>
-/// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
+/// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
 internal sealed class UpdatesCollector(string root, HelperClient helper, TimeProvider time) : LowFrequencyCollector("updates", 60)
 {
-    // In ticks, which are seconds.
-    private const int MinInterval = 600;
-    private const int RetryInterval = 3600;
-    private const int MaxInterval = 86_400;
+    // One tick is one second.
+    private const int MinIntervalTicks = 600;
+    private const int RetryIntervalTicks = 3600;
+    private const int MaxIntervalTicks = 86_400;
 
-    // Files that change when packages are installed. rpm writes its database in place, and queries touch only rpmdb.sqlite-shm.
-    private static readonly string[] Installed =
+    // These files change when packages are installed. rpm updates its database in place, and queries modify only rpmdb.sqlite-shm.
+    private static readonly string[] PackageDatabasePaths =
     [
         "/var/lib/dpkg/status", "/lib/apk/db/installed", "/usr/lib/apk/db/installed",
         "/usr/lib/sysimage/rpm/rpmdb.sqlite", "/usr/lib/sysimage/rpm/rpmdb.sqlite-wal",
         "/var/lib/rpm/rpmdb.sqlite", "/var/lib/rpm/rpmdb.sqlite-wal", "/var/lib/rpm/Packages",
     ];
 
-    // The same for the lists. Debian's are renewed without a change when nothing is new; then only the folder partial changes.
-    private static readonly string[] Lists =
+    // These paths change when the package index is refreshed. If there are no new packages, apt modifies only the "partial" directory.
+    private static readonly string[] PackageIndexPaths =
     [
         "/var/lib/apt/lists", "/var/lib/apt/lists/partial", "/var/lib/apt/periodic/update-success-stamp", "/var/cache/apk",
     ];
 
-    // Only REPO/repodata below these shows a refresh: dnf 4 creates a lock file in the top folder on every run, and dnf5 leaves it alone.
+    // Only REPO/repodata indicates a refresh. dnf 4 creates a lock file in the cache root on every run, and dnf5 does not modify the cache
+    // root.
     private static readonly string[] DnfCaches = ["/var/cache/dnf", "/var/cache/libdnf5"];
 
     private HelperReading<UpdateStatus>? _reading;
-    private BackgroundRead<UpdateStatus?>? _withoutHelper;
-    private (DateTime, DateTime) _counted;
-    private long _countedAt;
-    private UpdateStatus? _facts;
+    private BackgroundReader<UpdateStatus?>? _directRead;
+    private (DateTime, DateTime) _lastWriteTimes;
+    private long _lastCountTick;
+    private UpdateStatus? _status;
 
-    /// <summary>Whether a newer kernel of the running flavor is installed.</summary>
+    /// <summary>Returns true if a newer kernel of the same flavor as the running kernel is installed.</summary>
     public static bool IsNewerInstalled(string running, IEnumerable<string> installed) =>
         installed.Any(release => new KernelRelease(release).IsNewerThan(new KernelRelease(running)));
 
-    protected override void Look(Readings into, long tick, TimeSpan elapsed)
+    protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
     {
         if (File.Exists($"{root}/run/systemd/container"))
         {
-            return; // its kernel is another machine's, and its packages come with its image
+            return; // Containers are updated through their image.
         }
 
         if (IsRebootRequired() is { } isRequired)
         {
-            into.Gauge("system.reboot.required", "1", 0, isRequired ? 1 : 0);
+            readings.AddGauge("system.reboot.required", "1", 0, isRequired ? 1 : 0);
         }
 
-        if (Newest(Installed.Select(p => root + p)) is not { } installed
-            || Newest(Lists.Select(p => root + p).Concat(DnfMetadata())) is not { } lists)
+        if (GetLatestWriteTime(PackageDatabasePaths.Select(p => root + p)) is not { } databaseWriteTime
+            || GetLatestWriteTime(PackageIndexPaths.Select(p => root + p).Concat(GetDnfMetadataFiles())) is not { } indexWriteTime)
         {
             return;
         }
 
-        var hours = (long)Math.Max(0, Math.Floor((time.GetUtcNow().UtcDateTime - lists).TotalHours));
-        into.Gauge("system.updates.age", "s", 0, hours * 3600);
-        Count(tick, (installed, lists));
-        if (_facts is { } facts)
+        var ageHours = (long)Math.Max(0, Math.Floor((time.GetUtcNow().UtcDateTime - indexWriteTime).TotalHours));
+        readings.AddGauge("system.updates.age", "s", 0, ageHours * 3600);
+        RefreshUpdateCount(tick, (databaseWriteTime, indexWriteTime));
+        if (_status is { } status)
         {
-            into.Gauge("system.updates.waiting", "{update}", 0, (facts.Security ?? 0) + facts.Other);
-            into.Gauge("system.updates.security", "{update}", 0, facts.Security ?? MetricValue.Missing);
+            readings.AddGauge("system.updates.waiting", "{update}", 0, (status.SecurityCount ?? 0) + status.OtherCount);
+            readings.AddGauge("system.updates.security", "{update}", 0, status.SecurityCount ?? MetricValue.Missing);
         }
     }
 
-    // Null: the kernel does not come from this machine's packages. Arch and Alpine delete the running kernel's modules on an upgrade.
+    // Returns null if the kernel is not managed by the local package manager. Arch and Alpine delete the modules of the running kernel
+    // during an upgrade.
     private bool? IsRebootRequired()
     {
-        var running = KernelFile.TextOf($"{root}/proc/sys/kernel/osrelease");
-        if (File.Exists($"{root}/run/reboot-required") || (running is not null && IsNewerInstalled(running, Kernels())))
+        var running = KernelFile.ReadTextOrNull($"{root}/proc/sys/kernel/osrelease");
+        if (File.Exists($"{root}/run/reboot-required") || (running is not null && IsNewerInstalled(running, GetInstalledKernels())))
         {
             return true;
         }
@@ -81,43 +83,43 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
         return running is not null && Directory.Exists($"{root}/lib/modules/{running}") ? false : null;
     }
 
-    private void Count(long tick, (DateTime, DateTime) changed)
+    private void RefreshUpdateCount(long tick, (DateTime, DateTime) writeTimes)
     {
-        var interval = changed != _counted ? MinInterval : Faults.Count > 0 ? RetryInterval : MaxInterval;
-        if (_reading is null || tick - _countedAt >= interval)
+        var interval = writeTimes != _lastWriteTimes ? MinIntervalTicks : Errors.Count > 0 ? RetryIntervalTicks : MaxIntervalTicks;
+        if (_reading is null || tick - _lastCountTick >= interval)
         {
-            _reading = new HelperReading<UpdateStatus>(helper, "updates", UpdateStatus.Parse, askEvery: int.MaxValue);
-            _withoutHelper = root.Length > 0 || helper.IsThere || !File.Exists("/etc/alpine-release") ? null : OfAlpine();
-            _counted = changed;
-            _countedAt = tick;
+            _reading = new HelperReading<UpdateStatus>(helper, "updates", UpdateStatus.Parse, intervalTicks: int.MaxValue);
+            _directRead = root.Length > 0 || helper.IsAvailable || !File.Exists("/etc/alpine-release") ? null : CreateAlpineReader();
+            _lastWriteTimes = writeTimes;
+            _lastCountTick = tick;
         }
 
-        var answer = _reading.Newest(tick);
-        IsAnswerPending = answer is null;
-        if (answer is not null)
+        var response = _reading.GetLatest(tick);
+        IsResponsePending = response is null;
+        if (response is not null)
         {
-            Report(answer.Value.Fault);
+            SetFault(response.Value.Fault);
         }
 
-        _facts = (answer is { Facts: [var facts] } ? facts : _withoutHelper?.Newest(tick)) ?? _facts;
+        _status = (response is { Facts: [var status] } ? status : _directRead?.GetLatest(tick)) ?? _status;
     }
 
-    // It has no systemd, which starts the helper, and its package manager needs no rights and little memory.
-    private static BackgroundRead<UpdateStatus?> OfAlpine() => new(
+    // Alpine has no systemd to start the helper, but apk needs no privileges and little memory, so the agent runs it directly.
+    private static BackgroundReader<UpdateStatus?> CreateAlpineReader() => new(
         "apk",
         () => UpdatesTask.CountAsync("", CancellationToken.None).GetAwaiter().GetResult(),
-        readEvery: int.MaxValue,
-        goodFor: int.MaxValue);
+        intervalTicks: int.MaxValue,
+        maxAgeTicks: int.MaxValue);
 
-    // Packages of headers make a folder too, without this file.
-    private IEnumerable<string> Kernels() => SysFolder.Folders($"{root}/lib/modules", "*")
+    // Header packages also create a directory under /lib/modules, but without modules.dep.
+    private IEnumerable<string> GetInstalledKernels() => Sysfs.GetDirectories($"{root}/lib/modules", "*")
         .Where(m => File.Exists($"{m}/modules.dep"))
         .Select(m => Path.GetFileName(m));
 
-    private List<string> DnfMetadata()
+    private List<string> GetDnfMetadataFiles()
     {
         var files = new List<string>();
-        foreach (var repodata in DnfCaches.SelectMany(cache => SysFolder.Folders(root + cache, "*")).Select(repo => $"{repo}/repodata"))
+        foreach (var repodata in DnfCaches.SelectMany(cache => Sysfs.GetDirectories(root + cache, "*")).Select(repo => $"{repo}/repodata"))
         {
             try
             {
@@ -125,7 +127,8 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
             }
             catch (Exception e) when (e is DirectoryNotFoundException or UnauthorizedAccessException)
             {
-                // dnf is replacing the folder, or created it under a strict umask. Its own time still shows the last download.
+                // dnf is replacing the directory or created it with a restrictive umask. The directory timestamp still reflects the last
+                // download.
                 files.Add(repodata);
             }
         }
@@ -133,6 +136,6 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
         return files;
     }
 
-    private static DateTime? Newest(IEnumerable<string> paths) =>
+    private static DateTime? GetLatestWriteTime(IEnumerable<string> paths) =>
         paths.Where(Path.Exists).Select(p => (DateTime?)File.GetLastWriteTimeUtc(p)).Max();
 }

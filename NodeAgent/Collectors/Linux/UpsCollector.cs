@@ -1,82 +1,87 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// Uninterruptible power supplies, from Network UPS Tools on this machine (NUT, RFC 9271). It is asked only where NUT is installed.
+/// Collects UPS metrics from a local Network UPS Tools server (NUT, RFC 9271). The server is queried only if NUT is installed.
 /// </summary>
-/// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
-internal sealed class UpsCollector(string root, HardwareInventory inventory, int port = UpsCollector.UsualPort)
+/// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
+internal sealed class UpsCollector(string root, HardwareInventory inventory, int port = UpsCollector.DefaultPort)
     : LowFrequencyCollector("ups", 10)
 {
-    private const int UsualPort = 3493;
-    private const int MostMs = 5000;
-    private const int MostUnits = 16;
+    private const int DefaultPort = 3493;
+    private const int TimeoutMs = 5000;
+    private const int MaxDevices = 16;
 
-    // A client that goes through all variables of a UPS reads some 60 lines.
-    private const int MostLines = 1000;
+    // A full variable listing for one UPS is typically about 60 lines.
+    private const int MaxResponseLines = 1000;
 
-    // In ticks, which are seconds. The server may be restarting; a calibration flag that stays for longer is stale.
-    private const int MissingGrace = 120;
-    private const int MaxTestDuration = 2 * 3600;
+    // The grace period allows for a server restart. A test flag that outlasts the maximum duration is considered stale. One tick is one
+    // second.
+    private const int MissingGracePeriodTicks = 120;
+    private const int MaxTestDurationTicks = 2 * 3600;
 
-    private readonly Dictionary<string, long> _testingSince = new(StringComparer.Ordinal);
-    private BackgroundRead<IReadOnlyList<Ups>>? _units;
+    private readonly Dictionary<string, long> _testStartTicks = new(StringComparer.Ordinal);
+    private BackgroundReader<IReadOnlyList<UpsReading>>? _backgroundRead;
 
-    /// <summary>Reads the answer to LIST: lines of "UPS name "description"" or "VAR ups name "value"", by name.</summary>
-    /// <exception cref="IOException">It is another one, or has no end.</exception>
-    public static Dictionary<string, string> ReadList(TextReader answer, string what)
+    /// <summary>
+    /// Parses a LIST response, with lines such as <c>UPS name "description"</c> or <c>VAR ups name "value"</c>, into a dictionary keyed by
+    /// name.
+    /// </summary>
+    /// <exception cref="IOException">The server returned an error, or the response is truncated or too long.</exception>
+    public static Dictionary<string, string> ReadList(TextReader reader, string linePrefix)
     {
-        var found = new Dictionary<string, string>(StringComparer.Ordinal);
-        for (var lines = 0; lines < MostLines; lines++)
+        var results = new Dictionary<string, string>(StringComparer.Ordinal);
+        for (var lines = 0; lines < MaxResponseLines; lines++)
         {
-            var line = answer.ReadLine() ?? throw new IOException("the UPS server hung up");
+            var line = reader.ReadLine() ?? throw new IOException("the UPS server hung up");
             if (line.StartsWith("ERR ", StringComparison.Ordinal))
             {
-                // Its driver has lost the UPS, or is still starting: that is a state, not a broken answer.
+                // These errors mean that the driver lost the UPS or is still starting. They describe the device state and are not protocol
+                // failures.
                 return line is "ERR DATA-STALE" or "ERR DRIVER-NOT-CONNECTED"
-                    ? found
-                    : throw new IOException($"the UPS server answers {SafeName.Of(Encoding.UTF8.GetBytes(line), 100)}");
+                    ? results
+                    : throw new IOException($"the UPS server answers {SafeName.Sanitize(Encoding.UTF8.GetBytes(line), 100)}");
             }
 
             if (line.StartsWith("END LIST", StringComparison.Ordinal))
             {
-                return found;
+                return results;
             }
 
-            if (line.StartsWith(what, StringComparison.Ordinal) && line[what.Length..].Split(' ', 2) is [var name, ['"', .., '"'] value])
+            if (line.StartsWith(linePrefix, StringComparison.Ordinal) && line[linePrefix.Length..].Split(' ', 2) is [var name, ['"', .., '"'] value])
             {
-                found[name] = value[1..^1].Replace("\\\"", "\"", StringComparison.Ordinal).Replace("\\\\", "\\", StringComparison.Ordinal);
+                results[name] = value[1..^1].Replace("\\\"", "\"", StringComparison.Ordinal).Replace("\\\\", "\\", StringComparison.Ordinal);
             }
         }
 
         throw new IOException("the UPS server's answer has no end");
     }
 
-    protected override void Look(Readings into, long tick, TimeSpan elapsed)
+    protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
     {
-        // Debian and Arch; Fedora.
-        if (_units is null && !Directory.Exists($"{root}/etc/nut") && !Directory.Exists($"{root}/etc/ups"))
+        // Debian and Arch use /etc/nut. Fedora uses /etc/ups.
+        if (_backgroundRead is null && !Directory.Exists($"{root}/etc/nut") && !Directory.Exists($"{root}/etc/ups"))
         {
             return;
         }
 
-        _units ??= new BackgroundRead<IReadOnlyList<Ups>>("ups", Ask, readEvery: 10, goodFor: 60);
-        var units = _units.Newest(tick) ?? [];
-        foreach (var ups in units)
+        _backgroundRead ??= new BackgroundReader<IReadOnlyList<UpsReading>>("ups", QueryDevices, intervalTicks: 10, maxAgeTicks: 60);
+        var devices = _backgroundRead.GetLatest(tick) ?? [];
+        foreach (var ups in devices)
         {
-            _testingSince[ups.Name] = ups.ReportsTest ? _testingSince.GetValueOrDefault(ups.Name, tick) : tick;
-            (ups with { IsTestFlagStale = tick - _testingSince[ups.Name] > MaxTestDuration }).AddTo(into);
+            _testStartTicks[ups.Name] = ups.IsTestReported ? _testStartTicks.GetValueOrDefault(ups.Name, tick) : tick;
+            (ups with { IsTestFlagStale = tick - _testStartTicks[ups.Name] > MaxTestDurationTicks }).AddTo(readings);
         }
 
-        foreach (var (ups, state) in inventory.Track("ups", [.. units.Select(u => new KnownPart(u.Device, u.Device))], tick, MissingGrace))
+        foreach (var (ups, state) in inventory.Track("ups", [.. devices.Select(u => new KnownPart(u.Device, u.Device))], tick, MissingGracePeriodTicks))
         {
-            into.Part("ups", ups.Name, state);
+            readings.AddHealth("ups", ups.Name, state);
         }
     }
 
-    // A machine may have NUT for another one's UPS, and no server: that is no failure.
-    private IReadOnlyList<Ups> Ask()
+    // NUT can be installed as a client for a remote UPS, so a connection failure is not an error.
+    private IReadOnlyList<UpsReading> QueryDevices()
     {
-        using var client = new TcpClient { ReceiveTimeout = MostMs, SendTimeout = MostMs };
+        using var client = new TcpClient { ReceiveTimeout = TimeoutMs, SendTimeout = TimeoutMs };
         try
         {
             client.Connect(IPAddress.Loopback, port);
@@ -88,83 +93,84 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
 
         using var stream = client.GetStream();
         using var reader = new StreamReader(stream, Encoding.UTF8);
-        var names = List("UPS ", "LIST UPS").Keys.Order(StringComparer.Ordinal).Take(MostUnits).ToList();
-        var found = names.Select(name => new Ups(name, List($"VAR {name} ", $"LIST VAR {name}"))).ToList();
+        var names = QueryList("UPS ", "LIST UPS").Keys.Order(StringComparer.Ordinal).Take(MaxDevices).ToList();
+        var results = names.Select(name => new UpsReading(name, QueryList($"VAR {name} ", $"LIST VAR {name}"))).ToList();
         stream.Write("LOGOUT\n"u8);
-        return found;
+        return results;
 
-        Dictionary<string, string> List(string what, string question)
+        Dictionary<string, string> QueryList(string linePrefix, string command)
         {
-            stream.Write(Encoding.UTF8.GetBytes(question + "\n"));
-            return ReadList(reader, what);
+            stream.Write(Encoding.UTF8.GetBytes(command + "\n"));
+            return ReadList(reader, linePrefix);
         }
     }
 }
 
-/// <param name="Values">Variables as NUT names them; empty while its driver doesn't reach it.</param>
-internal sealed record Ups(string Name, IReadOnlyDictionary<string, string> Values)
+/// <param name="Variables">The NUT variables by name. Empty if the driver cannot reach the UPS.</param>
+internal sealed record UpsReading(string Name, IReadOnlyDictionary<string, string> Variables)
 {
-    // In hundredths of a volt; far below any mains voltage.
+    // 50 V in hundredths of a volt, which is well below any mains voltage.
     private const long MinInputVoltage = 5000;
 
     // The spelling of ups.test.result depends on the driver.
-    private static readonly string[] TestInProgress = ["In progress", "InProgress", "TestInProgress", "Test in progress"];
+    private static readonly string[] TestInProgressResults = ["In progress", "InProgress", "TestInProgress", "Test in progress"];
 
-    // Newer drivers report these modes in experimental.ups.mode.buzzwords instead of ups.status, as in "vendor:mge-hid:ECO".
+    // Newer drivers report these modes in experimental.ups.mode.buzzwords instead of ups.status, for example "vendor:mge-hid:ECO".
     private static readonly string[] EcoModes = [":ECO", ":ESS", ":HE"];
 
-    public string Device => SafeName.Of(Name, 60);
+    public string Device => SafeName.Sanitize(Name, 60);
 
-    /// <summary>Whether it reports a calibration or self-test, during which it runs on battery on purpose.</summary>
-    public bool ReportsTest => (Status?.Any(word => word is "CAL" or "TEST") ?? false)
-        || TestInProgress.Any(text => Text("ups.test.result").StartsWith(text, StringComparison.OrdinalIgnoreCase));
+    /// <summary>Gets whether the UPS reports a calibration or self-test, during which it intentionally runs on battery.</summary>
+    public bool IsTestReported => (Status?.Any(flag => flag is "CAL" or "TEST") ?? false)
+        || TestInProgressResults.Any(text => GetString("ups.test.result").StartsWith(text, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Whether it has reported a test for longer than one takes. That must not hide an outage.</summary>
+    /// <summary>Gets whether the test flag has been set for longer than a test can take. A stale flag must not mask an outage.</summary>
     public bool IsTestFlagStale { get; init; }
 
-    private string[]? Status => Values.GetValueOrDefault("ups.status")?.Split(' ');
+    private string[]? Status => Variables.GetValueOrDefault("ups.status")?.Split(' ');
 
     /// <summary>
-    /// Whether the load is still protected during BYPASS. That holds in ECO mode, and for line-interactive units, which have no bypass:
-    /// the Megatec drivers infer it from equal input and output voltages.
+    /// Gets whether the load remains protected in BYPASS state. This is true in ECO mode and for line-interactive units, which have no
+    /// bypass but for which the Megatec drivers infer one from equal input and output voltages.
     /// </summary>
     private bool IsBypassNormal => (Status?.Contains("ECO") ?? false)
-        || EcoModes.Any(mode => Text("experimental.ups.mode.buzzwords").Contains(mode, StringComparison.Ordinal))
-        || Text("ups.type") == "offline / line interactive";
+        || EcoModes.Any(mode => GetString("experimental.ups.mode.buzzwords").Contains(mode, StringComparison.Ordinal))
+        || GetString("ups.type") == "offline / line interactive";
 
     /// <summary>
-    /// Words of ups.status: OL and OB are mains and battery, LB a battery that is almost empty, RB one to be replaced, OVER too much load.
-    /// With mains LB only means that it charges, or nothing: some units claim it for seconds. With OFF the load has no power, and with
-    /// BYPASS usually no protection.
+    /// Adds the UPS metrics based on the ups.status flags: OL (online), OB (on battery), LB (low battery), RB (replace battery), OVER
+    /// (overload), OFF (load unpowered) and BYPASS (load usually unprotected). LB is ignored while online, because units report it while
+    /// charging or spuriously.
     /// </summary>
-    public void AddTo(Readings into)
+    public void AddTo(Readings readings)
     {
         var status = Status;
-        var hasNoInput = Decimal("input.voltage", 2) is >= 0 and < MinInputVoltage;
-        var isTesting = ReportsTest && !IsTestFlagStale && !hasNoInput;
+        var hasNoInput = GetScaledValue("input.voltage", 2) is >= 0 and < MinInputVoltage;
+        var isTesting = IsTestReported && !IsTestFlagStale && !hasNoInput;
 
-        // If a unit reports both OL and OB, the last one wins, as in parse_status of NUT's clients/upsmon.c.
-        var isOnBattery = status?.LastOrDefault(word => word is "OL" or "OB") == "OB";
+        // If a unit reports both OL and OB, the last flag takes precedence, as in parse_status in NUT's clients/upsmon.c.
+        var isOnBattery = status?.LastOrDefault(flag => flag is "OL" or "OB") == "OB";
 
-        // Some units (CyberPower UT) report OL DISCHRG during an outage, others while they top up the battery; see usbhid-ups(8).
+        // Some units (CyberPower UT) report OL DISCHRG during an outage, while others report it when topping up the battery. See
+        // usbhid-ups(8).
         var isOutage = status is null ? (bool?)null : (isOnBattery && !isTesting) || (status.Contains("DISCHRG") && hasNoInput);
-        (string, string)[] who = [("type", "ups"), ("device", Device)];
-        into.Gauge("hw.battery.charge", "1", -4, Decimal("battery.charge", 2), who);
-        into.Gauge("hw.battery.time_left", "s", 0, Decimal("battery.runtime", 0), who);
-        into.Gauge("hw.ups.utilization", "1", -4, Decimal("ups.load", 2), who);
-        into.Is("ups", Device, "discharging", isOutage);
-        into.Is("ups", Device, "low", status is null ? null : status.Contains("LB") && isOutage == true);
-        into.Part("ups", Device, Values.Count == 0 ? PartState.Failed
+        (string, string)[] attributes = [("type", "ups"), ("device", Device)];
+        readings.AddGauge("hw.battery.charge", "1", -4, GetScaledValue("battery.charge", 2), attributes);
+        readings.AddGauge("hw.battery.time_left", "s", 0, GetScaledValue("battery.runtime", 0), attributes);
+        readings.AddGauge("hw.ups.utilization", "1", -4, GetScaledValue("ups.load", 2), attributes);
+        readings.AddStatus("ups", Device, "discharging", isOutage);
+        readings.AddStatus("ups", Device, "low", status is null ? null : status.Contains("LB") && isOutage == true);
+        readings.AddHealth("ups", Device, Variables.Count == 0 ? PartState.Failed
             : status is null ? null
             : status.Contains("RB") || status.Contains("OVER") ? PartState.Degraded
             : !isTesting && (status.Contains("OFF") || (status.Contains("BYPASS") && !IsBypassNormal)) ? PartState.Degraded
             : PartState.Good);
     }
 
-    private string Text(string variable) => Values.GetValueOrDefault(variable, "");
+    private string GetString(string variable) => Variables.GetValueOrDefault(variable, "");
 
-    private long Decimal(string variable, int decimals) =>
-        decimal.TryParse(Values.GetValueOrDefault(variable), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var value)
+    private long GetScaledValue(string variable, int decimals) =>
+        decimal.TryParse(Variables.GetValueOrDefault(variable), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var value)
             && value < 1_000_000_000
             ? (long)(value * (decimals == 2 ? 100 : 1))
             : MetricValue.Missing;

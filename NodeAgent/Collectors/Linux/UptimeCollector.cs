@@ -1,10 +1,10 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>Time since the machine started: /proc/uptime, see proc_uptime(5).</summary>
-internal sealed class UptimeCollector(string proc) : ProcFileCollector($"{proc}/uptime")
+/// <summary>Collects the system uptime from /proc/uptime. See proc_uptime(5).</summary>
+internal sealed class UptimeCollector(string procPath) : ProcFileCollector($"{procPath}/uptime")
 {
-    public override ImmutableArray<MetricDescriptor> Descriptors { get; } = [SystemColumns.Uptime];
+    public override ImmutableArray<MetricDescriptor> Descriptors { get; } = [SystemMetrics.Uptime];
 
-    /// <summary>"987.14 1805.04": seconds since boot, and idle seconds of all cores.</summary>
-    public override void Parse(ReadOnlySpan<byte> text, Span<long> values) => values[0] = new KernelText(text).NextDecimal(2);
+    /// <summary>Parses a line such as "987.14 1805.04", which contains the uptime and the total idle time in seconds.</summary>
+    public override void Parse(ReadOnlySpan<byte> text, Span<long> values) => values[0] = new KernelTextReader(text).ReadFixedPoint(2);
 }

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>Swapping, page faults and out-of-memory kills: /proc/vmstat, see proc_vmstat(5).</summary>
-internal sealed class VmstatCollector(string proc) : ProcFileCollector($"{proc}/vmstat")
+/// <summary>Collects swap, page fault and OOM kill counters from /proc/vmstat. See proc_vmstat(5).</summary>
+internal sealed class VmstatCollector(string procPath) : ProcFileCollector($"{procPath}/vmstat")
 {
     public override ImmutableArray<MetricDescriptor> Descriptors { get; } =
     [
@@ -12,14 +12,14 @@ internal sealed class VmstatCollector(string proc) : ProcFileCollector($"{proc}/
         MetricDescriptor.Of("system.linux.memory.oom_kills", "{process}", MetricKind.Counter, 0),
     ];
 
-    /// <summary>Some 200 lines of "key number", of which five matter.</summary>
+    /// <summary>Searches for individual keys because only five of the roughly 200 lines are needed.</summary>
     public override void Parse(ReadOnlySpan<byte> text, Span<long> values)
     {
-        var faults = KernelText.Find(text, "\npgfault "u8);
-        values[0] = KernelText.Find(text, "\npswpin "u8);
-        values[1] = KernelText.Find(text, "\npswpout "u8);
-        values[2] = KernelText.Find(text, "\npgmajfault "u8);
-        values[3] = faults == MetricValue.Missing || values[2] == MetricValue.Missing ? MetricValue.Missing : faults - values[2];
-        values[4] = KernelText.Find(text, "\noom_kill "u8);
+        var totalFaults = KernelTextReader.FindNumber(text, "\npgfault "u8);
+        values[0] = KernelTextReader.FindNumber(text, "\npswpin "u8);
+        values[1] = KernelTextReader.FindNumber(text, "\npswpout "u8);
+        values[2] = KernelTextReader.FindNumber(text, "\npgmajfault "u8);
+        values[3] = totalFaults == MetricValue.Missing || values[2] == MetricValue.Missing ? MetricValue.Missing : totalFaults - values[2];
+        values[4] = KernelTextReader.FindNumber(text, "\noom_kill "u8);
     }
 }

@@ -1,17 +1,17 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// Counts the processes of programs that rules name (see <see cref="ProcessCommandLine"/>). It scans all processes every few
-/// seconds, and only while a rule asks; the matching ones are checked each second, so that an end is noticed at once.
+/// Counts the processes that match the commands referenced by alert rules (see <see cref="ProcessCommandLine"/>). A full scan runs every
+/// few seconds if any command is watched. Matching processes are checked every second to detect exits promptly.
 /// </summary>
-internal sealed class WatchedProcessCollector(string proc, WatchedCommands watched) : ICollector
+internal sealed class WatchedProcessCollector(string procPath, WatchedCommands watched) : ICollector
 {
-    private const int ReadEvery = 5;
-    private const int MostKnown = 64;
+    private const int ScanIntervalTicks = 5;
+    private const int MaxTrackedProcesses = 64;
 
     private byte[] _buffer = new byte[4096];
     private ImmutableArray<string> _commands = [];
-    private readonly List<string> _known = [];
+    private readonly List<string> _matchedDirectories = [];
     private long[] _counts = [];
 
     public string Name => "watched-process";
@@ -20,13 +20,13 @@ internal sealed class WatchedProcessCollector(string proc, WatchedCommands watch
 
     public void Read(in CollectorTick tick)
     {
-        if (_commands != watched.All)
+        if (_commands != watched.Commands)
         {
-            _commands = watched.All;
+            _commands = watched.Commands;
             _counts = new long[_commands.Length];
-            Descriptors = [.. _commands.Select(SystemColumns.Watched)];
+            Descriptors = [.. _commands.Select(SystemMetrics.DescribeWatchedProcess)];
         }
-        else if (_commands.IsEmpty || (tick.Number % ReadEvery != 0 && _known.TrueForAll(folder => !ReadLine(folder).IsEmpty)))
+        else if (_commands.IsEmpty || (tick.Number % ScanIntervalTicks != 0 && _matchedDirectories.TrueForAll(directory => !ReadCommandLine(directory).IsEmpty)))
         {
             return;
         }
@@ -34,47 +34,47 @@ internal sealed class WatchedProcessCollector(string proc, WatchedCommands watch
         _counts.AsSpan().Clear();
         if (!_commands.IsEmpty)
         {
-            Count();
+            CountProcesses();
         }
     }
 
     public void Write(Span<long> values) => _counts.CopyTo(values);
 
-    private void Count()
+    private void CountProcesses()
     {
-        _known.Clear();
-        foreach (var folder in Directory.EnumerateDirectories(proc))
+        _matchedDirectories.Clear();
+        foreach (var directory in Directory.EnumerateDirectories(procPath))
         {
-            if (!char.IsAsciiDigit(folder[^1]))
+            if (!char.IsAsciiDigit(directory[^1]))
             {
                 continue;
             }
 
-            var line = ProcessCommandLine.Parse(ReadLine(folder));
-            var isMeant = false;
+            var commandLine = ProcessCommandLine.Parse(ReadCommandLine(directory));
+            var isMatch = false;
             for (var i = 0; i < _commands.Length; i++)
             {
-                if (line.Is(_commands[i]))
+                if (commandLine.Matches(_commands[i]))
                 {
                     _counts[i]++;
-                    isMeant = true;
+                    isMatch = true;
                 }
             }
 
-            if (isMeant && _known.Count < MostKnown)
+            if (isMatch && _matchedDirectories.Count < MaxTrackedProcesses)
             {
-                _known.Add(folder);
+                _matchedDirectories.Add(directory);
             }
         }
     }
 
-    // Empty when the process has ended, or is the kernel's.
-    private ReadOnlySpan<byte> ReadLine(string folder)
+    // Returns an empty span for exited processes and kernel threads.
+    private ReadOnlySpan<byte> ReadCommandLine(string directory)
     {
         try
         {
-            using var file = Native.OpenUnlocked($"{folder}/cmdline");
-            return KernelFile.ReadAll(file, folder, ref _buffer);
+            using var file = NativeMethods.OpenUnlocked($"{directory}/cmdline");
+            return KernelFile.ReadAll(file, directory, ref _buffer);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

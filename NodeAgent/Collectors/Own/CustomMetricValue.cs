@@ -1,32 +1,32 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Own;
 
-/// <summary>A metric that a user added, with its value.</summary>
-/// <param name="Metric">Its name, unit, kind and attributes. The scale is chosen with the columns.</param>
-/// <param name="Value">NaN: none at present.</param>
-/// <param name="ReadAt">When it was measured, for the rate of a counter.</param>
+/// <summary>A single value of a user-defined metric.</summary>
+/// <param name="Metric">The name, unit, kind and attributes. The scale is assigned when the series is created.</param>
+/// <param name="Value">The value, or NaN if there is no current value.</param>
+/// <param name="ReadAt">The measurement time, used to compute counter rates.</param>
 internal readonly record struct CustomMetricValue(MetricDescriptor Metric, double Value, ReadingTime ReadAt = default);
 
-/// <summary>The metrics of a program, a file, or a user who sends to the socket.</summary>
-/// <param name="Fault">What is wrong with it, for people; null: nothing.</param>
-internal sealed record CustomMetricSource(string Name, ImmutableArray<CustomMetricValue> Values, string? Fault = null)
+/// <summary>The metrics reported by one program, file or socket client.</summary>
+/// <param name="Error">A human-readable error message, or null if there is no error.</param>
+internal sealed record CustomMetricSource(string Name, ImmutableArray<CustomMetricValue> Values, string? Error = null)
 {
-    /// <summary>Safe to show: anybody may name a file.</summary>
-    public string Name { get; } = SafeName.Of(Name);
+    /// <summary>Gets the source name, sanitized for display because file names are untrusted.</summary>
+    public string Name { get; } = SafeName.Sanitize(Name);
 
-    /// <summary>The number of series that did not fit into the budget.</summary>
-    public int Dropped { get; init; }
+    /// <summary>Gets the number of series that were dropped because the limit was exceeded.</summary>
+    public int DroppedCount { get; init; }
 
-    /// <summary>The modification time of a file; null for other sources.</summary>
-    public DateTimeOffset? WrittenAt { get; init; }
+    /// <summary>Gets the modification time of the source file, or null if the source is not a file.</summary>
+    public DateTimeOffset? LastWriteTime { get; init; }
 
-    /// <summary>An error of this source, as the node's page and the log show it.</summary>
-    public string Describe(string error) => $"{SafeName.Of(Name, 60)} ({error})";
+    /// <summary>Formats an error with the source name for the node view and the log.</summary>
+    public string FormatError(string error) => $"{SafeName.Sanitize(Name, 60)} ({error})";
 }
 
-/// <summary>Name and labels identify a series. Its type, unit and scale may change.</summary>
-internal sealed class SeriesIdentity : IEqualityComparer<MetricDescriptor>
+/// <summary>Compares series by name and labels, ignoring type, unit and scale.</summary>
+internal sealed class SeriesIdentityComparer : IEqualityComparer<MetricDescriptor>
 {
-    public static SeriesIdentity Comparer { get; } = new();
+    public static SeriesIdentityComparer Instance { get; } = new();
 
     public bool Equals(MetricDescriptor? x, MetricDescriptor? y) =>
         x is not null && y is not null && x.Name == y.Name && x.Attributes.AsSpan().SequenceEqual(y.Attributes.AsSpan());

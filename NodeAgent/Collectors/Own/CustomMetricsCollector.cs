@@ -1,45 +1,47 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Own;
 
-/// <summary>Metrics that people add themselves: from folders, and from a socket. Without any of these it does nothing.</summary>
-/// <param name="folders">Owned from now on.</param>
-/// <param name="socket">Path of the socket; it is made where its folder is. Null: there is none.</param>
-internal sealed class CustomMetricsCollector(MetricFolders folders, string? socket, ILocalPrograms programs, TimeProvider time)
+/// <summary>Collects user-defined metrics from directories and from a socket.</summary>
+/// <param name="folders">The metric directories. The collector takes ownership of this instance.</param>
+/// <param name="socketPath">The socket path, or null to disable the socket. The socket is created only if its directory exists.</param>
+internal sealed class CustomMetricsCollector(MetricFolders folders, string? socketPath, ILocalPrograms programs, TimeProvider time)
     : ICollector, ISlowCounters
 {
-    private const string AgeMetric = "own_metrics_age_seconds";
+    private const string AgeMetricName = "own_metrics_age_seconds";
     private const int MaxErrors = 20;
 
-    // In ticks. Without news, a refresh updates the age of files and creates the columns that had to wait.
-    private const int ListenRetryInterval = 60;
-    private const int RefreshInterval = 5;
+    // The periodic refresh updates file ages and creates delayed series even when no source has changed.
+    private const int ListenRetryIntervalTicks = 60;
+    private const int RefreshIntervalTicks = 5;
 
-    private readonly CustomMetricColumns _columns = new();
+    private readonly CustomSeriesSet _seriesSet = new();
     private MetricSocket? _socket;
-    private IReadOnlyList<CustomMetricSource> _sent = [];
+    private IReadOnlyList<CustomMetricSource> _socketSources = [];
     private bool _isInUse;
 
     public string Name => "own-metrics";
 
-    public ImmutableArray<MetricDescriptor> Descriptors => _columns.Descriptors;
+    public ImmutableArray<MetricDescriptor> Descriptors => _seriesSet.Descriptors;
 
-    public IReadOnlyList<string> Faults { get; private set; } = [];
+    public IReadOnlyList<string> Errors { get; private set; } = [];
 
-    /// <summary>Waits for the first result of every file and program. Optional; call it before the first <see cref="Read"/>.</summary>
+    /// <summary>
+    /// Waits for the initial result of every file and program. If used, this method must be called before the first <see cref="Read"/>.
+    /// </summary>
     public Task LoadAsync() => folders.LoadAsync();
 
     public void Read(in CollectorTick tick)
     {
-        var sent = _socket is null && socket is not null && tick.Number % ListenRetryInterval == 0 ? Listen(socket) : _socket?.TakeNews();
-        _sent = sent ?? _sent;
-        if (folders.Poll(tick.Number) || sent is not null || (_isInUse && tick.Number % RefreshInterval == 0))
+        var updatedSources = _socket is null && socketPath is not null && tick.Number % ListenRetryIntervalTicks == 0 ? Listen(socketPath) : _socket?.GetSourcesIfChanged();
+        _socketSources = updatedSources ?? _socketSources;
+        if (folders.Poll(tick.Number) || updatedSources is not null || (_isInUse && tick.Number % RefreshIntervalTicks == 0))
         {
             Refresh(tick.Number);
         }
     }
 
-    public void Write(Span<long> values) => _columns.Write(values);
+    public void Write(Span<long> values) => _seriesSet.Write(values);
 
-    public ReadingTime ReadAt(int column) => _columns.ReadAt(column);
+    public ReadingTime GetReadingTime(int column) => _seriesSet.ReadAt(column);
 
     public void Dispose()
     {
@@ -63,33 +65,33 @@ internal sealed class CustomMetricsCollector(MetricFolders folders, string? sock
 
     private void Refresh(long tick)
     {
-        var sources = SeriesBudget.Fit([.. folders.Sources.Select(WithAge)], _sent);
+        var sources = SeriesBudget.Enforce([.. folders.Sources.Select(AddAgeMetric)], _socketSources);
         List<string> errors =
         [
-            .. sources.Where(s => s.Fault is not null).Select(s => s.Describe(s.Fault!)),
-            .. sources.Where(s => s.Dropped > 0).Select(s => s.Describe(SeriesBudget.DescribeOverflow(s))),
-            .. _columns.Take(tick, sources),
+            .. sources.Where(s => s.Error is not null).Select(s => s.FormatError(s.Error!)),
+            .. sources.Where(s => s.DroppedCount > 0).Select(s => s.FormatError(SeriesBudget.FormatOverflowError(s))),
+            .. _seriesSet.ApplyValues(tick, sources),
         ];
         if (errors.Count > MaxErrors)
         {
-            var more = errors.Count - MaxErrors;
-            errors = [.. errors.Take(MaxErrors), string.Create(CultureInfo.InvariantCulture, $"{Name} ({more} more errors)")];
+            var omittedCount = errors.Count - MaxErrors;
+            errors = [.. errors.Take(MaxErrors), string.Create(CultureInfo.InvariantCulture, $"{Name} ({omittedCount} more errors)")];
         }
 
-        Faults = errors.SequenceEqual(Faults) ? Faults : errors;
+        Errors = errors.SequenceEqual(Errors) ? Errors : errors;
         _isInUse = sources.Count > 0 || !Descriptors.IsEmpty;
     }
 
-    /// <summary>Adds the age of a file, in whole minutes. It comes first, so that trimming keeps it.</summary>
-    private CustomMetricSource WithAge(CustomMetricSource source)
+    /// <summary>Adds the file age, rounded down to whole minutes. The series is inserted first so that it survives trimming.</summary>
+    private CustomMetricSource AddAgeMetric(CustomMetricSource source)
     {
-        if (source.WrittenAt is not { } written)
+        if (source.LastWriteTime is not { } lastWriteTime)
         {
             return source;
         }
 
-        var minutes = Math.Max(0, Math.Floor((time.GetUtcNow() - written).TotalMinutes));
-        var age = MetricDescriptor.Of(AgeMetric, "s", MetricKind.Gauge, 0, ("file", source.Name));
+        var minutes = Math.Max(0, Math.Floor((time.GetUtcNow() - lastWriteTime).TotalMinutes));
+        var age = MetricDescriptor.Of(AgeMetricName, "s", MetricKind.Gauge, 0, ("file", source.Name));
         return source with { Values = source.Values.Insert(0, new CustomMetricValue(age, minutes * 60)) };
     }
 }

@@ -4,167 +4,168 @@ using Hocon;
 namespace ClusterMonitor.NodeAgent.Collectors.Own;
 
 /// <summary>
-/// A program that prints metrics. It runs every minute, or as often as its name says (<c>queue.10s.sh</c>), and is ended when it takes too
-/// long.
+/// Runs a program that prints metrics, either every minute or at the interval in its file name (<c>queue.10s.sh</c>). The program is killed
+/// if it times out.
 /// </summary>
-/// <param name="publish">Receives the result of each run, on any thread.</param>
+/// <param name="publish">The callback that receives the result of each run. It can be invoked on any thread.</param>
 internal sealed class MetricProgram(string path, Action<CustomMetricSource> publish, ILocalPrograms programs, TimeProvider time) : IDisposable
 {
     private const int MaxErrorBytes = 1024;
     private const int SmallOutputBytes = 32 * 1024;
 
-    // ENOENT, ENOEXEC and EACCES of execve(2).
-    private const int NotFound = 2;
-    private const int NoFormat = 8;
-    private const int AccessDenied = 13;
+    // ENOENT, ENOEXEC and EACCES from execve(2).
+    private const int FileNotFoundErrno = 2;
+    private const int ExecFormatErrno = 8;
+    private const int AccessDeniedErrno = 13;
 
-    private static readonly TimeSpan Usual = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan Shortest = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DefaultInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromSeconds(30);
 
-    // Bounds the memory of buffered output. A program with more than SmallOutputBytes waits for a slot, blocked by its full pipe.
+    // Limits the memory used for buffered output. A program that writes more than SmallOutputBytes blocks on its pipe until a slot is
+    // available.
     private static readonly SemaphoreSlim LargeOutputSlots = new(4);
 
     private readonly string _name = Path.GetFileName(path);
-    private readonly TimeSpan _interval = Interval(Path.GetFileName(path));
-    private readonly CancellationTokenSource _removed = new();
+    private readonly TimeSpan _interval = ParseInterval(Path.GetFileName(path));
+    private readonly CancellationTokenSource _disposeCts = new();
 
-    /// <summary>The tick of the next run. Counting ticks instead of time keeps timer jitter from postponing a run.</summary>
+    /// <summary>Gets the tick of the next run. Scheduling by tick prevents timer jitter from delaying a run.</summary>
     public long DueTick { get; private set; }
 
-    /// <summary>The current or last run.</summary>
-    public Task Running { get; private set; } = Task.CompletedTask;
+    /// <summary>Gets the task for the current or most recent run.</summary>
+    public Task CurrentRun { get; private set; } = Task.CompletedTask;
 
-    /// <summary>How often a program of this name runs.</summary>
-    public static TimeSpan Interval(string name)
+    /// <summary>Returns the run interval specified in the file name, or the default interval if there is none.</summary>
+    public static TimeSpan ParseInterval(string name)
     {
         foreach (var part in name.Split('.').Skip(1))
         {
             var hasUnit = char.IsAsciiDigit(part.FirstOrDefault()) && !char.IsAsciiDigit(part[^1]);
-            if (hasUnit && HoconUnits.TryDuration(part, out var every))
+            if (hasUnit && HoconUnits.TryDuration(part, out var interval))
             {
-                return every < Shortest ? Shortest : every;
+                return interval < MinInterval ? MinInterval : interval;
             }
         }
 
-        return Usual;
+        return DefaultInterval;
     }
 
-    public void RunIfDue(long tick, CancellationToken stop)
+    public void RunIfDue(long tick, CancellationToken cancellationToken)
     {
-        if (tick < DueTick || !Running.IsCompleted || stop.IsCancellationRequested)
+        if (tick < DueTick || !CurrentRun.IsCompleted || cancellationToken.IsCancellationRequested)
         {
             return;
         }
 
         try
         {
-            Running = RunAsync(programs.Start(path), stop);
+            CurrentRun = RunAsync(programs.Start(path), cancellationToken);
             DueTick = tick + (long)_interval.TotalSeconds;
         }
         catch (Win32Exception e)
         {
-            // Retried soon, so that a fix does not wait for a long interval.
-            DueTick = tick + (long)Shortest.TotalSeconds;
-            publish(new CustomMetricSource(_name, [], $"it can't be started: {Explain(e)}"));
+            // Retry early so that a fix takes effect without waiting for a long interval.
+            DueTick = tick + (long)MinInterval.TotalSeconds;
+            publish(new CustomMetricSource(_name, [], $"it can't be started: {FormatStartError(e)}"));
         }
     }
 
-    /// <summary>Kills the current run, and discards its result.</summary>
+    /// <summary>Kills the current run and discards its result.</summary>
     public void Dispose()
     {
-        _removed.Cancel();
-        _removed.Dispose();
+        _disposeCts.Cancel();
+        _disposeCts.Dispose();
     }
 
-    private static string Clean(string text) => SafeName.Of(Credentials.Redact(text), 120);
+    private static string Sanitize(string text) => SafeName.Sanitize(CredentialRedactor.Redact(text), 120);
 
-    private string Explain(Win32Exception e) => OperatingSystem.IsWindows() ? Clean(e.Message) : e.NativeErrorCode switch
+    private string FormatStartError(Win32Exception e) => OperatingSystem.IsWindows() ? Sanitize(e.Message) : e.NativeErrorCode switch
     {
-        NoFormat => "its first line must be like #!/bin/sh",
-        NotFound when HasWindowsLineEndings() => "it has Windows line endings (CRLF); convert it with dos2unix",
-        NotFound => "its first line names a program that isn't there",
-        AccessDenied => "the agent's user is not allowed to execute it; run chmod a+rx on it",
-        _ => Clean(e.Message),
+        ExecFormatErrno => "its first line must be like #!/bin/sh",
+        FileNotFoundErrno when HasWindowsLineEndings() => "it has Windows line endings (CRLF); convert it with dos2unix",
+        FileNotFoundErrno => "its first line names a program that isn't there",
+        AccessDeniedErrno => "the agent's user is not allowed to execute it; run chmod a+rx on it",
+        _ => Sanitize(e.Message),
     };
 
     private bool HasWindowsLineEndings()
     {
-        // The kernel reads 256 bytes of the first line (BINPRM_BUF_SIZE).
-        Span<byte> start = stackalloc byte[256];
-        using var file = programs.Open(path);
-        start = start[..RandomAccess.Read(file, start, 0)];
-        return start.StartsWith("#!"u8) && start.IndexOf((byte)'\n') is > 0 and var end && start[end - 1] == '\r';
+        // The kernel reads at most 256 bytes of the shebang line (BINPRM_BUF_SIZE).
+        Span<byte> header = stackalloc byte[256];
+        using var file = programs.OpenRead(path);
+        header = header[..RandomAccess.Read(file, header, 0)];
+        return header.StartsWith("#!"u8) && header.IndexOf((byte)'\n') is > 0 and var end && header[end - 1] == '\r';
     }
 
-    private async Task RunAsync(RunningProgram program, CancellationToken stop)
+    private async Task RunAsync(RunningProgram program, CancellationToken cancellationToken)
     {
-        var limit = _interval < Longest ? _interval : Longest;
+        var runTimeout = _interval < MaxTimeout ? _interval : MaxTimeout;
         using var running = program;
-        using var cancelled = CancellationTokenSource.CreateLinkedTokenSource(stop, _removed.Token);
-        using var timeout = new CancellationTokenSource(limit, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancelled.Token, timeout.Token);
-        program.KillOn(either.Token);
+        using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _disposeCts.Token);
+        using var timeoutCts = new CancellationTokenSource(runTimeout, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(stopCts.Token, timeoutCts.Token);
+        program.KillOnCancellation(linkedCts.Token);
         CustomMetricSource result;
         try
         {
-            result = await ReadAsync(program, either.Token).ConfigureAwait(false);
+            result = await ReadAsync(program, linkedCts.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
-            var seconds = limit.TotalSeconds.ToString("0", CultureInfo.InvariantCulture);
+            var seconds = runTimeout.TotalSeconds.ToString("0", CultureInfo.InvariantCulture);
             result = new CustomMetricSource(_name, [], $"ended, as it ran for longer than {seconds} s");
         }
         catch (Exception e)
         {
-            // Nothing else observes this task, and the previous values must not stay.
-            result = new CustomMetricSource(_name, [], Clean(e.Message));
+            // The task is otherwise unobserved, and an error must be published to clear the previous values.
+            result = new CustomMetricSource(_name, [], Sanitize(e.Message));
         }
 
-        // Background processes would accumulate with each run, and count towards the agent's memory limit.
+        // Kill leftover background processes, which would accumulate and count toward the agent's memory limit.
         program.Kill();
-        if (!cancelled.IsCancellationRequested)
+        if (!stopCts.IsCancellationRequested)
         {
             publish(result);
         }
     }
 
-    private async Task<CustomMetricSource> ReadAsync(RunningProgram program, CancellationToken stop)
+    private async Task<CustomMetricSource> ReadAsync(RunningProgram program, CancellationToken cancellationToken)
     {
         var readAt = new ReadingTime((long)time.GetElapsedTime(0).TotalMilliseconds);
-        var errors = program.Errors.ReadStartAsync(MaxErrorBytes, stop);
+        var stderrTask = program.StandardError.ReadPrefixAsync(MaxErrorBytes, cancellationToken);
         var output = new byte[4096];
         var length = 0;
         var hasSlot = false;
         try
         {
-            while (await program.Output.ReadAsync(output.AsMemory(length), stop).ConfigureAwait(false) is > 0 and var read)
+            while (await program.StandardOutput.ReadAsync(output.AsMemory(length), cancellationToken).ConfigureAwait(false) is > 0 and var bytesRead)
             {
-                length += read;
-                if (length > OpenMetricsText.MostBytes)
+                length += bytesRead;
+                if (length > OpenMetricsParser.MaxBytes)
                 {
-                    return new CustomMetricSource(_name, [], OpenMetricsText.TooLarge);
+                    return new CustomMetricSource(_name, [], OpenMetricsParser.TooLargeMessage);
                 }
 
                 if (length == SmallOutputBytes)
                 {
-                    await LargeOutputSlots.WaitAsync(stop).ConfigureAwait(false);
+                    await LargeOutputSlots.WaitAsync(cancellationToken).ConfigureAwait(false);
                     hasSlot = true;
                 }
 
                 if (length == output.Length)
                 {
-                    Array.Resize(ref output, Math.Min(2 * length, OpenMetricsText.MostBytes + 1));
+                    Array.Resize(ref output, Math.Min(2 * length, OpenMetricsParser.MaxBytes + 1));
                 }
             }
 
-            var exitCode = await program.Exited.WaitAsync(stop).ConfigureAwait(false);
-            var error = (await errors.ConfigureAwait(false)).Trim().Split('\n')[^1];
-            stop.ThrowIfCancellationRequested();
+            var exitCode = await program.Exited.WaitAsync(cancellationToken).ConfigureAwait(false);
+            var error = (await stderrTask.ConfigureAwait(false)).Trim().Split('\n')[^1];
+            cancellationToken.ThrowIfCancellationRequested();
             var code = exitCode.ToString(CultureInfo.InvariantCulture);
             return exitCode == 0
-                ? OpenMetricsText.Read(_name, output.AsSpan(0, length), readAt)
-                : new CustomMetricSource(_name, [], $"exit code {code}{(error.Length > 0 ? $": {Clean(error)}" : "")}");
+                ? OpenMetricsParser.Parse(_name, output.AsSpan(0, length), readAt)
+                : new CustomMetricSource(_name, [], $"exit code {code}{(error.Length > 0 ? $": {Sanitize(error)}" : "")}");
         }
         finally
         {

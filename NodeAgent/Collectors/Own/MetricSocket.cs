@@ -1,98 +1,98 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Own;
 
 /// <summary>
-/// The socket to which programs of this machine send metrics, as text in datagrams. All its users may: a value stays until it is sent
-/// again, for a day at most. Each user is a source with its own share of the budget and its own error.
+/// Receives text-format metrics from local programs over a datagram socket that is open to all users. A value is retained until it is
+/// replaced, for up to one day. Each user is a separate source with its own error and share of the series limit.
 /// </summary>
 internal sealed class MetricSocket : IDisposable
 {
     public const string SourceName = "socket";
 
-    private const int MostBytes = 64 * 1024;
+    private const int MaxMessageBytes = 64 * 1024;
     private const int MaxSenders = 32;
 
-    private static readonly TimeSpan KeepFor = TimeSpan.FromDays(1);
-    private static readonly TimeSpan ShowFaultFor = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ValueRetention = TimeSpan.FromDays(1);
+    private static readonly TimeSpan ErrorRetention = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMinutes(1);
 
-    // Trimming sorts all series, so between two ticks it happens only at twice the budget.
+    // Trimming sorts all series, so between ticks it runs only when the size reaches twice the limit.
     private static readonly SeriesSize TrimThreshold = SeriesBudget.Max + SeriesBudget.Max;
 
     private readonly TimeProvider _time;
-    private readonly Dictionary<MetricDescriptor, Series> _series = new(SeriesIdentity.Comparer);
+    private readonly Dictionary<MetricDescriptor, Series> _series = new(SeriesIdentityComparer.Instance);
     private readonly Dictionary<string, Sender> _senders = new(StringComparer.Ordinal);
     private SeriesSize _size;
     private long _sequence;
-    private long _sweptAt;
-    private IDisposable? _listening;
-    private bool _changed;
+    private long _lastSweepTimestamp;
+    private IDisposable? _listener;
+    private bool _hasChanged;
 
     private MetricSocket(TimeProvider time)
     {
         _time = time;
-        _sweptAt = time.GetTimestamp();
+        _lastSweepTimestamp = time.GetTimestamp();
     }
 
-    /// <summary>Null: this machine has no such place.</summary>
-    /// <exception cref="IOException">Another agent has it.</exception>
-    /// <exception cref="SocketException">The folder may not be written, or its path is too long.</exception>
-    public static MetricSocket? Open(string place, ILocalPrograms programs, TimeProvider time)
+    /// <summary>Opens the socket. Returns null if the socket directory does not exist.</summary>
+    /// <exception cref="IOException">The socket is in use by another agent.</exception>
+    /// <exception cref="SocketException">The directory is not writable or the path is too long.</exception>
+    public static MetricSocket? Open(string path, ILocalPrograms programs, TimeProvider time)
     {
         var socket = new MetricSocket(time);
-        socket._listening = programs.Listen(place, MostBytes, socket.Take);
-        return socket._listening is null ? null : socket;
+        socket._listener = programs.Listen(path, MaxMessageBytes, socket.HandleMessage);
+        return socket._listener is null ? null : socket;
     }
 
-    /// <summary>One source for each sender; null when nothing has changed since the last call.</summary>
-    public IReadOnlyList<CustomMetricSource>? TakeNews()
+    /// <summary>Returns one source per sender, or null if nothing has changed since the last call.</summary>
+    public IReadOnlyList<CustomMetricSource>? GetSourcesIfChanged()
     {
         lock (_series)
         {
-            if (_senders.Count > 0 && _time.GetElapsedTime(_sweptAt) >= SweepInterval)
+            if (_senders.Count > 0 && _time.GetElapsedTime(_lastSweepTimestamp) >= SweepInterval)
             {
                 Sweep();
             }
 
-            if (!_changed)
+            if (!_hasChanged)
             {
                 return null;
             }
 
-            _changed = false;
+            _hasChanged = false;
             return Trim();
         }
     }
 
-    public void Dispose() => _listening?.Dispose();
+    public void Dispose() => _listener?.Dispose();
 
-    private void Take(ReadOnlyMemory<byte> message, uint? user)
+    private void HandleMessage(ReadOnlyMemory<byte> message, uint? uid)
     {
         var now = _time.GetTimestamp();
         var readAt = new ReadingTime((long)_time.GetElapsedTime(0, now).TotalMilliseconds, IsPushed: true);
-        var parsed = message.Length > MostBytes
-            ? new CustomMetricSource(SourceName, [], string.Create(CultureInfo.InvariantCulture, $"a message has at most {MostBytes} bytes"))
-            : OpenMetricsText.Read(SourceName, message.Span, readAt);
+        var parsed = message.Length > MaxMessageBytes
+            ? new CustomMetricSource(SourceName, [], string.Create(CultureInfo.InvariantCulture, $"a message has at most {MaxMessageBytes} bytes"))
+            : OpenMetricsParser.Parse(SourceName, message.Span, readAt);
         lock (_series)
         {
-            var sender = SenderOf(user);
-            sender.Drop(parsed.Dropped, now);
-            sender.Error = parsed.Fault is { } error ? (error, now) : sender.Error;
+            var sender = GetOrAddSender(uid);
+            sender.RecordDropped(parsed.DroppedCount, now);
+            sender.Error = parsed.Error is { } error ? (error, now) : sender.Error;
             foreach (var value in parsed.Values)
             {
-                if (_series.TryGetValue(value.Metric, out var known))
+                if (_series.TryGetValue(value.Metric, out var existing))
                 {
-                    // Reuses the descriptor, so that its strings are not kept twice.
-                    var metric = known.Value.Metric == value.Metric ? known.Value.Metric : value.Metric;
-                    _series[metric] = new Series(value with { Metric = metric }, sender, now, known.Sequence);
+                    // Reuse the existing descriptor to avoid retaining duplicate strings.
+                    var metric = existing.Value.Metric == value.Metric ? existing.Value.Metric : value.Metric;
+                    _series[metric] = new Series(value with { Metric = metric }, sender, now, existing.Sequence);
                 }
                 else
                 {
                     _series.Add(value.Metric, new Series(value, sender, now, _sequence++));
-                    _size += SeriesSize.Of(value.Metric);
+                    _size += SeriesSize.Measure(value.Metric);
                 }
             }
 
-            _changed = true;
+            _hasChanged = true;
             if (!_size.FitsIn(TrimThreshold))
             {
                 Trim();
@@ -100,46 +100,46 @@ internal sealed class MetricSocket : IDisposable
         }
     }
 
-    private Sender SenderOf(uint? user)
+    private Sender GetOrAddSender(uint? uid)
     {
-        var name = user is null ? SourceName : string.Create(CultureInfo.InvariantCulture, $"{SourceName}, uid {user}");
+        var name = uid is null ? SourceName : string.Create(CultureInfo.InvariantCulture, $"{SourceName}, uid {uid}");
         name = _senders.Count < MaxSenders || _senders.ContainsKey(name) ? name : $"{SourceName}, other users";
         return _senders.GetValueOrDefault(name) ?? (_senders[name] = new Sender(name));
     }
 
-    /// <summary>Drops the newest series of senders that exceed their share, and returns what remains.</summary>
+    /// <summary>Drops the newest series of senders that exceed their share and returns the remaining series.</summary>
     private List<CustomMetricSource> Trim()
     {
         var values = _series.Values.OrderBy(s => s.Sequence).ToLookup(s => s.Sender, s => s.Value);
         var senders = _senders.Values.OrderBy(s => s.Name, StringComparer.Ordinal).ToList();
-        var sources = SeriesBudget.Fit([.. senders.Select(s => new CustomMetricSource(s.Name, [.. values[s]], s.Error?.Text))], SeriesBudget.Max);
-        foreach (var (sender, source) in senders.Zip(sources).Where(pair => pair.Second.Dropped > 0))
+        var sources = SeriesBudget.Enforce([.. senders.Select(s => new CustomMetricSource(s.Name, [.. values[s]], s.Error?.Text))], SeriesBudget.Max);
+        foreach (var (sender, source) in senders.Zip(sources).Where(pair => pair.Second.DroppedCount > 0))
         {
-            sender.Drop(source.Dropped, _time.GetTimestamp());
+            sender.RecordDropped(source.DroppedCount, _time.GetTimestamp());
             foreach (var metric in values[sender].Select(v => v.Metric).Except(source.Values.Select(v => v.Metric)))
             {
                 _series.Remove(metric);
             }
         }
 
-        _size = SeriesSize.Sum(sources.Select(SeriesSize.Of));
-        return [.. senders.Zip(sources, (sender, source) => source with { Dropped = sender.ReportedDropped })];
+        _size = SeriesSize.Sum(sources.Select(SeriesSize.Measure));
+        return [.. senders.Zip(sources, (sender, source) => source with { DroppedCount = sender.ReportedDroppedCount })];
     }
 
     private void Sweep()
     {
-        _sweptAt = _time.GetTimestamp();
-        _changed = true;
-        foreach (var (metric, _) in _series.Where(s => _time.GetElapsedTime(s.Value.ReceivedAt) > KeepFor).ToList())
+        _lastSweepTimestamp = _time.GetTimestamp();
+        _hasChanged = true;
+        foreach (var (metric, _) in _series.Where(s => _time.GetElapsedTime(s.Value.ReceivedAt) > ValueRetention).ToList())
         {
             _series.Remove(metric);
         }
 
-        var active = _series.Values.Select(s => s.Sender).ToHashSet();
+        var activeSenders = _series.Values.Select(s => s.Sender).ToHashSet();
         foreach (var sender in _senders.Values.ToList())
         {
             sender.Sweep(_time);
-            if (sender is { Error: null, ReportedDropped: 0 } && !active.Contains(sender))
+            if (sender is { Error: null, ReportedDroppedCount: 0 } && !activeSenders.Contains(sender))
             {
                 _senders.Remove(sender.Name);
             }
@@ -150,30 +150,33 @@ internal sealed class MetricSocket : IDisposable
 
     private sealed class Sender(string name)
     {
-        private int _dropped;
-        private long _droppedAt;
+        private int _droppedCount;
+        private long _lastDropTimestamp;
 
         public string Name => name;
 
         public (string Text, long At)? Error { get; set; }
 
-        /// <summary>Follows the true count only at each sweep, because every change of an error is logged.</summary>
-        public int ReportedDropped { get; private set; }
+        /// <summary>
+        /// Gets the dropped series count as of the first drop or the last sweep. Updates are throttled because every change to an error
+        /// message is logged.
+        /// </summary>
+        public int ReportedDroppedCount { get; private set; }
 
-        public void Drop(int count, long now)
+        public void RecordDropped(int count, long now)
         {
             if (count > 0)
             {
-                _dropped = Math.Min(_dropped + count, int.MaxValue / 2);
-                _droppedAt = now;
-                ReportedDropped = ReportedDropped == 0 ? _dropped : ReportedDropped;
+                _droppedCount = Math.Min(_droppedCount + count, int.MaxValue / 2);
+                _lastDropTimestamp = now;
+                ReportedDroppedCount = ReportedDroppedCount == 0 ? _droppedCount : ReportedDroppedCount;
             }
         }
 
         public void Sweep(TimeProvider time)
         {
-            Error = Error is { } error && time.GetElapsedTime(error.At) <= ShowFaultFor ? error : null;
-            ReportedDropped = _dropped = time.GetElapsedTime(_droppedAt) <= ShowFaultFor ? _dropped : 0;
+            Error = Error is { } error && time.GetElapsedTime(error.At) <= ErrorRetention ? error : null;
+            ReportedDroppedCount = _droppedCount = time.GetElapsedTime(_lastDropTimestamp) <= ErrorRetention ? _droppedCount : 0;
         }
     }
 }

@@ -1,13 +1,13 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Own;
 
-/// <summary>A number of series, and the UTF-8 size of their names, units and labels.</summary>
-internal readonly record struct SeriesSize(int Series, int Bytes)
+/// <summary>A series count and the total UTF-8 size of the series names, units and labels.</summary>
+internal readonly record struct SeriesSize(int SeriesCount, int Bytes)
 {
-    public static SeriesSize operator +(SeriesSize a, SeriesSize b) => new(a.Series + b.Series, a.Bytes + b.Bytes);
+    public static SeriesSize operator +(SeriesSize a, SeriesSize b) => new(a.SeriesCount + b.SeriesCount, a.Bytes + b.Bytes);
 
-    public static SeriesSize operator -(SeriesSize a, SeriesSize b) => new(a.Series - b.Series, a.Bytes - b.Bytes);
+    public static SeriesSize operator -(SeriesSize a, SeriesSize b) => new(a.SeriesCount - b.SeriesCount, a.Bytes - b.Bytes);
 
-    public static SeriesSize Of(MetricDescriptor metric)
+    public static SeriesSize Measure(MetricDescriptor metric)
     {
         var bytes = metric.Name.Length + Encoding.UTF8.GetByteCount(metric.Unit);
         foreach (var (key, value) in metric.Attributes)
@@ -18,78 +18,84 @@ internal readonly record struct SeriesSize(int Series, int Bytes)
         return new SeriesSize(1, bytes);
     }
 
-    public static SeriesSize Of(CustomMetricSource source) => Sum(source.Values.Select(v => Of(v.Metric)));
+    public static SeriesSize Measure(CustomMetricSource source) => Sum(source.Values.Select(v => Measure(v.Metric)));
 
     public static SeriesSize Sum(IEnumerable<SeriesSize> sizes) => sizes.Aggregate(default(SeriesSize), (sum, size) => sum + size);
 
-    public bool FitsIn(SeriesSize limit) => Series <= limit.Series && Bytes <= limit.Bytes;
+    public bool FitsIn(SeriesSize limit) => SeriesCount <= limit.SeriesCount && Bytes <= limit.Bytes;
 }
 
-/// <summary>Divides the limit on custom metrics among their sources, so that only the largest sources lose series.</summary>
+/// <summary>Distributes the custom metric limit among sources so that only the largest sources lose series.</summary>
 internal static class SeriesBudget
 {
-    /// <summary>The limit for all sources together. The built-in collectors have a few hundred series.</summary>
+    /// <summary>The combined limit for all sources. For comparison, the built-in collectors produce a few hundred series.</summary>
     public static readonly SeriesSize Max = new(5000, 1 << 20);
 
-    private static readonly SeriesSize SocketReserve = new(Max.Series / 5, Max.Bytes / 5);
+    private static readonly SeriesSize SocketReserve = new(Max.SeriesCount / 5, Max.Bytes / 5);
 
-    /// <summary>Fits all sources into <see cref="Max"/>. Any local user can send to the socket, so it yields down to its reserve.</summary>
-    public static IReadOnlyList<CustomMetricSource> Fit(IReadOnlyList<CustomMetricSource> folders, IReadOnlyList<CustomMetricSource> senders)
+    /// <summary>
+    /// Trims all sources to fit within <see cref="Max"/>. Any local user can write to the socket, so directories take priority beyond the
+    /// socket's reserved share.
+    /// </summary>
+    public static IReadOnlyList<CustomMetricSource> Enforce(IReadOnlyList<CustomMetricSource> folders, IReadOnlyList<CustomMetricSource> senders)
     {
-        var sent = SeriesSize.Sum(senders.Select(SeriesSize.Of));
-        var reserved = new SeriesSize(Math.Min(sent.Series, SocketReserve.Series), Math.Min(sent.Bytes, SocketReserve.Bytes));
-        var first = Fit(folders, Max - reserved);
-        return [.. first, .. Fit(senders, Max - SeriesSize.Sum(first.Select(SeriesSize.Of)))];
+        var socketSize = SeriesSize.Sum(senders.Select(SeriesSize.Measure));
+        var reserved = new SeriesSize(Math.Min(socketSize.SeriesCount, SocketReserve.SeriesCount), Math.Min(socketSize.Bytes, SocketReserve.Bytes));
+        var folderSources = Enforce(folders, Max - reserved);
+        return [.. folderSources, .. Enforce(senders, Max - SeriesSize.Sum(folderSources.Select(SeriesSize.Measure)))];
     }
 
     /// <summary>Trims each source to its fair share of the limit.</summary>
-    public static IReadOnlyList<CustomMetricSource> Fit(IReadOnlyList<CustomMetricSource> sources, SeriesSize limit)
+    public static IReadOnlyList<CustomMetricSource> Enforce(IReadOnlyList<CustomMetricSource> sources, SeriesSize limit)
     {
-        var demands = sources.Select(SeriesSize.Of).ToList();
-        var share = FairShare(demands, limit);
+        var demands = sources.Select(SeriesSize.Measure).ToList();
+        var share = ComputeFairShare(demands, limit);
         return [.. sources.Select((source, i) => demands[i].FitsIn(share) ? source : Trim(source, share))];
     }
 
-    /// <summary>The max-min fair share: sources that need less keep everything, and the others divide the rest equally.</summary>
-    public static SeriesSize FairShare(IReadOnlyList<SeriesSize> demands, SeriesSize limit) =>
-        new(FairShare(demands.Select(d => d.Series), limit.Series), FairShare(demands.Select(d => d.Bytes), limit.Bytes));
+    /// <summary>
+    /// Computes the max-min fair share: sources below the share keep all series, and the remaining capacity is divided equally among the
+    /// others.
+    /// </summary>
+    public static SeriesSize ComputeFairShare(IReadOnlyList<SeriesSize> demands, SeriesSize limit) =>
+        new(ComputeFairShare(demands.Select(d => d.SeriesCount), limit.SeriesCount), ComputeFairShare(demands.Select(d => d.Bytes), limit.Bytes));
 
-    /// <summary>Keeps the first series of every metric, then the second, and so on, so that the largest metric is cut first.</summary>
+    /// <summary>Selects series round-robin across metrics, so that the metric with the highest cardinality is trimmed first.</summary>
     public static CustomMetricSource Trim(CustomMetricSource source, SeriesSize share)
     {
         var size = default(SeriesSize);
-        ImmutableArray<CustomMetricValue> kept =
+        ImmutableArray<CustomMetricValue> retained =
         [
             .. source.Values.GroupBy(v => v.Metric.Name)
                 .SelectMany(metric => metric.Index())
                 .OrderBy(ranked => ranked.Index)
                 .Select(ranked => ranked.Item)
-                .TakeWhile(v => (size += SeriesSize.Of(v.Metric)).FitsIn(share)),
+                .TakeWhile(v => (size += SeriesSize.Measure(v.Metric)).FitsIn(share)),
         ];
-        return source with { Values = kept, Dropped = source.Dropped + source.Values.Length - kept.Length };
+        return source with { Values = retained, DroppedCount = source.DroppedCount + source.Values.Length - retained.Length };
     }
 
-    /// <summary>The error of a source that has dropped series.</summary>
-    public static string DescribeOverflow(CustomMetricSource source)
+    /// <summary>Formats the error message for a source whose series were dropped.</summary>
+    public static string FormatOverflowError(CustomMetricSource source)
     {
         var largest = source.Values.IsEmpty ? "" : $"; {source.Values.CountBy(v => v.Metric.Name).MaxBy(n => n.Value).Key} has the most";
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{source.Dropped} series dropped: custom metrics share {Max.Series} series and 1 MiB of names and labels{largest}");
+            $"{source.DroppedCount} series dropped: custom metrics share {Max.SeriesCount} series and 1 MiB of names and labels{largest}");
     }
 
-    private static int FairShare(IEnumerable<int> demands, int limit)
+    private static int ComputeFairShare(IEnumerable<int> demands, int limit)
     {
-        var ascending = demands.Order().ToList();
-        for (var i = 0; i < ascending.Count; i++)
+        var sortedDemands = demands.Order().ToList();
+        for (var i = 0; i < sortedDemands.Count; i++)
         {
-            var equalShare = limit / (ascending.Count - i);
-            if (ascending[i] > equalShare)
+            var equalShare = limit / (sortedDemands.Count - i);
+            if (sortedDemands[i] > equalShare)
             {
                 return equalShare;
             }
 
-            limit -= ascending[i];
+            limit -= sortedDemands[i];
         }
 
         return int.MaxValue;

@@ -1,17 +1,19 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Own;
 
-/// <summary>Chooses the decimal exponent with which a floating-point value is stored as a 64-bit integer.</summary>
+/// <summary>Selects the decimal exponent used to store a floating-point value as a 64-bit integer.</summary>
 internal static class ValueScale
 {
     private const double MaxStored = 1e18;
 
-    // Twelve significant digits need no finer scale. This keeps a value near a boundary from switching back and forth.
-    private const double PreciseEnough = 1e11;
+    // Twelve significant digits are sufficient. The threshold prevents values near a boundary from alternating between scales.
+    private const double PrecisionThreshold = 1e11;
 
-    /// <summary>Whether the largest scale of a schema, 12, can hold the value. NaN stands for no value and is in range.</summary>
+    /// <summary>
+    /// Returns true if the value can be stored at the maximum scale of 12. NaN represents a missing value and is considered in range.
+    /// </summary>
     public static bool IsInRange(double value) => double.IsNaN(value) || Math.Abs(value) < 1e30;
 
-    public static int For(double value) => Math.Abs(value) switch
+    public static int ChooseScale(double value) => Math.Abs(value) switch
     {
         double.NaN => 0,
         >= 1e24 => 12,
@@ -23,20 +25,20 @@ internal static class ValueScale
         _ => -12,
     };
 
-    /// <summary>Whether a column of this scale holds the value without overflow or loss of precision.</summary>
-    public static bool Fits(double value, int scale)
+    /// <summary>Returns true if the value can be stored at the given scale without overflow or loss of precision.</summary>
+    public static bool CanRepresent(double value, int scale)
     {
-        var stored = Math.Abs(Scaled(value, scale));
-        return double.IsNaN(value) || value == 0 || (stored <= MaxStored && (scale <= For(value) || stored >= PreciseEnough));
+        var stored = Math.Abs(ApplyScale(value, scale));
+        return double.IsNaN(value) || value == 0 || (stored <= MaxStored && (scale <= ChooseScale(value) || stored >= PrecisionThreshold));
     }
 
     public static long ToStored(double value, int scale)
     {
-        var stored = Math.Round(Scaled(value, scale));
+        var stored = Math.Round(ApplyScale(value, scale));
         return double.IsNaN(stored) || Math.Abs(stored) >= long.MaxValue ? MetricValue.Missing : (long)stored;
     }
 
-    private static double Scaled(double value, int scale) => scale switch
+    private static double ApplyScale(double value, int scale) => scale switch
     {
         -12 => value * 1e12,
         -6 => value * 1e6,

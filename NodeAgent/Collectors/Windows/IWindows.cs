@@ -2,77 +2,86 @@ using System.Runtime.InteropServices;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
-/// <summary>Questions to Windows. Up to 255 they are classes of NtQuerySystemInformation; each other one has a call of its own.</summary>
+/// <summary>
+/// Identifies a system information query. Values up to 255 are NtQuerySystemInformation classes, and higher values map to dedicated APIs.
+/// </summary>
 internal enum WindowsInfoClass
 {
-    /// <summary>SYSTEM_PERFORMANCE_INFORMATION.</summary>
+    /// <summary>Returns a SYSTEM_PERFORMANCE_INFORMATION structure.</summary>
     Performance = 2,
 
-    /// <summary>SYSTEM_PROCESS_INFORMATION of each process.</summary>
+    /// <summary>Returns a SYSTEM_PROCESS_INFORMATION structure for each process.</summary>
     Processes = 5,
 
-    /// <summary>SYSTEM_PROCESSOR_PERFORMANCE_INFORMATION of each core.</summary>
+    /// <summary>Returns a SYSTEM_PROCESSOR_PERFORMANCE_INFORMATION structure for each core.</summary>
     Processors = 8,
 
-    /// <summary>SYSTEM_PAGEFILE_INFORMATION of each page file; empty without one.</summary>
+    /// <summary>Returns a SYSTEM_PAGEFILE_INFORMATION structure for each page file, or an empty buffer if there are none.</summary>
     PageFiles = 18,
 
-    /// <summary>MEMORYSTATUSEX.</summary>
+    /// <summary>Returns a MEMORYSTATUSEX structure.</summary>
     Memory = 256,
 
-    /// <summary>MIB_IF_TABLE2.</summary>
+    /// <summary>Returns a MIB_IF_TABLE2 structure.</summary>
     Interfaces,
 
-    /// <summary>Their number in 8 bytes, and an ENUM_SERVICE_STATUS_PROCESSW of each.</summary>
+    /// <summary>Returns an 8-byte count followed by an ENUM_SERVICE_STATUS_PROCESSW structure for each service.</summary>
     Services,
 }
 
-/// <summary>The agent's calls to Windows; none needs special rights. Tests replay recorded answers.</summary>
+/// <summary>
+/// Abstracts the Windows API calls made by the agent so that tests can replay recorded responses. None of the calls require elevated
+/// privileges.
+/// </summary>
 internal interface IWindows
 {
-    /// <summary>Time since the machine started.</summary>
+    /// <summary>Gets the time since the system started.</summary>
     TimeSpan Uptime { get; }
 
-    /// <summary>Cores of the machine that are switched on, whether this process may use them or not.</summary>
-    int Cores { get; }
+    /// <summary>Gets the number of active cores, regardless of the affinity of the current process.</summary>
+    int CoreCount { get; }
 
-    /// <param name="buffer">Is replaced by a larger one when it is too small. Valid until it is used again.</param>
-    /// <returns>Empty: this Windows does not know the question.</returns>
-    /// <exception cref="IOException">It does not answer.</exception>
-    WindowsInfoBuffer Ask(WindowsInfoClass question, ref byte[] buffer);
+    /// <param name="buffer">
+    /// The buffer to use, which is replaced if it is too small. The result is valid until the buffer is reused.
+    /// </param>
+    /// <returns>The query result, or an empty buffer if this Windows version does not support the query.</returns>
+    /// <exception cref="IOException">The query failed.</exception>
+    WindowsInfoBuffer Query(WindowsInfoClass infoClass, ref byte[] buffer);
 
-    /// <summary>DISK_PERFORMANCE of a disk; empty: there is no such disk, or it never counts.</summary>
-    /// <exception cref="IOException">It does not count now.</exception>
-    WindowsInfoBuffer AskDisk(int number, ref byte[] buffer);
+    /// <summary>
+    /// Returns the DISK_PERFORMANCE structure for a disk, or an empty buffer if the disk does not exist or does not support counters.
+    /// </summary>
+    /// <exception cref="IOException">The counters are currently unavailable.</exception>
+    WindowsInfoBuffer QueryDiskPerformance(int diskNumber, ref byte[] buffer);
 
-    /// <summary>The local volumes, each where it is mounted.</summary>
-    IReadOnlyList<Volume> Volumes();
+    /// <summary>Returns the local volumes and their mount points.</summary>
+    IReadOnlyList<Volume> GetVolumes();
 
-    /// <summary>The command line of a process; empty where this user may not read it.</summary>
-    string CommandLine(int process);
+    /// <summary>Returns the command line of a process, or an empty string if access is denied.</summary>
+    string GetCommandLine(int processId);
 
-    /// <summary>The user of a process; empty where this user may not ask.</summary>
-    string User(int process);
+    /// <summary>Returns the owner of a process, or an empty string if access is denied.</summary>
+    string GetProcessUser(int processId);
 
-    /// <summary>A value of the machine's registry, as text; empty without one.</summary>
-    string RegistryValue(string key, string value);
+    /// <summary>Returns an HKEY_LOCAL_MACHINE registry value as a string, or an empty string if the value does not exist.</summary>
+    string GetRegistryValue(string key, string valueName);
 }
 
-/// <summary>An answer with 64-bit pointers into itself.</summary>
-/// <param name="address">Of its first byte, when it was given.</param>
+/// <summary>A query result that can contain 64-bit pointers into the same buffer.</summary>
+/// <param name="address">The address of the first byte at the time of the query.</param>
 internal readonly ref struct WindowsInfoBuffer(ReadOnlySpan<byte> bytes, long address)
 {
     public ReadOnlySpan<byte> Bytes { get; } = bytes;
 
     public long Address => address;
 
-    /// <summary>The structure at an offset. One that reaches beyond the answer throws.</summary>
-    public T At<T>(int offset)
+    /// <summary>Reads a structure at the given offset. Throws if the structure extends past the end of the buffer.</summary>
+    public T Read<T>(int offset)
         where T : unmanaged => MemoryMarshal.Read<T>(Bytes[offset..]);
 
-    /// <summary>The text that a pointer leads to.</summary>
-    /// <param name="chars">Its length; null: it ends with a zero.</param>
-    public string Text(long pointer, int? chars = null)
+    /// <summary>Reads the UTF-16 string at a pointer into the buffer.</summary>
+    /// <param name="charCount">The length in characters, or null if the string is null-terminated.</param>
+    public string ReadString(long pointer, int? charCount = null)
     {
         var offset = pointer - address;
         if (pointer == 0 || offset < 0 || offset >= Bytes.Length)
@@ -81,13 +90,13 @@ internal readonly ref struct WindowsInfoBuffer(ReadOnlySpan<byte> bytes, long ad
         }
 
         var text = MemoryMarshal.Cast<byte, char>(Bytes[(int)offset..]);
-        var length = chars ?? text.IndexOf('\0');
+        var length = charCount ?? text.IndexOf('\0');
         return new string(length < 0 || length > text.Length ? text : text[..length]);
     }
 }
 
-/// <param name="Mountpoint"><c>C:\</c>, or a folder.</param>
-/// <param name="Type">The file system: <c>NTFS</c>.</param>
-/// <param name="Free">Bytes that this user may take, which a quota may limit.</param>
-/// <param name="AllFree">Bytes that nobody uses.</param>
-internal sealed record Volume(string Label, string Mountpoint, string Type, long Size, long Free, long AllFree);
+/// <param name="Mountpoint">A drive root such as <c>C:\</c>, or a directory.</param>
+/// <param name="Type">The file system type, such as <c>NTFS</c>.</param>
+/// <param name="AvailableBytes">The bytes available to the current user, which can be limited by a quota.</param>
+/// <param name="TotalFreeBytes">The total free bytes on the volume.</param>
+internal sealed record Volume(string Label, string Mountpoint, string Type, long TotalBytes, long AvailableBytes, long TotalFreeBytes);

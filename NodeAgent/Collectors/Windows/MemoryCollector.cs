@@ -1,15 +1,15 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
-/// <summary>Memory: used is what can't be had without paging, total - available.</summary>
+/// <summary>Collects physical memory usage. Used memory is total minus available.</summary>
 internal sealed class MemoryCollector(IWindows windows) : ICollector
 {
-    // MEMORYSTATUSEX.
-    private const int TotalAt = 8;
-    private const int AvailableAt = 16;
+    // Field offsets in MEMORYSTATUSEX.
+    private const int TotalOffset = 8;
+    private const int AvailableOffset = 16;
 
     private byte[] _buffer = [];
-    private long _total;
-    private long _available;
+    private long _totalBytes;
+    private long _availableBytes;
 
     public string Name => "memory";
 
@@ -21,15 +21,15 @@ internal sealed class MemoryCollector(IWindows windows) : ICollector
         MetricDescriptor.Of("system.memory.utilization", "1", MetricKind.Gauge, -4, ("state", "used")),
     ];
 
-    /// <summary>Bytes of the machine, and those that programs can have at once.</summary>
-    public static (long Total, long Available) Parse(in WindowsInfoBuffer answer) =>
-        (answer.At<long>(TotalAt), answer.At<long>(AvailableAt));
+    /// <summary>Returns the total and available physical memory in bytes.</summary>
+    public static (long Total, long Available) Parse(in WindowsInfoBuffer info) =>
+        (info.Read<long>(TotalOffset), info.Read<long>(AvailableOffset));
 
-    public void Read(in CollectorTick tick) => (_total, _available) = Parse(windows.Ask(WindowsInfoClass.Memory, ref _buffer));
+    public void Read(in CollectorTick tick) => (_totalBytes, _availableBytes) = Parse(windows.Query(WindowsInfoClass.Memory, ref _buffer));
 
     public void Write(Span<long> values)
     {
-        var used = _total - _available;
-        (values[0], values[1], values[2], values[3]) = (_total, used, _available, Share.Of(used, _total));
+        var used = _totalBytes - _availableBytes;
+        (values[0], values[1], values[2], values[3]) = (_totalBytes, used, _availableBytes, PermyriadMath.FromRatio(used, _totalBytes));
     }
 }

@@ -5,26 +5,28 @@ using System.Security.Principal;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
-/// <summary>A named pipe to which all users of this machine may send messages, one in each connection.</summary>
+/// <summary>A named pipe that accepts messages from all local users, one message per connection.</summary>
 [SupportedOSPlatform("windows")]
 internal sealed class MessagePipe : IDisposable
 {
-    /// <summary>One that connects and says nothing must not keep the others waiting.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    /// <summary>Prevents an idle client from blocking other clients.</summary>
+    private static readonly TimeSpan IoTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stopCts = new();
 
-    /// <param name="place">Its path on Linux: <c>/run/clustermonitor/jobs</c> is the pipe <c>clustermonitor-jobs</c>.</param>
-    /// <exception cref="IOException">Another agent has it.</exception>
-    public MessagePipe(string place, int mostBytes, Action<ReadOnlyMemory<byte>> take) =>
-        _ = ReceiveAsync(NameOf(place), New(NameOf(place)), new byte[mostBytes + 1], take);
+    /// <param name="socketPath">
+    /// The equivalent Linux socket path. For example, <c>/run/clustermonitor/jobs</c> maps to the pipe <c>clustermonitor-jobs</c>.
+    /// </param>
+    /// <exception cref="IOException">The pipe is in use by another agent.</exception>
+    public MessagePipe(string socketPath, int maxBytes, Action<ReadOnlyMemory<byte>> onMessage) =>
+        _ = ReceiveAsync(GetPipeName(socketPath), CreateServer(GetPipeName(socketPath)), new byte[maxBytes + 1], onMessage);
 
-    public static bool Send(string place, byte[] message)
+    public static bool Send(string socketPath, byte[] message)
     {
         try
         {
-            using var pipe = new NamedPipeClientStream(".", NameOf(place), PipeDirection.Out);
-            pipe.Connect(Patience);
+            using var pipe = new NamedPipeClientStream(".", GetPipeName(socketPath), PipeDirection.Out);
+            pipe.Connect(IoTimeout);
             pipe.Write(message);
             return true;
         }
@@ -34,21 +36,21 @@ internal sealed class MessagePipe : IDisposable
         }
     }
 
-    public void Dispose() => _stop.Cancel();
+    public void Dispose() => _stopCts.Cancel();
 
-    private static string NameOf(string place) => place.Replace("/run/", "", StringComparison.Ordinal).Replace('/', '-');
+    private static string GetPipeName(string socketPath) => socketPath.Replace("/run/", "", StringComparison.Ordinal).Replace('/', '-');
 
-    private static NamedPipeServerStream New(string name)
+    private static NamedPipeServerStream CreateServer(string name)
     {
-        var rights = new PipeSecurity();
-        rights.AddAccessRule(new PipeAccessRule(
+        var security = new PipeSecurity();
+        security.AddAccessRule(new PipeAccessRule(
             new SecurityIdentifier(WellKnownSidType.WorldSid, null), PipeAccessRights.ReadWrite, AccessControlType.Allow));
-        rights.AddAccessRule(new PipeAccessRule(
+        security.AddAccessRule(new PipeAccessRule(
             WindowsIdentity.GetCurrent().User!, PipeAccessRights.FullControl, AccessControlType.Allow));
         try
         {
             return NamedPipeServerStreamAcl.Create(
-                name, PipeDirection.In, 1, PipeTransmissionMode.Byte, PipeOptions.Asynchronous, 0, 0, rights);
+                name, PipeDirection.In, 1, PipeTransmissionMode.Byte, PipeOptions.Asynchronous, 0, 0, security);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -56,28 +58,28 @@ internal sealed class MessagePipe : IDisposable
         }
     }
 
-    private async Task ReceiveAsync(string name, NamedPipeServerStream first, byte[] buffer, Action<ReadOnlyMemory<byte>> take)
+    private async Task ReceiveAsync(string name, NamedPipeServerStream initialPipe, byte[] buffer, Action<ReadOnlyMemory<byte>> onMessage)
     {
-        for (var pipe = first; ; pipe = New(name))
+        for (var pipe = initialPipe; ; pipe = CreateServer(name))
         {
             using (pipe)
             {
                 try
                 {
-                    await pipe.WaitForConnectionAsync(_stop.Token).ConfigureAwait(false);
-                    using var patience = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-                    patience.CancelAfter(Patience);
-                    var length = await pipe.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, patience.Token)
+                    await pipe.WaitForConnectionAsync(_stopCts.Token).ConfigureAwait(false);
+                    using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(_stopCts.Token);
+                    timeoutCts.CancelAfter(IoTimeout);
+                    var length = await pipe.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, timeoutCts.Token)
                         .ConfigureAwait(false);
-                    take(buffer.AsMemory(0, length));
+                    onMessage(buffer.AsMemory(0, length));
                 }
-                catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+                catch (OperationCanceledException) when (_stopCts.IsCancellationRequested)
                 {
                     return;
                 }
                 catch (Exception e) when (e is IOException or OperationCanceledException)
                 {
-                    // The sender has gone, or says nothing.
+                    // The client disconnected or timed out.
                 }
             }
         }

@@ -1,25 +1,25 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
-/// <summary>Page files, pages written to them, and page faults.</summary>
+/// <summary>Collects page file usage, page-outs and page faults.</summary>
 /// <remarks>
-/// Pages that are read have no column: Windows counts those of all mapped files, so starting a program would look like swapping.
+/// Page-ins are not reported because Windows includes reads from all mapped files, so starting a program would appear as swapping.
 /// </remarks>
 internal sealed class PagingCollector(IWindows windows) : ICollector
 {
-    // SYSTEM_PERFORMANCE_INFORMATION.
-    private const int FaultsAt = 60;
-    private const int ReadsAt = 84;
-    private const int PagesWrittenAt = 96;
+    // Field offsets in SYSTEM_PERFORMANCE_INFORMATION.
+    private const int PageFaultsOffset = 60;
+    private const int PageReadsOffset = 84;
+    private const int PagesWrittenOffset = 96;
 
-    // SYSTEM_PAGEFILE_INFORMATION.
-    private const int SizeAt = 4;
-    private const int UsedAt = 8;
+    // Field offsets in SYSTEM_PAGEFILE_INFORMATION.
+    private const int TotalSizeOffset = 4;
+    private const int TotalInUseOffset = 8;
 
     private readonly long[] _totals = new long[3];
     private byte[] _buffer = [];
-    private uint[]? _before;
-    private long _size;
-    private long _used;
+    private uint[]? _previousCounters;
+    private long _totalPages;
+    private long _usedPages;
 
     public string Name => "paging";
 
@@ -33,43 +33,46 @@ internal sealed class PagingCollector(IWindows windows) : ICollector
         MetricDescriptor.Of("system.paging.faults", "{fault}", MetricKind.Counter, 0, ("type", "minor")),
     ];
 
-    /// <summary>Pages of all page files, and those in use. Each begins with the distance to the next, 0 at the last.</summary>
-    public static (long Size, long Used) ParseFiles(in WindowsInfoBuffer answer)
+    /// <summary>
+    /// Returns the total and used pages across all page files. Each entry starts with the offset of the next entry, which is 0 for the last
+    /// one.
+    /// </summary>
+    public static (long Size, long Used) ParsePageFiles(in WindowsInfoBuffer info)
     {
         var size = 0L;
         var used = 0L;
-        for (int at = 0, next = answer.Bytes.Length; next > 0; at += next)
+        for (int offset = 0, nextEntryOffset = info.Bytes.Length; nextEntryOffset > 0; offset += nextEntryOffset)
         {
-            size += answer.At<uint>(at + SizeAt);
-            used += answer.At<uint>(at + UsedAt);
-            next = answer.At<int>(at);
+            size += info.Read<uint>(offset + TotalSizeOffset);
+            used += info.Read<uint>(offset + TotalInUseOffset);
+            nextEntryOffset = info.Read<int>(offset);
         }
 
         return (size, used);
     }
 
-    /// <summary>Pages written, faults that read from a disk, and all faults. They have 32 bits, and begin again at 0.</summary>
-    public static uint[] ParseCounters(in WindowsInfoBuffer answer) =>
-        [answer.At<uint>(PagesWrittenAt), answer.At<uint>(ReadsAt), answer.At<uint>(FaultsAt)];
+    /// <summary>Returns the counts of pages written, hard faults and total faults. The counters are 32-bit and wrap around.</summary>
+    public static uint[] ParseCounters(in WindowsInfoBuffer info) =>
+        [info.Read<uint>(PagesWrittenOffset), info.Read<uint>(PageReadsOffset), info.Read<uint>(PageFaultsOffset)];
 
     public void Read(in CollectorTick tick)
     {
-        (_size, _used) = ParseFiles(windows.Ask(WindowsInfoClass.PageFiles, ref _buffer));
-        var now = ParseCounters(windows.Ask(WindowsInfoClass.Performance, ref _buffer));
-        for (var i = 0; i < now.Length; i++)
+        (_totalPages, _usedPages) = ParsePageFiles(windows.Query(WindowsInfoClass.PageFiles, ref _buffer));
+        var counters = ParseCounters(windows.Query(WindowsInfoClass.Performance, ref _buffer));
+        for (var i = 0; i < counters.Length; i++)
         {
-            _totals[i] += unchecked(now[i] - (_before?[i] ?? 0));
+            _totals[i] += unchecked(counters[i] - (_previousCounters?[i] ?? 0));
         }
 
-        _before = now;
+        _previousCounters = counters;
     }
 
     public void Write(Span<long> values)
     {
-        var hasFile = _size > 0;
-        values[0] = hasFile ? _used * Environment.SystemPageSize : MetricValue.Missing;
-        values[1] = hasFile ? (_size - _used) * Environment.SystemPageSize : MetricValue.Missing;
-        values[2] = Share.Of(_used, _size);
+        var hasPageFile = _totalPages > 0;
+        values[0] = hasPageFile ? _usedPages * Environment.SystemPageSize : MetricValue.Missing;
+        values[1] = hasPageFile ? (_totalPages - _usedPages) * Environment.SystemPageSize : MetricValue.Missing;
+        values[2] = PermyriadMath.FromRatio(_usedPages, _totalPages);
         (values[3], values[4], values[5]) = (_totals[0], _totals[1], Math.Max(0, _totals[2] - _totals[1]));
     }
 }

@@ -1,79 +1,79 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
-/// <summary>Reads, writes and busy time of whole disks. One that was never read or written is left out until it is.</summary>
+/// <summary>Collects read, write and busy time counters for physical disks. A disk is omitted until its first I/O operation.</summary>
 internal sealed class PhysicalDiskCollector(IWindows windows) : ICollector
 {
-    // Their numbers have gaps, and disks come and go.
-    private const int MostNumbers = 64;
-    private const int SearchEvery = 60;
+    // Disk numbers are not contiguous and disks can be hot-plugged, so the whole range is probed periodically.
+    private const int MaxDiskCount = 64;
+    private const int DiscoveryIntervalTicks = 60;
 
-    // DISK_PERFORMANCE, times in 100 ns.
-    private const int BytesReadAt = 0;
-    private const int BytesWrittenAt = 8;
-    private const int ReadTimeAt = 16;
-    private const int WriteTimeAt = 24;
-    private const int IdleTimeAt = 32;
-    private const int ReadsAt = 40;
-    private const int WritesAt = 44;
-    private const int TimeAt = 56;
+    // Field offsets in DISK_PERFORMANCE. Times are in 100-nanosecond units.
+    private const int BytesReadOffset = 0;
+    private const int BytesWrittenOffset = 8;
+    private const int ReadTimeOffset = 16;
+    private const int WriteTimeOffset = 24;
+    private const int IdleTimeOffset = 32;
+    private const int ReadCountOffset = 40;
+    private const int WriteCountOffset = 44;
+    private const int QueryTimeOffset = 56;
     private const int TicksPerMs = 10_000;
 
-    private readonly DeviceTable _disks = new(SystemColumns.OfDisk);
-    private readonly Dictionary<int, long> _firstBusy = [];
-    private List<int> _numbers = [];
+    private readonly DeviceTable _disks = new(SystemMetrics.DiskSeriesCount);
+    private readonly Dictionary<int, long> _busyTimeBaselines = [];
+    private List<int> _diskNumbers = [];
     private byte[] _buffer = [];
 
     public string Name => "disks";
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
-    public IReadOnlyList<string> Faults { get; private set; } = [];
+    public IReadOnlyList<string> Errors { get; private set; } = [];
 
-    /// <summary>The columns of a disk. Its busy time is counted from a time that means nothing.</summary>
-    public static void Parse(in WindowsInfoBuffer answer, Span<long> row)
+    /// <summary>Parses the counters of a disk. The busy time has an arbitrary origin, so only differences are meaningful.</summary>
+    public static void Parse(in WindowsInfoBuffer info, Span<long> row)
     {
-        (row[0], row[1]) = (answer.At<long>(BytesReadAt), answer.At<long>(BytesWrittenAt));
-        (row[2], row[3]) = (answer.At<uint>(ReadsAt), answer.At<uint>(WritesAt));
-        (row[4], row[5]) = (answer.At<long>(ReadTimeAt) / TicksPerMs, answer.At<long>(WriteTimeAt) / TicksPerMs);
-        row[6] = (answer.At<long>(TimeAt) - answer.At<long>(IdleTimeAt)) / TicksPerMs;
+        (row[0], row[1]) = (info.Read<long>(BytesReadOffset), info.Read<long>(BytesWrittenOffset));
+        (row[2], row[3]) = (info.Read<uint>(ReadCountOffset), info.Read<uint>(WriteCountOffset));
+        (row[4], row[5]) = (info.Read<long>(ReadTimeOffset) / TicksPerMs, info.Read<long>(WriteTimeOffset) / TicksPerMs);
+        row[6] = (info.Read<long>(QueryTimeOffset) - info.Read<long>(IdleTimeOffset)) / TicksPerMs;
     }
 
     public void Read(in CollectorTick tick)
     {
-        var searches = tick.Number % SearchEvery == 0;
-        var faults = searches ? [] : Faults.ToList();
-        var found = new List<int>();
-        Span<long> row = stackalloc long[SystemColumns.OfDisk];
+        var isDiscoveryDue = tick.Number % DiscoveryIntervalTicks == 0;
+        var faults = isDiscoveryDue ? [] : Errors.ToList();
+        var foundDisks = new List<int>();
+        Span<long> row = stackalloc long[SystemMetrics.DiskSeriesCount];
         _disks.BeginRead();
-        foreach (var number in searches ? Enumerable.Range(0, MostNumbers) : _numbers)
+        foreach (var diskNumber in isDiscoveryDue ? Enumerable.Range(0, MaxDiskCount) : _diskNumbers)
         {
             try
             {
-                var answer = windows.AskDisk(number, ref _buffer);
-                if (answer.Bytes.IsEmpty)
+                var info = windows.QueryDiskPerformance(diskNumber, ref _buffer);
+                if (info.Bytes.IsEmpty)
                 {
                     continue;
                 }
 
-                Parse(answer, row);
-                found.Add(number);
+                Parse(info, row);
+                foundDisks.Add(diskNumber);
                 if (row[2] + row[3] > 0)
                 {
-                    row[6] -= _firstBusy.TryGetValue(number, out var first) ? first : _firstBusy[number] = row[6];
-                    row.CopyTo(_disks.Add(Encoding.ASCII.GetBytes($"disk{number}")));
+                    row[6] -= _busyTimeBaselines.TryGetValue(diskNumber, out var baseline) ? baseline : _busyTimeBaselines[diskNumber] = row[6];
+                    row.CopyTo(_disks.Add(Encoding.ASCII.GetBytes($"disk{diskNumber}")));
                 }
             }
             catch (IOException e)
             {
-                faults.Add($"disk{number} ({e.Message})");
+                faults.Add($"disk{diskNumber} ({e.Message})");
             }
         }
 
-        _numbers = found;
-        Faults = faults.SequenceEqual(Faults) ? Faults : faults;
+        _diskNumbers = foundDisks;
+        Errors = faults.SequenceEqual(Errors) ? Errors : faults;
         if (_disks.EndRead())
         {
-            Descriptors = _disks.Describe(SystemColumns.Disk);
+            Descriptors = _disks.CreateDescriptors(SystemMetrics.DescribeDisk);
         }
     }
 

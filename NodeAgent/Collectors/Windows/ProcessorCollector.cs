@@ -1,45 +1,47 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
-/// <summary>CPU time by state, in total and per core.</summary>
-/// <remarks>Windows counts by clock ticks of 1/64 s. Task Manager scales by the frequency, so it shows more.</remarks>
+/// <summary>Collects total and per-core CPU time by state.</summary>
+/// <remarks>
+/// Windows measures CPU time in clock ticks of 1/64 second. Task Manager scales by CPU frequency and can therefore show higher values.
+/// </remarks>
 internal sealed class ProcessorCollector(IWindows windows) : ICollector
 {
-    /// <summary>Linux's names: interrupts are irq, deferred procedure calls softirq.</summary>
+    /// <summary>The CPU states, using Linux names. Interrupts map to irq and deferred procedure calls (DPCs) map to softirq.</summary>
     public static readonly ImmutableArray<string> States = ["user", "system", "idle", "irq", "softirq"];
 
-    // SYSTEM_PROCESSOR_PERFORMANCE_INFORMATION of each core, in 100 ns.
-    private const int CoreBytes = 48;
-    private const int IdleAt = 0;
-    private const int KernelAt = 8;
-    private const int UserAt = 16;
-    private const int DeferredAt = 24;
-    private const int InterruptAt = 32;
+    // The layout of SYSTEM_PROCESSOR_PERFORMANCE_INFORMATION. Times are in 100-nanosecond units.
+    private const int EntrySize = 48;
+    private const int IdleTimeOffset = 0;
+    private const int KernelTimeOffset = 8;
+    private const int UserTimeOffset = 16;
+    private const int DpcTimeOffset = 24;
+    private const int InterruptTimeOffset = 32;
 
     private byte[] _buffer = [];
-    private long[] _now = [];
-    private long[] _before = [];
+    private long[] _current = [];
+    private long[] _previous = [];
 
     public string Name => "cpu";
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
-    /// <summary>Times by state, of all cores first and then of each.</summary>
-    public static long[] Parse(in WindowsInfoBuffer answer)
+    /// <summary>Returns the CPU times by state, with the totals first, followed by each core.</summary>
+    public static long[] Parse(in WindowsInfoBuffer info)
     {
-        var times = new long[((answer.Bytes.Length / CoreBytes) + 1) * States.Length];
-        for (var at = 0; at + CoreBytes <= answer.Bytes.Length; at += CoreBytes)
+        var times = new long[((info.Bytes.Length / EntrySize) + 1) * States.Length];
+        for (var offset = 0; offset + EntrySize <= info.Bytes.Length; offset += EntrySize)
         {
-            var idle = answer.At<long>(at + IdleAt);
-            var deferred = answer.At<long>(at + DeferredAt);
-            var interrupt = answer.At<long>(at + InterruptAt);
+            var idle = info.Read<long>(offset + IdleTimeOffset);
+            var dpc = info.Read<long>(offset + DpcTimeOffset);
+            var interrupt = info.Read<long>(offset + InterruptTimeOffset);
 
-            // Kernel time includes all three.
-            var system = Math.Max(0, answer.At<long>(at + KernelAt) - idle - deferred - interrupt);
-            ReadOnlySpan<long> own = [answer.At<long>(at + UserAt), system, idle, interrupt, deferred];
-            own.CopyTo(times.AsSpan(((at / CoreBytes) + 1) * States.Length));
-            for (var s = 0; s < own.Length; s++)
+            // Kernel time includes idle, DPC and interrupt time.
+            var system = Math.Max(0, info.Read<long>(offset + KernelTimeOffset) - idle - dpc - interrupt);
+            ReadOnlySpan<long> coreTimes = [info.Read<long>(offset + UserTimeOffset), system, idle, interrupt, dpc];
+            coreTimes.CopyTo(times.AsSpan(((offset / EntrySize) + 1) * States.Length));
+            for (var s = 0; s < coreTimes.Length; s++)
             {
-                times[s] += own[s];
+                times[s] += coreTimes[s];
             }
         }
 
@@ -48,29 +50,29 @@ internal sealed class ProcessorCollector(IWindows windows) : ICollector
 
     public void Read(in CollectorTick tick)
     {
-        (_before, _now) = (_now, Parse(windows.Ask(WindowsInfoClass.Processors, ref _buffer)));
-        if (_now.Length != _before.Length)
+        (_previous, _current) = (_current, Parse(windows.Query(WindowsInfoClass.Processors, ref _buffer)));
+        if (_current.Length != _previous.Length)
         {
             Descriptors =
             [
-                .. from core in Enumerable.Range(-1, _now.Length / States.Length)
+                .. from core in Enumerable.Range(-1, _current.Length / States.Length)
                    from state in States
-                   select SystemColumns.Cpu(core < 0 ? null : core, state),
+                   select SystemMetrics.DescribeCpu(core < 0 ? null : core, state),
             ];
         }
     }
 
     public void Write(Span<long> values)
     {
-        for (var at = 0; at < values.Length; at += States.Length)
+        for (var offset = 0; offset < values.Length; offset += States.Length)
         {
-            if (_before.Length == _now.Length)
+            if (_previous.Length == _current.Length)
             {
-                Share.OfEach(_before.AsSpan(at), _now.AsSpan(at), values.Slice(at, States.Length));
+                PermyriadMath.FromDeltas(_previous.AsSpan(offset), _current.AsSpan(offset), values.Slice(offset, States.Length));
             }
             else
             {
-                values.Slice(at, States.Length).Fill(MetricValue.Missing);
+                values.Slice(offset, States.Length).Fill(MetricValue.Missing);
             }
         }
     }

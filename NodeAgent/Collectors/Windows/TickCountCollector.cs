@@ -1,13 +1,15 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
-/// <summary>Time since the machine started. It goes on over a shutdown with Fast Startup, which keeps the kernel.</summary>
+/// <summary>
+/// Collects the system uptime. With Fast Startup, the kernel session is preserved and a shutdown does not reset the uptime.
+/// </summary>
 internal sealed class TickCountCollector(IWindows windows) : ICollector
 {
     private long _uptime;
 
     public string Name => "uptime";
 
-    public ImmutableArray<MetricDescriptor> Descriptors { get; } = [SystemColumns.Uptime];
+    public ImmutableArray<MetricDescriptor> Descriptors { get; } = [SystemMetrics.Uptime];
 
     public void Read(in CollectorTick tick) => _uptime = (long)(windows.Uptime.TotalSeconds * 100);
 

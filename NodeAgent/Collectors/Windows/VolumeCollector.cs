@@ -1,10 +1,10 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
-/// <summary>Space of local volumes, with a drive letter or mounted in a folder.</summary>
+/// <summary>Collects space usage for local volumes that have a drive letter or are mounted in a directory.</summary>
 internal sealed class VolumeCollector(IWindows windows) : ICollector
 {
-    // Disks fill slowly, and each volume takes some calls.
-    private const int LookEvery = 5;
+    // Disk usage changes slowly, and each volume requires several system calls.
+    private const int PollIntervalTicks = 5;
 
     private IReadOnlyList<Volume> _volumes = [];
 
@@ -14,52 +14,52 @@ internal sealed class VolumeCollector(IWindows windows) : ICollector
 
     public void Read(in CollectorTick tick)
     {
-        if (tick.Number % LookEvery != 0 && _volumes.Count > 0)
+        if (tick.Number % PollIntervalTicks != 0 && _volumes.Count > 0)
         {
             return;
         }
 
-        var before = _volumes;
-        _volumes = [.. windows.Volumes().OrderBy(v => v.Mountpoint, StringComparer.OrdinalIgnoreCase)];
-        if (!_volumes.Select(Place).SequenceEqual(before.Select(Place)))
+        var previous = _volumes;
+        _volumes = [.. windows.GetVolumes().OrderBy(v => v.Mountpoint, StringComparer.OrdinalIgnoreCase)];
+        if (!_volumes.Select(GetKey).SequenceEqual(previous.Select(GetKey)))
         {
-            Descriptors = [.. _volumes.SelectMany(DescriptorsOf)];
+            Descriptors = [.. _volumes.SelectMany(CreateDescriptors)];
         }
 
-        static (string, string, string) Place(Volume volume) => (volume.Mountpoint, volume.Label, volume.Type);
+        static (string, string, string) GetKey(Volume volume) => (volume.Mountpoint, volume.Label, volume.Type);
     }
 
     public void Write(Span<long> values)
     {
-        var at = 0;
+        var index = 0;
         foreach (var volume in _volumes)
         {
-            var used = volume.Size - volume.AllFree;
-            values[at++] = used;
-            values[at++] = volume.Free;
-            values[at++] = volume.Size;
-            values[at++] = Share.Of(used, used + volume.Free);
+            var used = volume.TotalBytes - volume.TotalFreeBytes;
+            values[index++] = used;
+            values[index++] = volume.AvailableBytes;
+            values[index++] = volume.TotalBytes;
+            values[index++] = PermyriadMath.FromRatio(used, used + volume.AvailableBytes);
         }
     }
 
-    private static IEnumerable<MetricDescriptor> DescriptorsOf(Volume volume)
+    private static IEnumerable<MetricDescriptor> CreateDescriptors(Volume volume)
     {
-        yield return Of("system.filesystem.usage", "By", 0, ("state", "used"));
-        yield return Of("system.filesystem.usage", "By", 0, ("state", "free"));
-        yield return Of("system.filesystem.limit", "By", 0);
-        yield return Of("system.filesystem.utilization", "1", -4);
+        yield return CreateGauge("system.filesystem.usage", "By", 0, ("state", "used"));
+        yield return CreateGauge("system.filesystem.usage", "By", 0, ("state", "free"));
+        yield return CreateGauge("system.filesystem.limit", "By", 0);
+        yield return CreateGauge("system.filesystem.utilization", "1", -4);
 
-        MetricDescriptor Of(string name, string unit, int scale, params ReadOnlySpan<(string Key, string Value)> more) =>
+        MetricDescriptor CreateGauge(string name, string unit, int scale, params ReadOnlySpan<(string Key, string Value)> extraAttributes) =>
             MetricDescriptor.Of(
                 name,
                 unit,
                 MetricKind.Gauge,
                 scale,
                 [
-                    ("device", volume.Label.Length > 0 ? SafeName.Of(volume.Label) : "Local Disk"), // as the Explorer calls it
-                    ("mountpoint", SafeName.Of(volume.Mountpoint)),
+                    ("device", volume.Label.Length > 0 ? SafeName.Sanitize(volume.Label) : "Local Disk"), // Matches File Explorer.
+                    ("mountpoint", SafeName.Sanitize(volume.Mountpoint)),
                     ("type", volume.Type.ToLowerInvariant()),
-                    .. more,
+                    .. extraAttributes,
                 ]);
     }
 }

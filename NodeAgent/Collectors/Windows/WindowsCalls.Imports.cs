@@ -1,55 +1,55 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-// Libraries are loaded from the system's folder only.
+// Restrict native library loading to the system directory.
 [assembly: DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
 
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
-/// <content>Functions and constants of Windows, by their own names.</content>
+/// <summary><content>Contains the Win32 and NT API imports and constants.</content></summary>
 internal sealed unsafe partial class WindowsCalls
 {
-    // NTSTATUS.
-    private const int InvalidClass = unchecked((int)0xC0000003);
-    private const int NotImplemented = unchecked((int)0xC0000002);
-    private const int LengthMismatch = unchecked((int)0xC0000004);
-    private const int BufferTooSmall = unchecked((int)0xC0000023);
-    private const int ProcessCommandLine = 60; // ProcessCommandLineInformation
+    // NTSTATUS codes.
+    private const int StatusInvalidInfoClass = unchecked((int)0xC0000003);
+    private const int StatusNotImplemented = unchecked((int)0xC0000002);
+    private const int StatusInfoLengthMismatch = unchecked((int)0xC0000004);
+    private const int StatusBufferTooSmall = unchecked((int)0xC0000023);
+    private const int ProcessCommandLineInformation = 60; // PROCESSINFOCLASS value
 
-    // Tables of devices and services begin with their count, and the rows where eight bytes align.
-    private const int CountBytes = 8;
-    private const int InterfaceBytes = 1352; // MIB_IF_ROW2
-    private const int ProcessorBytes = 48; // SYSTEM_PROCESSOR_PERFORMANCE_INFORMATION
-    private const int ServiceBytes = 56; // ENUM_SERVICE_STATUS_PROCESSW
-    private const int ServicePageBytes = 256 * 1024; // the largest buffer that EnumServicesStatusEx accepts
-    private const int MaxCommandLineBytes = 16 + (64 * 1024); // a UNICODE_STRING and its text
-    private const int MemoryStatusBytes = 64; // MEMORYSTATUSEX
+    // Interface and service tables start with a count, padded so that the rows are 8-byte aligned.
+    private const int TableHeaderSize = 8;
+    private const int InterfaceRowSize = 1352; // sizeof(MIB_IF_ROW2)
+    private const int ProcessorEntrySize = 48; // sizeof(SYSTEM_PROCESSOR_PERFORMANCE_INFORMATION)
+    private const int ServiceEntrySize = 56; // sizeof(ENUM_SERVICE_STATUS_PROCESSW)
+    private const int ServicePageBytes = 256 * 1024; // EnumServicesStatusEx buffer limit
+    private const int MaxCommandLineBytes = 16 + (64 * 1024); // UNICODE_STRING header plus text
+    private const int MemoryStatusSize = 64; // sizeof(MEMORYSTATUSEX)
 
     private const nint InvalidHandle = -1;
     private const int MaxPath = 261;
-    private const int CountersOff = 1; // ERROR_INVALID_FUNCTION
-    private const int NotSupported = 50; // ERROR_NOT_SUPPORTED
-    private const int MoreData = 234; // ERROR_MORE_DATA
-    private const ushort AllGroups = 0xffff; // ALL_PROCESSOR_GROUPS
+    private const int ErrorInvalidFunction = 1; // ERROR_INVALID_FUNCTION
+    private const int ErrorNotSupported = 50; // ERROR_NOT_SUPPORTED
+    private const int ErrorMoreData = 234; // ERROR_MORE_DATA
+    private const ushort AllProcessorGroups = 0xffff; // ALL_PROCESSOR_GROUPS
     private const int FixedDrive = 3; // DRIVE_FIXED
     private const int ShareReadWrite = 3; // FILE_SHARE_READ | FILE_SHARE_WRITE
     private const int OpenExisting = 3; // OPEN_EXISTING
-    private const int DiskPerformance = 0x70020; // IOCTL_DISK_PERFORMANCE
+    private const int IoctlDiskPerformance = 0x70020; // IOCTL_DISK_PERFORMANCE
     private const int QueryLimitedInformation = 0x1000; // PROCESS_QUERY_LIMITED_INFORMATION
     private const int TokenQuery = 8; // TOKEN_QUERY
-    private const int EnumerateServices = 4; // SC_MANAGER_ENUMERATE_SERVICE
-    private const int Programs = 0x30; // SERVICE_WIN32
-    private const int AllStates = 3; // SERVICE_STATE_ALL
+    private const int ScManagerEnumerateService = 4; // SC_MANAGER_ENUMERATE_SERVICE
+    private const int ServiceWin32 = 0x30; // SERVICE_WIN32
+    private const int ServiceStateAll = 3; // SERVICE_STATE_ALL
 
     [LibraryImport("ntdll")]
-    private static partial int NtQuerySystemInformation(int question, byte* answer, int length, out int needed);
+    private static partial int NtQuerySystemInformation(int infoClass, byte* buffer, int length, out int requiredLength);
 
     [LibraryImport("ntdll")]
     private static partial int NtQuerySystemInformationEx(
-        int question, void* about, int aboutLength, byte* answer, int length, out int needed);
+        int infoClass, void* inputBuffer, int inputBufferLength, byte* buffer, int length, out int requiredLength);
 
     [LibraryImport("ntdll")]
-    private static partial int NtQueryInformationProcess(SafeProcessHandle process, int question, byte* answer, int length, out int needed);
+    private static partial int NtQueryInformationProcess(SafeProcessHandle process, int infoClass, byte* buffer, int length, out int requiredLength);
 
     [LibraryImport("ntdll")]
     private static partial int RtlNtStatusToDosError(int status);
@@ -67,7 +67,7 @@ internal sealed unsafe partial class WindowsCalls
     private static partial int GlobalMemoryStatusEx(byte* status);
 
     [LibraryImport("kernel32", StringMarshalling = StringMarshalling.Utf16, SetLastError = true)]
-    private static partial nint CreateFileW(string path, int access, int share, nint security, int how, int flags, nint template);
+    private static partial nint CreateFileW(string path, int access, int share, nint security, int creationDisposition, int flags, nint template);
 
     [LibraryImport("kernel32", SetLastError = true)]
     private static partial int DeviceIoControl(
@@ -86,14 +86,14 @@ internal sealed unsafe partial class WindowsCalls
     private static partial int GetDriveTypeW(char* volume);
 
     [LibraryImport("kernel32")]
-    private static partial int GetVolumePathNamesForVolumeNameW(char* volume, char* places, int length, out int needed);
+    private static partial int GetVolumePathNamesForVolumeNameW(char* volume, char* pathNames, int length, out int requiredLength);
 
     [LibraryImport("kernel32")]
     private static partial int GetVolumeInformationW(
-        char* volume, char* label, int labelLength, nint serial, nint longest, nint flags, char* type, int typeLength);
+        char* volume, char* label, int labelLength, nint serial, nint maxComponentLength, nint flags, char* type, int typeLength);
 
     [LibraryImport("kernel32")]
-    private static partial int GetDiskFreeSpaceExW(char* volume, out long free, out long size, out long allFree);
+    private static partial int GetDiskFreeSpaceExW(char* volume, out long free, out long size, out long totalFree);
 
     [LibraryImport("kernel32")]
     private static partial nint OpenProcess(int access, int inherit, int process);
@@ -109,7 +109,7 @@ internal sealed unsafe partial class WindowsCalls
 
     [LibraryImport("advapi32", SetLastError = true)]
     private static partial int EnumServicesStatusExW(
-        nint manager, int level, int type, int state, byte* into, int length, out int needed, out int count, ref int resume, nint group);
+        nint manager, int level, int type, int state, byte* buffer, int length, out int requiredLength, out int count, ref int resume, nint group);
 
     [LibraryImport("advapi32")]
     private static partial int CloseServiceHandle(nint handle);

@@ -6,37 +6,40 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
-/// <summary>The calls of Windows. It has no state, so all threads may use it, each with buffers of its own.</summary>
+/// <summary>
+/// Implements <see cref="IWindows"/> using native APIs. This class is stateless and thread-safe, provided that each caller uses its own
+/// buffer.
+/// </summary>
 [SupportedOSPlatform("windows")]
 internal sealed unsafe partial class WindowsCalls : IWindows
 {
-    private const int FirstBytes = 16 * 1024;
-    private const int MaxBytes = 64 * 1024 * 1024;
+    private const int InitialBufferSize = 16 * 1024;
+    private const int MaxBufferSize = 64 * 1024 * 1024;
 
     public TimeSpan Uptime => TimeSpan.FromMilliseconds(GetTickCount64());
 
-    public int Cores => GetActiveProcessorCount(AllGroups);
+    public int CoreCount => GetActiveProcessorCount(AllProcessorGroups);
 
-    public WindowsInfoBuffer Ask(WindowsInfoClass question, ref byte[] buffer)
+    public WindowsInfoBuffer Query(WindowsInfoClass infoClass, ref byte[] buffer)
     {
-        buffer = buffer.Length == 0 ? NewBuffer(FirstBytes) : buffer;
-        return question switch
+        buffer = buffer.Length == 0 ? AllocateBuffer(InitialBufferSize) : buffer;
+        return infoClass switch
         {
-            WindowsInfoClass.Memory => AskMemory(buffer),
-            WindowsInfoClass.Interfaces => AskInterfaces(ref buffer),
-            WindowsInfoClass.Services => AskServices(ref buffer),
-            WindowsInfoClass.Processors => AskProcessors(ref buffer),
-            _ => AskSystem(question, ref buffer),
+            WindowsInfoClass.Memory => QueryMemory(buffer),
+            WindowsInfoClass.Interfaces => QueryInterfaces(ref buffer),
+            WindowsInfoClass.Services => QueryServices(ref buffer),
+            WindowsInfoClass.Processors => QueryProcessors(ref buffer),
+            _ => QuerySystemInformation(infoClass, ref buffer),
         };
     }
 
-    public WindowsInfoBuffer AskDisk(int number, ref byte[] buffer)
+    public WindowsInfoBuffer QueryDiskPerformance(int diskNumber, ref byte[] buffer)
     {
-        buffer = buffer.Length == 0 ? NewBuffer(FirstBytes) : buffer;
+        buffer = buffer.Length == 0 ? AllocateBuffer(InitialBufferSize) : buffer;
 
-        // Without any right on it. It is closed again at once, as an open disk can't be ejected.
+        // No access rights are needed for this query. The handle is closed immediately because an open disk cannot be ejected.
         using var disk = new SafeFileHandle(
-            CreateFileW($@"\\.\PhysicalDrive{number}", 0, ShareReadWrite, 0, OpenExisting, 0, 0), ownsHandle: true);
+            CreateFileW($@"\\.\PhysicalDrive{diskNumber}", 0, ShareReadWrite, 0, OpenExisting, 0, 0), ownsHandle: true);
         if (disk.IsInvalid)
         {
             return default;
@@ -44,7 +47,7 @@ internal sealed unsafe partial class WindowsCalls : IWindows
 
         fixed (byte* b = buffer)
         {
-            if (DeviceIoControl(disk, DiskPerformance, 0, 0, b, buffer.Length, out var length, 0) != 0)
+            if (DeviceIoControl(disk, IoctlDiskPerformance, 0, 0, b, buffer.Length, out var length, 0) != 0)
             {
                 return new WindowsInfoBuffer(buffer.AsSpan(0, length), (long)b);
             }
@@ -52,57 +55,57 @@ internal sealed unsafe partial class WindowsCalls : IWindows
 
         return Marshal.GetLastPInvokeError() switch
         {
-            NotSupported => default,
-            CountersOff => throw new IOException("its counters are off: diskperf -Y turns them on"),
-            var error => throw Failed(error),
+            ErrorNotSupported => default,
+            ErrorInvalidFunction => throw new IOException("its counters are off: diskperf -Y turns them on"),
+            var error => throw CreateException(error),
         };
     }
 
-    public IReadOnlyList<Volume> Volumes()
+    public IReadOnlyList<Volume> GetVolumes()
     {
         var volumes = new List<Volume>();
         var name = stackalloc char[MaxPath];
-        var search = FindFirstVolumeW(name, MaxPath);
-        if (search == InvalidHandle)
+        var findHandle = FindFirstVolumeW(name, MaxPath);
+        if (findHandle == InvalidHandle)
         {
-            throw Failed(Marshal.GetLastPInvokeError());
+            throw CreateException(Marshal.GetLastPInvokeError());
         }
 
         try
         {
             do
             {
-                if (PlaceOf(name) is { } place && VolumeAt(place) is { } volume)
+                if (GetMountPoint(name) is { } mountPoint && GetVolume(mountPoint) is { } volume)
                 {
                     volumes.Add(volume);
                 }
             }
-            while (FindNextVolumeW(search, name, MaxPath) != 0);
+            while (FindNextVolumeW(findHandle, name, MaxPath) != 0);
         }
         finally
         {
-            _ = FindVolumeClose(search);
+            _ = FindVolumeClose(findHandle);
         }
 
         return volumes;
     }
 
-    public string CommandLine(int process)
+    public string GetCommandLine(int processId)
     {
-        using var handle = Open(process);
+        using var handle = OpenProcessHandle(processId);
         var buffer = new byte[handle.IsInvalid ? 0 : MaxCommandLineBytes];
         fixed (byte* b = buffer)
         {
-            // A UNICODE_STRING, and its text behind it.
-            return !handle.IsInvalid && NtQueryInformationProcess(handle, ProcessCommandLine, b, buffer.Length, out _) == 0
-                ? new WindowsInfoBuffer(buffer, (long)b).Text(((long*)b)[1], *(ushort*)b / sizeof(char))
+            // The buffer contains a UNICODE_STRING followed by its characters.
+            return !handle.IsInvalid && NtQueryInformationProcess(handle, ProcessCommandLineInformation, b, buffer.Length, out _) == 0
+                ? new WindowsInfoBuffer(buffer, (long)b).ReadString(((long*)b)[1], *(ushort*)b / sizeof(char))
                 : "";
         }
     }
 
-    public string User(int process)
+    public string GetProcessUser(int processId)
     {
-        using var handle = Open(process);
+        using var handle = OpenProcessHandle(processId);
         if (handle.IsInvalid || OpenProcessToken(handle, TokenQuery, out var token) == 0)
         {
             return "";
@@ -115,7 +118,7 @@ internal sealed unsafe partial class WindowsCalls : IWindows
         }
         catch (Exception e) when (e is SystemException or IOException)
         {
-            return ""; // the process has ended, or its user is no longer known
+            return ""; // The process exited or the account no longer exists.
         }
         finally
         {
@@ -123,12 +126,12 @@ internal sealed unsafe partial class WindowsCalls : IWindows
         }
     }
 
-    public string RegistryValue(string key, string value)
+    public string GetRegistryValue(string key, string valueName)
     {
         try
         {
-            using var opened = Microsoft.Win32.Registry.LocalMachine.OpenSubKey(key);
-            return Convert.ToString(opened?.GetValue(value), CultureInfo.InvariantCulture) ?? "";
+            using var subKey = Microsoft.Win32.Registry.LocalMachine.OpenSubKey(key);
+            return Convert.ToString(subKey?.GetValue(valueName), CultureInfo.InvariantCulture) ?? "";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or System.Security.SecurityException)
         {
@@ -136,79 +139,80 @@ internal sealed unsafe partial class WindowsCalls : IWindows
         }
     }
 
-    private static WindowsInfoBuffer AskSystem(WindowsInfoClass question, ref byte[] buffer)
+    private static WindowsInfoBuffer QuerySystemInformation(WindowsInfoClass infoClass, ref byte[] buffer)
     {
         while (true)
         {
             fixed (byte* b = buffer)
             {
-                var status = NtQuerySystemInformation((int)question, b, buffer.Length, out var length);
+                var status = NtQuerySystemInformation((int)infoClass, b, buffer.Length, out var length);
                 if (status == 0)
                 {
                     return new WindowsInfoBuffer(buffer.AsSpan(0, length), (long)b);
                 }
 
-                if (status is InvalidClass or NotImplemented)
+                if (status is StatusInvalidInfoClass or StatusNotImplemented)
                 {
                     return default;
                 }
 
-                // Processes may have been started since.
-                buffer = status is LengthMismatch or BufferTooSmall
-                    ? NewBuffer(Math.Max(2L * buffer.Length, length + (length / 4L)))
-                    : throw Failed(RtlNtStatusToDosError(status));
+                // Add headroom in case more processes start before the retry.
+                buffer = status is StatusInfoLengthMismatch or StatusBufferTooSmall
+                    ? AllocateBuffer(Math.Max(2L * buffer.Length, length + (length / 4L)))
+                    : throw CreateException(RtlNtStatusToDosError(status));
             }
         }
     }
 
     /// <summary>
-    /// Windows refuses a buffer that is not a whole number of records, even a larger one. Each call covers one group of up to 64 cores.
+    /// Queries each processor group (up to 64 cores) separately. The buffer length must be an exact multiple of the record size, or Windows
+    /// rejects the call.
     /// </summary>
-    private static WindowsInfoBuffer AskProcessors(ref byte[] buffer)
+    private static WindowsInfoBuffer QueryProcessors(ref byte[] buffer)
     {
-        const int Question = (int)WindowsInfoClass.Processors;
+        const int InfoClass = (int)WindowsInfoClass.Processors;
         var groups = GetActiveProcessorGroupCount();
-        var capacity = groups * 64 * ProcessorBytes;
-        buffer = buffer.Length < capacity ? NewBuffer(capacity) : buffer;
-        var all = 0;
+        var capacity = groups * 64 * ProcessorEntrySize;
+        buffer = buffer.Length < capacity ? AllocateBuffer(capacity) : buffer;
+        var totalLength = 0;
         fixed (byte* b = buffer)
         {
             for (ushort group = 0; group < groups; group++)
             {
-                var size = GetActiveProcessorCount(group) * ProcessorBytes;
+                var size = GetActiveProcessorCount(group) * ProcessorEntrySize;
                 var status = groups == 1
-                    ? NtQuerySystemInformation(Question, b, size, out var length)
-                    : NtQuerySystemInformationEx(Question, &group, sizeof(ushort), b + all, size, out length);
-                all += status == 0 ? length : throw Failed(RtlNtStatusToDosError(status));
+                    ? NtQuerySystemInformation(InfoClass, b, size, out var length)
+                    : NtQuerySystemInformationEx(InfoClass, &group, sizeof(ushort), b + totalLength, size, out length);
+                totalLength += status == 0 ? length : throw CreateException(RtlNtStatusToDosError(status));
             }
 
-            return new WindowsInfoBuffer(buffer.AsSpan(0, all), (long)b);
+            return new WindowsInfoBuffer(buffer.AsSpan(0, totalLength), (long)b);
         }
     }
 
-    private static WindowsInfoBuffer AskMemory(byte[] buffer)
+    private static WindowsInfoBuffer QueryMemory(byte[] buffer)
     {
         fixed (byte* b = buffer)
         {
-            *(int*)b = MemoryStatusBytes;
+            *(int*)b = MemoryStatusSize;
             return GlobalMemoryStatusEx(b) != 0
-                ? new WindowsInfoBuffer(buffer.AsSpan(0, MemoryStatusBytes), (long)b)
-                : throw Failed(Marshal.GetLastPInvokeError());
+                ? new WindowsInfoBuffer(buffer.AsSpan(0, MemoryStatusSize), (long)b)
+                : throw CreateException(Marshal.GetLastPInvokeError());
         }
     }
 
-    private static WindowsInfoBuffer AskInterfaces(ref byte[] buffer)
+    private static WindowsInfoBuffer QueryInterfaces(ref byte[] buffer)
     {
         var error = GetIfTable2(out var table);
         if (error != 0)
         {
-            throw Failed(error);
+            throw CreateException(error);
         }
 
         try
         {
-            var length = CountBytes + (*(int*)table * InterfaceBytes);
-            buffer = buffer.Length < length ? NewBuffer(2 * length) : buffer;
+            var length = TableHeaderSize + (*(int*)table * InterfaceRowSize);
+            buffer = buffer.Length < length ? AllocateBuffer(2 * length) : buffer;
             new ReadOnlySpan<byte>(table, length).CopyTo(buffer);
             return new WindowsInfoBuffer(buffer.AsSpan(0, length), (long)table);
         }
@@ -218,19 +222,19 @@ internal sealed unsafe partial class WindowsCalls : IWindows
         }
     }
 
-    private static WindowsInfoBuffer AskServices(ref byte[] buffer)
+    private static WindowsInfoBuffer QueryServices(ref byte[] buffer)
     {
-        var manager = OpenSCManagerW(0, 0, EnumerateServices);
+        var manager = OpenSCManagerW(0, 0, ScManagerEnumerateService);
         if (manager == 0)
         {
-            throw Failed(Marshal.GetLastPInvokeError());
+            throw CreateException(Marshal.GetLastPInvokeError());
         }
 
         try
         {
             while (!TryReadServices(manager, buffer))
             {
-                buffer = NewBuffer(Math.Max(2L * buffer.Length, 2 * ServicePageBytes));
+                buffer = AllocateBuffer(Math.Max(2L * buffer.Length, 2 * ServicePageBytes));
             }
 
             fixed (byte* b = buffer)
@@ -245,25 +249,26 @@ internal sealed unsafe partial class WindowsCalls : IWindows
     }
 
     /// <summary>
-    /// Reads the pages of the list into the second half of the buffer, where the names stay, and joins their rows in the first half.
+    /// Reads the service list in pages into the second half of the buffer and concatenates the rows in the first half. The name pointers
+    /// continue to reference the second half.
     /// </summary>
     /// <returns>False if the buffer is too small.</returns>
     private static bool TryReadServices(nint manager, byte[] buffer)
     {
         var total = 0;
-        var resume = 0;
+        var resumeHandle = 0;
         fixed (byte* b = buffer)
         {
-            for (var page = buffer.Length / 2; page + ServicePageBytes <= buffer.Length; page += ServicePageBytes)
+            for (var pageOffset = buffer.Length / 2; pageOffset + ServicePageBytes <= buffer.Length; pageOffset += ServicePageBytes)
             {
                 var isLast = EnumServicesStatusExW(
-                    manager, 0, Programs, AllStates, b + page, ServicePageBytes, out _, out var count, ref resume, 0) != 0;
-                if (!isLast && Marshal.GetLastPInvokeError() is var error && (error != MoreData || count == 0))
+                    manager, 0, ServiceWin32, ServiceStateAll, b + pageOffset, ServicePageBytes, out _, out var count, ref resumeHandle, 0) != 0;
+                if (!isLast && Marshal.GetLastPInvokeError() is var error && (error != ErrorMoreData || count == 0))
                 {
-                    throw Failed(error);
+                    throw CreateException(error);
                 }
 
-                buffer.AsSpan(page, count * ServiceBytes).CopyTo(buffer.AsSpan(CountBytes + (total * ServiceBytes)));
+                buffer.AsSpan(pageOffset, count * ServiceEntrySize).CopyTo(buffer.AsSpan(TableHeaderSize + (total * ServiceEntrySize)));
                 total += count;
                 if (isLast)
                 {
@@ -276,39 +281,39 @@ internal sealed unsafe partial class WindowsCalls : IWindows
         return false;
     }
 
-    /// <summary>Where a volume is mounted: the shortest place, as it may have several; null without one.</summary>
-    private static string? PlaceOf(char* volume)
+    /// <summary>Returns the shortest mount point of a volume, or null if the volume is not mounted.</summary>
+    private static string? GetMountPoint(char* volume)
     {
-        var places = new char[8 * MaxPath];
-        fixed (char* p = places)
+        var pathNames = new char[8 * MaxPath];
+        fixed (char* p = pathNames)
         {
-            return GetVolumePathNamesForVolumeNameW(volume, p, places.Length, out var length) != 0
-                ? new string(p, 0, length).Split('\0', StringSplitOptions.RemoveEmptyEntries).MinBy(place => place.Length)
+            return GetVolumePathNamesForVolumeNameW(volume, p, pathNames.Length, out var length) != 0
+                ? new string(p, 0, length).Split('\0', StringSplitOptions.RemoveEmptyEntries).MinBy(mountPoint => mountPoint.Length)
                 : null;
         }
     }
 
-    /// <summary>Null: it is no local disk, or can't be read, as while it is locked.</summary>
-    private static Volume? VolumeAt(string place)
+    /// <summary>Returns null if the volume is not a fixed disk or cannot be read, for example because it is locked.</summary>
+    private static Volume? GetVolume(string mountPoint)
     {
         var label = stackalloc char[MaxPath];
         var type = stackalloc char[MaxPath];
-        fixed (char* p = place)
+        fixed (char* p = mountPoint)
         {
             return GetDriveTypeW(p) == FixedDrive
                 && GetVolumeInformationW(p, label, MaxPath, 0, 0, 0, type, MaxPath) != 0
-                && GetDiskFreeSpaceExW(p, out var free, out var size, out var allFree) != 0
-                    ? new Volume(new string(label), place, new string(type), size, free, allFree)
+                && GetDiskFreeSpaceExW(p, out var free, out var size, out var totalFree) != 0
+                    ? new Volume(new string(label), mountPoint, new string(type), size, free, totalFree)
                     : null;
         }
     }
 
-    private static IOException Failed(int error) => new(Marshal.GetPInvokeErrorMessage(error), new Win32Exception(error));
+    private static IOException CreateException(int error) => new(Marshal.GetPInvokeErrorMessage(error), new Win32Exception(error));
 
-    /// <summary>A pinned buffer, as answers contain pointers into themselves.</summary>
-    private static byte[] NewBuffer(long length) => length <= MaxBytes
+    /// <summary>Allocates a pinned buffer, because query results contain pointers into the buffer.</summary>
+    private static byte[] AllocateBuffer(long length) => length <= MaxBufferSize
         ? GC.AllocateUninitializedArray<byte>((int)length, pinned: true)
-        : throw new IOException($"Windows asks for a buffer larger than the limit of {MaxBytes >> 20} MiB");
+        : throw new IOException($"Windows asks for a buffer larger than the limit of {MaxBufferSize >> 20} MiB");
 
-    private static SafeProcessHandle Open(int process) => new(OpenProcess(QueryLimitedInformation, 0, process), ownsHandle: true);
+    private static SafeProcessHandle OpenProcessHandle(int processId) => new(OpenProcess(QueryLimitedInformation, 0, processId), ownsHandle: true);
 }

@@ -2,37 +2,36 @@ using System.Net.NetworkInformation;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
-/// <summary>A machine with 64-bit Windows, by calls that every user may make.</summary>
+/// <summary>Provides the collectors for a 64-bit Windows host, using only unprivileged APIs.</summary>
 internal sealed class WindowsMachine(IWindows windows, ILocalPrograms programs, TimeProvider time) : IMachine
 {
-    private const string Release = @"SOFTWARE\Microsoft\Windows NT\CurrentVersion";
+    private const string CurrentVersionKey = @"SOFTWARE\Microsoft\Windows NT\CurrentVersion";
 
-    // Its registry still calls itself Windows 10.
-    private const int FirstBuildOf11 = 22000;
+    // On Windows 11, the ProductName registry value still contains "Windows 10".
+    private const int FirstWindows11Build = 22000;
 
     public ILocalPrograms Programs => programs;
 
-    public MachineInfo Look()
+    public MachineInfo GetMachineInfo()
     {
         byte[] buffer = [];
-        var build = windows.RegistryValue(Release, "CurrentBuildNumber");
-        var name = windows.RegistryValue(Release, "ProductName");
-        if (int.TryParse(build, CultureInfo.InvariantCulture, out var number) && number >= FirstBuildOf11)
+        var build = windows.GetRegistryValue(CurrentVersionKey, "CurrentBuildNumber");
+        var name = windows.GetRegistryValue(CurrentVersionKey, "ProductName");
+        if (int.TryParse(build, CultureInfo.InvariantCulture, out var buildNumber) && buildNumber >= FirstWindows11Build)
         {
             name = name.Replace("Windows 10", "Windows 11", StringComparison.Ordinal);
         }
 
-        var update = windows.RegistryValue(Release, "UBR");
+        var revision = windows.GetRegistryValue(CurrentVersionKey, "UBR");
         return new MachineInfo(
-            SafeName.Of($"{name} {windows.RegistryValue(Release, "DisplayVersion")}".Trim(), 100),
-            SafeName.Of($"10.0.{build}{(update.Length > 0 ? "." : "")}{update}"),
-            windows.Cores,
-            MemoryCollector.Parse(windows.Ask(WindowsInfoClass.Memory, ref buffer)).Total,
+            SafeName.Sanitize($"{name} {windows.GetRegistryValue(CurrentVersionKey, "DisplayVersion")}".Trim(), 100),
+            SafeName.Sanitize($"10.0.{build}{(revision.Length > 0 ? "." : "")}{revision}"),
+            windows.CoreCount,
+            MemoryCollector.Parse(windows.Query(WindowsInfoClass.Memory, ref buffer)).Total,
             time.GetUtcNow().ToUnixTimeMilliseconds() - (long)windows.Uptime.TotalMilliseconds);
     }
 
-    /// <summary>A new collector needs its file and a line here.</summary>
-    public IEnumerable<ICollector> Collectors(WatchedCommands watched) =>
+    public IEnumerable<ICollector> CreateCollectors(WatchedCommands watched) =>
     [
         new ProcessorCollector(windows),
         new MemoryCollector(windows),
@@ -42,37 +41,37 @@ internal sealed class WindowsMachine(IWindows windows, ILocalPrograms programs, 
         new InterfaceCollector(windows),
         new TickCountCollector(windows),
         new WindowsProcessCollector(windows, watched),
-        new UnitCollector("services", new ServiceWatch(windows), watched),
+        new UnitCollector("services", new WindowsServiceWatcher(windows), watched),
     ];
 
     public int? CountProcesses(string program)
     {
-        var processes = new WindowsProcesses(windows);
-        processes.Look();
-        return processes.Count(program);
+        var processes = new WindowsProcessScanner(windows);
+        processes.Refresh();
+        return processes.CountMatches(program);
     }
 
-    public ILiveTable Processes() => new RunningWindowsProcesses(windows);
+    public ILiveTable CreateProcessTable() => new LiveWindowsProcessTable(windows);
 
-    public ILiveTable Containers() => new NoContainers();
+    public ILiveTable CreateContainerTable() => new EmptyContainerTable();
 
-    public ILiveTable Units() => new RunningServices(windows);
+    public ILiveTable CreateUnitTable() => new LiveServiceTable(windows);
 
-    /// <summary>Sockets for pings are for administrators only.</summary>
-    public Func<IPAddress, TimeSpan, Task<bool>>? Ping { get; } = async (address, patience) =>
+    /// <summary>Uses the system ping API because raw ICMP sockets require administrator privileges.</summary>
+    public Func<IPAddress, TimeSpan, Task<bool>>? Ping { get; } = async (address, timeout) =>
     {
         using var ping = new Ping();
-        return (await ping.SendPingAsync(address, patience).ConfigureAwait(false)).Status == IPStatus.Success;
+        return (await ping.SendPingAsync(address, timeout).ConfigureAwait(false)).Status == IPStatus.Success;
     };
 
-    /// <summary>Containers of Windows are not measured.</summary>
-    private sealed class NoContainers : ILiveTable
+    /// <summary>Always returns an empty list because Windows containers are not supported.</summary>
+    private sealed class EmptyContainerTable : ILiveTable
     {
-        public bool HasLooked => true;
+        public bool HasBaseline => true;
 
-        public object Look(TimeProvider time) => new WorkloadList { TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds() };
+        public object CreateSnapshot(TimeProvider time) => new WorkloadList { TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds() };
 
-        public void Forget()
+        public void Reset()
         {
         }
     }

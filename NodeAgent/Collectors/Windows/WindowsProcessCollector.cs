@@ -1,60 +1,63 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
-/// <summary>The number of processes, the busiest of them, and how many run programs that rules name.</summary>
+/// <summary>
+/// Collects the process count, the top processes by CPU usage, and the number of processes that match each command referenced by alert
+/// rules.
+/// </summary>
 internal sealed class WindowsProcessCollector(IWindows windows, WatchedCommands watched) : ICollector, IProcessSource
 {
-    private const int Top = 5;
-    private const string AccessDenied = "no access to the command line; name only the .exe file, or use a unit rule";
+    private const int TopProcessCount = 5;
+    private const string AccessDeniedMessage = "no access to the command line; name only the .exe file, or use a unit rule";
 
-    private readonly WindowsProcesses _processes = new(windows);
+    private readonly WindowsProcessScanner _processes = new(windows);
     private ImmutableArray<string> _commands = [];
     private long[] _counts = [];
     private TimeSpan _elapsed;
 
     public string Name => "processes";
 
-    public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [SystemColumns.Processes];
+    public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [SystemMetrics.Processes];
 
-    public IReadOnlyList<string> Faults { get; private set; } = [];
+    public IReadOnlyList<string> Errors { get; private set; } = [];
 
     public void Read(in CollectorTick tick)
     {
         _elapsed = tick.Elapsed;
-        _processes.Look();
-        if (_commands != watched.All)
+        _processes.Refresh();
+        if (_commands != watched.Commands)
         {
-            _commands = watched.All;
-            Descriptors = [SystemColumns.Processes, .. _commands.Select(SystemColumns.Watched)];
+            _commands = watched.Commands;
+            Descriptors = [SystemMetrics.Processes, .. _commands.Select(SystemMetrics.DescribeWatchedProcess)];
             _counts = new long[_commands.Length];
-            Faults = [];
+            Errors = [];
         }
 
         var hasChanged = false;
         for (var i = 0; i < _commands.Length; i++)
         {
-            var count = _processes.Count(_commands[i]) ?? MetricValue.Missing;
+            var count = _processes.CountMatches(_commands[i]) ?? MetricValue.Missing;
             hasChanged |= (count == MetricValue.Missing) != (_counts[i] == MetricValue.Missing);
             _counts[i] = count;
         }
 
         if (hasChanged)
         {
-            Faults = [.. _commands.Where((_, i) => _counts[i] == MetricValue.Missing).Select(c => $"process {c} ({AccessDenied})")];
+            Errors = [.. _commands.Where((_, i) => _counts[i] == MetricValue.Missing).Select(c => $"process {c} ({AccessDeniedMessage})")];
         }
     }
 
     public void Write(Span<long> values)
     {
-        values[0] = _processes.All.Count;
+        values[0] = _processes.Processes.Count;
         _counts.CopyTo(values[1..]);
     }
 
-    public ImmutableArray<ProcessSample> Busiest() =>
+    public ImmutableArray<ProcessSample> GetTopProcesses() =>
     [
-        .. _processes.All.Values
-            .OrderByDescending(p => p.Latest.Cpu)
+        .. _processes.Processes.Values
+            .OrderByDescending(p => p.RecentUsage.CpuTicks)
             .ThenByDescending(p => p.ResidentBytes)
-            .Take(Top)
-            .Select(p => new ProcessSample(p.Id, p.Name, p.Latest.CpuPermyriad(_elapsed), p.ResidentBytes, p.Threads)),
+            .Take(TopProcessCount)
+            .Select(p => new ProcessSample(p.Id, p.Name, p.RecentUsage.GetCpuPermyriad(_elapsed), p.ResidentBytes, p.Threads)),
     ];
 }

@@ -1,44 +1,44 @@
 namespace ClusterMonitor.NodeAgent.Helper.Actions;
 
-/// <summary>One action, or a log to be read, as the agent's request to the helper has it: a word for each property.</summary>
-/// <param name="StartedMs">Of a process, Unix milliseconds.</param>
-/// <param name="Filter">Of a log: only lines that contain this.</param>
-/// <param name="Lines">Of a log: from before.</param>
-/// <param name="Follow">Of a log: goes on with new lines.</param>
-internal sealed record ActionRequest(string Verb, string Target, string Who, long StartedMs, string Filter, int Lines, bool Follow)
+/// <summary>An action or log request from the agent to the helper. Each property is serialized as one argument.</summary>
+/// <param name="StartedMs">The start time of the target process in Unix milliseconds.</param>
+/// <param name="Filter">The text that log lines must contain.</param>
+/// <param name="Lines">The number of existing log lines to return.</param>
+/// <param name="Follow">Whether to stream new log lines.</param>
+internal sealed record ActionRequest(string Action, string Target, string RequestedBy, long StartedMs, string Filter, int Lines, bool Follow)
 {
-    private const int UsualLines = 200;
-    private const int MostLines = 10_000;
+    private const int DefaultLineCount = 200;
+    private const int MaxLineCount = 10_000;
 
-    public string What => Verb == ActionVerbs.End ? $"end of process {Target}" : $"{Verb} of {Target}";
+    public string Description => Action == ActionNames.Kill ? $"end of process {Target}" : $"{Action} of {Target}";
 
-    public static ActionRequest Of(DoAction action) => new(
-        OneWord(action.Verb),
-        OneWord(action.Target),
-        OneWord(action.Who),
-        action.StartedMs,
-        OneWord(action.Filter),
-        action.Lines <= 0 ? UsualLines : Math.Min(action.Lines, MostLines),
-        action.Follow);
+    public static ActionRequest FromMessage(DoAction message) => new(
+        SanitizeArgument(message.Verb),
+        SanitizeArgument(message.Target),
+        SanitizeArgument(message.Who),
+        message.StartedMs,
+        SanitizeArgument(message.Filter),
+        message.Lines <= 0 ? DefaultLineCount : Math.Min(message.Lines, MaxLineCount),
+        message.Follow);
 
-    /// <exception cref="IOException">It is none.</exception>
-    public static ActionRequest Read(ImmutableArray<string> words) =>
-        words is [var verb, var target, var who, var started, var filter, var lines, var follow]
+    /// <exception cref="IOException">The arguments are not a valid request.</exception>
+    public static ActionRequest Parse(ImmutableArray<string> arguments) =>
+        arguments is [var actionName, var target, var requestedBy, var started, var filter, var lines, var follow]
             && long.TryParse(started, CultureInfo.InvariantCulture, out var startedMs)
             && int.TryParse(lines, CultureInfo.InvariantCulture, out var count)
-                ? new ActionRequest(verb, target, who, startedMs, filter, Math.Clamp(count, 0, MostLines), follow == "follow")
+                ? new ActionRequest(actionName, target, requestedBy, startedMs, filter, Math.Clamp(count, 0, MaxLineCount), follow == "follow")
                 : throw new IOException("no action: are agent and helper of the same version?");
 
-    public IEnumerable<string> Words() =>
+    public IEnumerable<string> ToArguments() =>
     [
-        Verb,
+        Action,
         Target,
-        Who,
+        RequestedBy,
         StartedMs.ToString(CultureInfo.InvariantCulture),
         Filter,
         Lines.ToString(CultureInfo.InvariantCulture),
         Follow ? "follow" : "",
     ];
 
-    private static string OneWord(string text) => text.ReplaceLineEndings(" ").Replace('\t', ' ');
+    private static string SanitizeArgument(string text) => text.ReplaceLineEndings(" ").Replace('\t', ' ');
 }

@@ -1,51 +1,51 @@
 namespace ClusterMonitor.NodeAgent.Helper.Actions;
 
-/// <summary>Restarts, starts and stops containers by their engine, and reads their logs.</summary>
+/// <summary>Starts, stops and restarts containers and reads their logs through the container engine API.</summary>
 internal static class ContainerActions
 {
     public static async Task<IReadOnlyList<(string Verb, string Target, string State)>> ListAsync(HelperRequest request)
     {
-        var rights = request.Rights.Containers;
-        if (rights.Values.All(p => p.IsEmpty))
+        var patternsByAction = request.Permissions.ContainerPatterns;
+        if (patternsByAction.Values.All(p => p.IsEmpty))
         {
             return [];
         }
 
-        var containers = await ContainerEngines.ListAsync(request.Root, request.Stop).ConfigureAwait(false);
+        var containers = await ContainerEngines.ListAsync(request.Root, request.CancellationToken).ConfigureAwait(false);
         return
         [
-            .. from verb in ActionVerbs.OfTargets
+            .. from verb in ActionNames.WorkloadActions
                from container in containers.OrderBy(c => c.Name, StringComparer.Ordinal)
-               where rights[verb].Any(p => ActionRights.Fits(p, container.Name))
-               select (verb, ActionRights.Container + container.Name, StateOf(container)),
+               where patternsByAction[verb].Any(p => ActionPermissions.MatchesPattern(p, container.Name))
+               select (verb, ActionPermissions.ContainerPrefix + container.Name, FormatState(container)),
         ];
     }
 
-    public static async Task<(int ExitCode, string Text)> DoAsync(ActionRequest order, HelperRequest request)
+    public static async Task<(int ExitCode, string Text)> ExecuteAsync(ActionRequest actionRequest, HelperRequest request)
     {
-        var container = await AllowedAsync(order, request).ConfigureAwait(false);
-        await EngineClient.DoAsync(container, order.Verb, request.Stop).ConfigureAwait(false);
-        return (0, StateOf(await FindAsync(container.Name, request).ConfigureAwait(false)));
+        var container = await GetAuthorizedContainerAsync(actionRequest, request).ConfigureAwait(false);
+        await EngineClient.RunActionAsync(container, actionRequest.Action, request.CancellationToken).ConfigureAwait(false);
+        return (0, FormatState(await GetContainerAsync(container.Name, request).ConfigureAwait(false)));
     }
 
-    public static async Task ReadLogAsync(ActionRequest order, HelperRequest request, Func<string, Task> print)
+    public static async Task ReadLogAsync(ActionRequest actionRequest, HelperRequest request, Func<string, Task> writeLine)
     {
-        var container = await AllowedAsync(order, request).ConfigureAwait(false);
-        await EngineClient.ReadLogAsync(container, order.Lines, order.Follow, print, request.Stop).ConfigureAwait(false);
+        var container = await GetAuthorizedContainerAsync(actionRequest, request).ConfigureAwait(false);
+        await EngineClient.ReadLogAsync(container, actionRequest.Lines, actionRequest.Follow, writeLine, request.CancellationToken).ConfigureAwait(false);
     }
 
-    private static async Task<ContainerInfo> AllowedAsync(ActionRequest order, HelperRequest request)
+    private static async Task<ContainerInfo> GetAuthorizedContainerAsync(ActionRequest actionRequest, HelperRequest request)
     {
-        var name = order.Target[ActionRights.Container.Length..];
-        return request.Rights.Allows(order.Verb, order.Target)
-            ? await FindAsync(name, request).ConfigureAwait(false)
-            : throw new NotAllowedException(order.What, $"{ActionRights.Key}.{order.Verb}");
+        var name = actionRequest.Target[ActionPermissions.ContainerPrefix.Length..];
+        return request.Permissions.IsAllowed(actionRequest.Action, actionRequest.Target)
+            ? await GetContainerAsync(name, request).ConfigureAwait(false)
+            : throw new NotAllowedException(actionRequest.Description, $"{ActionPermissions.ConfigKey}.{actionRequest.Action}");
     }
 
-    private static async Task<ContainerInfo> FindAsync(string name, HelperRequest request) =>
-        (await ContainerEngines.ListAsync(request.Root, request.Stop).ConfigureAwait(false)).FirstOrDefault(c => c.Name == name)
+    private static async Task<ContainerInfo> GetContainerAsync(string name, HelperRequest request) =>
+        (await ContainerEngines.ListAsync(request.Root, request.CancellationToken).ConfigureAwait(false)).FirstOrDefault(c => c.Name == name)
             ?? throw new IOException($"this machine has no container {name}");
 
-    private static string StateOf(ContainerInfo container) =>
+    private static string FormatState(ContainerInfo container) =>
         container.Health.Length > 0 ? $"{container.State} ({container.Health})" : container.State;
 }

@@ -4,105 +4,107 @@ using Microsoft.Win32.SafeHandles;
 namespace ClusterMonitor.NodeAgent.Helper.Actions;
 
 /// <summary>
-/// Ends a process: TERM, and KILL if it is still there after a while. It is named by its number and its start, as numbers are used again;
-/// from then on pidfd_open(2) holds on to it.
+/// Terminates a process with SIGTERM, followed by SIGKILL after a grace period. Because PIDs are reused, the process is identified by PID
+/// and start time and then referenced through pidfd_open(2).
 /// </summary>
 internal static partial class ProcessTerminator
 {
-    /// <summary>Time to end by itself.</summary>
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
+    /// <summary>The time allowed for the process to exit after each signal.</summary>
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(10);
 
-    /// <summary>Clocks are corrected, by less than it takes to use all numbers.</summary>
-    private const long MostSkewMs = 1_000;
+    /// <summary>Tolerates clock adjustments while remaining shorter than the time needed for PIDs to wrap around.</summary>
+    private const long MaxClockSkewMs = 1_000;
 
     private const int TicksPerSecond = 100;
-    private const long KernelThread = 0x00200000; // PF_KTHREAD
+    private const long KernelThreadFlag = 0x00200000; // PF_KTHREAD
 
-    private const int Term = 15;
-    private const int Kill = 9;
-    private const int NoSuchProcess = 3;
+    private const int SigTerm = 15;
+    private const int SigKill = 9;
+    private const int NoSuchProcessErrno = 3;
 
-    // The same on all architectures.
+    // These system call numbers are the same on all architectures.
     private const long PidfdSendSignal = 424;
     private const long PidfdOpen = 434;
 
-    public static async Task<(int ExitCode, string Text)> DoAsync(ActionRequest order, HelperRequest request)
+    public static async Task<(int ExitCode, string Text)> ExecuteAsync(ActionRequest actionRequest, HelperRequest request)
     {
-        if (!request.Rights.EndsProcesses)
+        if (!request.Permissions.CanKillProcesses)
         {
-            throw new NotAllowedException(order.What, $"{ActionRights.Key}.{ActionVerbs.End}");
+            throw new NotAllowedException(actionRequest.Description, $"{ActionPermissions.ConfigKey}.{ActionNames.Kill}");
         }
 
-        if (!int.TryParse(order.Target, NumberStyles.None, CultureInfo.InvariantCulture, out var pid) || pid <= 0)
+        if (!int.TryParse(actionRequest.Target, NumberStyles.None, CultureInfo.InvariantCulture, out var pid) || pid <= 0)
         {
-            throw new IOException($"a process has a number, not \"{order.Target}\"");
+            throw new IOException($"a process has a number, not \"{actionRequest.Target}\"");
         }
 
-        var descriptor = Call(PidfdOpen, pid, 0, 0, 0);
-        if (descriptor < 0)
+        var pidfd = Call(PidfdOpen, pid, 0, 0, 0);
+        if (pidfd < 0)
         {
-            throw new IOException(Marshal.GetLastPInvokeError() == NoSuchProcess
+            throw new IOException(Marshal.GetLastPInvokeError() == NoSuchProcessErrno
                 ? $"there is no process {pid}: it has ended"
                 : $"this kernel can't hold on to a process: {Marshal.GetLastPInvokeErrorMessage()}");
         }
 
-        using var process = new SafeFileHandle((nint)descriptor, ownsHandle: true);
-        var name = CheckedName(pid, order.StartedMs, request);
-        foreach (var (signal, text) in new[] { (Term, "has ended"), (Kill, "was killed, as it did not end within 10 s") })
+        using var process = new SafeFileHandle((nint)pidfd, ownsHandle: true);
+        var name = ValidateProcess(pid, actionRequest.StartedMs, request);
+        foreach (var (signal, outcome) in new[] { (SigTerm, "has ended"), (SigKill, "was killed, as it did not end within 10 s") })
         {
-            if (Call(PidfdSendSignal, process.DangerousGetHandle(), signal, 0, 0) < 0 && Marshal.GetLastPInvokeError() != NoSuchProcess)
+            if (Call(PidfdSendSignal, process.DangerousGetHandle(), signal, 0, 0) < 0 && Marshal.GetLastPInvokeError() != NoSuchProcessErrno)
             {
                 throw new IOException($"{name} can't be ended: {Marshal.GetLastPInvokeErrorMessage()}");
             }
 
-            if (await HasEndedAsync(process, request).ConfigureAwait(false))
+            if (await WaitForExitAsync(process, request).ConfigureAwait(false))
             {
-                return (0, $"{name} {text}");
+                return (0, $"{name} {outcome}");
             }
         }
 
         return (1, $"{name} is still there: it waits for the kernel, perhaps for a disk");
     }
 
-    /// <summary>Its name, if it is the process that was meant, and one that may be ended.</summary>
-    private static string CheckedName(int pid, long startedMs, HelperRequest request)
+    /// <summary>
+    /// Verifies that the PID still refers to the requested process and is not a system process. Returns the display name.
+    /// </summary>
+    private static string ValidateProcess(int pid, long startedMs, HelperRequest request)
     {
         var stat = File.ReadAllText($"{request.Root}/proc/{pid}/stat");
-        var end = stat.LastIndexOf(')');
-        var fields = stat[(end + 2)..].Split(' '); // from field 3 of proc_pid_stat(5)
-        var flags = Number(fields[9 - 3]);
-        var startTicks = Number(fields[22 - 3]);
-        var name = $"{ControlCharEscaper.Escape(stat[(stat.IndexOf('(', StringComparison.Ordinal) + 1)..end])} ({pid})";
-        if (pid == 1 || (flags & KernelThread) != 0)
+        var nameEnd = stat.LastIndexOf(')');
+        var fields = stat[(nameEnd + 2)..].Split(' '); // Starts at field 3 of proc_pid_stat(5).
+        var flags = ParseInt64(fields[9 - 3]);
+        var startTicks = ParseInt64(fields[22 - 3]);
+        var name = $"{ControlCharEscaper.Escape(stat[(stat.IndexOf('(', StringComparison.Ordinal) + 1)..nameEnd])} ({pid})";
+        if (pid == 1 || (flags & KernelThreadFlag) != 0)
         {
             throw new IOException($"{name} is part of the system and is never ended");
         }
 
-        var upMs = (long)(double.Parse(File.ReadAllText($"{request.Root}/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture) * 1000);
-        var started = request.Time.GetUtcNow().ToUnixTimeMilliseconds() - upMs + (startTicks * (1000 / TicksPerSecond));
-        return Math.Abs(started - startedMs) <= MostSkewMs
+        var uptimeMs = (long)(double.Parse(File.ReadAllText($"{request.Root}/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture) * 1000);
+        var actualStartMs = request.Time.GetUtcNow().ToUnixTimeMilliseconds() - uptimeMs + (startTicks * (1000 / TicksPerSecond));
+        return Math.Abs(actualStartMs - startedMs) <= MaxClockSkewMs
             ? name
             : throw new IOException($"process {pid} has ended, and {name} has its number now: look again");
     }
 
-    private static long Number(string field) => long.Parse(field, CultureInfo.InvariantCulture);
+    private static long ParseInt64(string field) => long.Parse(field, CultureInfo.InvariantCulture);
 
-    /// <summary>A descriptor of a process can be read from when that has ended.</summary>
-    private static Task<bool> HasEndedAsync(SafeFileHandle process, HelperRequest request) => Task.Run(
+    /// <summary>Waits up to the grace period for the process to exit. A pidfd becomes readable when its process exits.</summary>
+    private static Task<bool> WaitForExitAsync(SafeFileHandle process, HelperRequest request) => Task.Run(
         () =>
         {
-            var wait = new PollOne { Descriptor = (int)process.DangerousGetHandle(), Events = 1 };
-            return Poll(ref wait, 1, (int)Grace.TotalMilliseconds) > 0;
+            var pollFd = new PollFd { Descriptor = (int)process.DangerousGetHandle(), Events = 1 };
+            return Poll(ref pollFd, 1, (int)GracePeriod.TotalMilliseconds) > 0;
         },
-        request.Stop);
+        request.CancellationToken);
 
     [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]
     private static partial long Call(long number, long first, long second, long third, long fourth);
 
     [LibraryImport("libc", EntryPoint = "poll", SetLastError = true)]
-    private static partial int Poll(ref PollOne wait, nuint count, int milliseconds);
+    private static partial int Poll(ref PollFd pollFd, nuint count, int milliseconds);
 
-    private struct PollOne
+    private struct PollFd
     {
         public int Descriptor;
         public short Events;

@@ -1,38 +1,38 @@
 namespace ClusterMonitor.NodeAgent.Helper.Actions;
 
-/// <summary>Asks systemd for its units, by systemctl(1).</summary>
+/// <summary>Queries systemd units using systemctl(1).</summary>
 internal sealed class Systemctl(HelperRequest request)
 {
-    private const string Name = "systemctl";
-    public const string NotFound = "not found";
-    public const string Failed = "failed (failed)";
+    private const string ExecutableName = "systemctl";
+    public const string NotFoundState = "not found";
+    public const string FailedState = "failed (failed)";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(20);
 
-    public MachineTool Tool { get; } = MachineTool.Find(request.Root, Name) ?? throw new IOException("this machine has no systemctl");
+    public SystemTool Tool { get; } = SystemTool.Find(request.Root, ExecutableName) ?? throw new IOException("this machine has no systemctl");
 
-    public static bool IsThere(HelperRequest request) => MachineTool.Find(request.Root, Name) is not null;
+    public static bool IsInstalled(HelperRequest request) => SystemTool.Find(request.Root, ExecutableName) is not null;
 
-    /// <summary>The units of these patterns that are loaded or installed, without templates.</summary>
-    public async Task<IReadOnlyCollection<string>> FindAsync(IEnumerable<string> patterns)
+    /// <summary>Returns the loaded or installed units that match the patterns, excluding templates.</summary>
+    public async Task<IReadOnlyCollection<string>> FindUnitsAsync(IEnumerable<string> patterns)
     {
-        var found = new SortedSet<string>(StringComparer.Ordinal);
-        string[] wanted = [.. patterns];
-        string[] lists = wanted.Length == 0 ? [] : ["list-units", "list-unit-files"];
-        foreach (var list in lists)
+        var units = new SortedSet<string>(StringComparer.Ordinal);
+        string[] patternArguments = [.. patterns];
+        string[] listCommands = patternArguments.Length == 0 ? [] : ["list-units", "list-unit-files"];
+        foreach (var listCommand in listCommands)
         {
-            string[] arguments = ["--no-pager", "--plain", "--no-legend", "--full", "--all", list, "--", .. wanted];
-            var (_, output) = await Tool.RunAsync(arguments, Patience, request.Stop).ConfigureAwait(false);
-            found.UnionWith(output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            string[] arguments = ["--no-pager", "--plain", "--no-legend", "--full", "--all", listCommand, "--", .. patternArguments];
+            var (_, output) = await Tool.RunAsync(arguments, CommandTimeout, request.CancellationToken).ConfigureAwait(false);
+            units.UnionWith(output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
                 .Select(line => line.Split(' ', 2)[0])
                 .Where(name => name.Length > 0 && !name.Contains("@.", StringComparison.Ordinal)));
         }
 
-        return found;
+        return units;
     }
 
-    /// <summary>The state of each, as <c>systemctl status</c> has it: active (running).</summary>
-    public async Task<IReadOnlyList<string>> StatesAsync(IReadOnlyCollection<string> units)
+    /// <summary>Returns the state of each unit in the format of <c>systemctl status</c>, for example "active (running)".</summary>
+    public async Task<IReadOnlyList<string>> GetStatesAsync(IReadOnlyCollection<string> units)
     {
         if (units.Count == 0)
         {
@@ -40,23 +40,23 @@ internal sealed class Systemctl(HelperRequest request)
         }
 
         string[] arguments = ["--no-pager", "show", "--property=LoadState,ActiveState,SubState", "--", .. units];
-        var (_, output) = await Tool.RunAsync(arguments, Patience, request.Stop).ConfigureAwait(false);
-        var states = output.Split("\n\n", StringSplitOptions.RemoveEmptyEntries).Select(StateOf).ToList();
+        var (_, output) = await Tool.RunAsync(arguments, CommandTimeout, request.CancellationToken).ConfigureAwait(false);
+        var states = output.Split("\n\n", StringSplitOptions.RemoveEmptyEntries).Select(ParseState).ToList();
         return states.Count == units.Count ? states : throw new IOException("systemctl show does not answer for each unit");
     }
 
-    /// <summary>Whether it has been started and has not ended.</summary>
+    /// <summary>Returns true if the unit is active, activating or deactivating.</summary>
     public async Task<bool> IsActiveAsync(string unit) =>
-        (await StatesAsync([unit]).ConfigureAwait(false))[0].Split(' ')[0] is "active" or "activating" or "deactivating";
+        (await GetStatesAsync([unit]).ConfigureAwait(false))[0].Split(' ')[0] is "active" or "activating" or "deactivating";
 
-    private static string StateOf(string properties)
+    private static string ParseState(string properties)
     {
         var values = properties.Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => line.Split('=', 2))
             .Where(pair => pair.Length == 2)
             .ToDictionary(pair => pair[0], pair => pair[1], StringComparer.Ordinal);
         return values.GetValueOrDefault("LoadState") == "not-found"
-            ? NotFound
+            ? NotFoundState
             : $"{values.GetValueOrDefault("ActiveState")} ({values.GetValueOrDefault("SubState")})";
     }
 }

@@ -2,80 +2,81 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.NodeAgent.Helper.Actions;
 
-/// <summary>Restarts, starts and stops units of systemd, by systemctl(1), and reads their logs.</summary>
+/// <summary>Starts, stops and restarts systemd units using systemctl(1), and reads their logs.</summary>
 internal static partial class UnitActions
 {
-    private const int Most = 500;
+    private const int MaxListedUnits = 500;
 
     public static async Task<IReadOnlyList<(string Verb, string Target, string State)>> ListAsync(HelperRequest request)
     {
-        var rights = request.Rights.Units;
-        var patterns = rights.Values.SelectMany(p => p).Distinct(StringComparer.Ordinal).ToList();
-        if (patterns.Count == 0 || !Systemctl.IsThere(request))
+        var patternsByAction = request.Permissions.UnitPatterns;
+        var patterns = patternsByAction.Values.SelectMany(p => p).Distinct(StringComparer.Ordinal).ToList();
+        if (patterns.Count == 0 || !Systemctl.IsInstalled(request))
         {
             return [];
         }
 
         var systemctl = new Systemctl(request);
-        var known = await systemctl.FindAsync(patterns.Where(ActionRights.HasWildcard)).ConfigureAwait(false);
-        var units = patterns.Where(p => !ActionRights.HasWildcard(p)).Union(known, StringComparer.Ordinal).Take(Most).ToList();
-        var states = await systemctl.StatesAsync(units).ConfigureAwait(false);
+        var matchingUnits = await systemctl.FindUnitsAsync(patterns.Where(ActionPermissions.HasWildcard)).ConfigureAwait(false);
+        var units = patterns.Where(p => !ActionPermissions.HasWildcard(p)).Union(matchingUnits, StringComparer.Ordinal).Take(MaxListedUnits).ToList();
+        var states = await systemctl.GetStatesAsync(units).ConfigureAwait(false);
         return
         [
-            .. from verb in ActionVerbs.OfTargets
+            .. from verb in ActionNames.WorkloadActions
                from unit in units.Zip(states)
-               where rights[verb].Any(p => p == unit.First || (unit.Second != Systemctl.NotFound && ActionRights.Fits(p, unit.First)))
+               where patternsByAction[verb].Any(p => p == unit.First || (unit.Second != Systemctl.NotFoundState && ActionPermissions.MatchesPattern(p, unit.First)))
                select (verb, unit.First, unit.Second),
         ];
     }
 
-    /// <returns>The exit code of systemctl, and the unit's state afterwards.</returns>
-    public static async Task<(int ExitCode, string Text)> DoAsync(ActionRequest order, HelperRequest request)
+    /// <returns>The systemctl exit code and the resulting unit state.</returns>
+    public static async Task<(int ExitCode, string Text)> ExecuteAsync(ActionRequest actionRequest, HelperRequest request)
     {
         var systemctl = new Systemctl(request);
-        var unit = await AllowedAsync(order, request, systemctl).ConfigureAwait(false);
-        if (order.Verb != ActionVerbs.Stop && await StateAsync().ConfigureAwait(false) == Systemctl.Failed)
+        var unit = await GetAuthorizedUnitAsync(actionRequest, request, systemctl).ConfigureAwait(false);
+        if (actionRequest.Action != ActionNames.Stop && await GetStateAsync().ConfigureAwait(false) == Systemctl.FailedState)
         {
-            // Else systemd refuses to start a unit that has crashed too often: StartLimitBurst in systemd.unit(5).
-            await RunAsync("reset-failed").ConfigureAwait(false);
+            // Reset the failed state, or systemd refuses to start a unit that has reached its start limit. See StartLimitBurst in
+            // systemd.unit(5).
+            await RunSystemctlAsync("reset-failed").ConfigureAwait(false);
         }
 
-        return (await RunAsync(order.Verb).ConfigureAwait(false), await StateAsync().ConfigureAwait(false));
+        return (await RunSystemctlAsync(actionRequest.Action).ConfigureAwait(false), await GetStateAsync().ConfigureAwait(false));
 
-        async Task<string> StateAsync() => (await systemctl.StatesAsync([unit]).ConfigureAwait(false))[0];
+        async Task<string> GetStateAsync() => (await systemctl.GetStatesAsync([unit]).ConfigureAwait(false))[0];
 
-        Task<int> RunAsync(string verb) => systemctl.Tool.FollowAsync(
-            ["--no-ask-password", "--no-pager", verb, "--", unit], line => request.AnswerAsync(RunActionTask.Output + line), request.Stop);
+        Task<int> RunSystemctlAsync(string verb) => systemctl.Tool.RunStreamingAsync(
+            ["--no-ask-password", "--no-pager", verb, "--", unit], line => request.WriteLineAsync(RunActionTask.OutputPrefix + line), request.CancellationToken);
     }
 
-    public static async Task ReadLogAsync(ActionRequest order, HelperRequest request, Func<string, Task> print)
+    public static async Task ReadLogAsync(ActionRequest actionRequest, HelperRequest request, Func<string, Task> writeLine)
     {
-        var unit = await AllowedAsync(order, request, new Systemctl(request)).ConfigureAwait(false);
-        var journalctl = MachineTool.Find(request.Root, "journalctl") ?? throw new IOException("this machine has no journalctl");
-        string[] follow = order.Follow ? ["--follow"] : [];
-        await journalctl.FollowAsync(
-            ["--no-pager", "--quiet", "--output=short-iso", $"--lines={order.Lines}", $"--unit={unit}", .. follow],
-            print,
-            request.Stop).ConfigureAwait(false);
+        var unit = await GetAuthorizedUnitAsync(actionRequest, request, new Systemctl(request)).ConfigureAwait(false);
+        var journalctl = SystemTool.Find(request.Root, "journalctl") ?? throw new IOException("this machine has no journalctl");
+        string[] follow = actionRequest.Follow ? ["--follow"] : [];
+        await journalctl.RunStreamingAsync(
+            ["--no-pager", "--quiet", "--output=short-iso", $"--lines={actionRequest.Lines}", $"--unit={unit}", .. follow],
+            writeLine,
+            request.CancellationToken).ConfigureAwait(false);
     }
 
     [GeneratedRegex(@"^[A-Za-z0-9:_.\\@][A-Za-z0-9:_.\\@-]*$")]
-    private static partial Regex UnitNames { get; }
+    private static partial Regex UnitNameRegex { get; }
 
     /// <summary>
-    /// The unit's whole name. A pattern allows only units that are there: those of a template, app@ANYTHING, would be an argument from
-    /// elsewhere.
+    /// Checks permissions and returns the full unit name. Wildcard patterns match only existing units, so that callers cannot inject an
+    /// arbitrary instance argument into a template such as app@.service.
     /// </summary>
-    private static async Task<string> AllowedAsync(ActionRequest order, HelperRequest request, Systemctl systemctl)
+    private static async Task<string> GetAuthorizedUnitAsync(ActionRequest actionRequest, HelperRequest request, Systemctl systemctl)
     {
-        var unit = ActionRights.UnitName(order.Target);
-        var patterns = request.Rights.Units.GetValueOrDefault(order.Verb, []);
-        if (!UnitNames.IsMatch(unit) || !request.Rights.Allows(order.Verb, order.Target))
+        var unit = ActionPermissions.NormalizeUnitName(actionRequest.Target);
+        var patterns = request.Permissions.UnitPatterns.GetValueOrDefault(actionRequest.Action, []);
+        if (!UnitNameRegex.IsMatch(unit) || !request.Permissions.IsAllowed(actionRequest.Action, actionRequest.Target))
         {
-            throw new NotAllowedException(order.What, $"{ActionRights.Key}.{order.Verb}");
+            throw new NotAllowedException(actionRequest.Description, $"{ActionPermissions.ConfigKey}.{actionRequest.Action}");
         }
 
-        return patterns.Contains(unit) || (await systemctl.FindAsync([unit]).ConfigureAwait(false)).Contains(unit)
+        return patterns.Contains(unit) || (await systemctl.FindUnitsAsync([unit]).ConfigureAwait(false)).Contains(unit)
             ? unit
             : throw new IOException($"this machine has no {unit}");
     }

@@ -1,24 +1,24 @@
 namespace ClusterMonitor.Seed.Alerts.Conditions;
 
 /// <summary>
-/// The condition of a rule. A new kind of condition is a file in this folder, which reads the condition from its rule, tests it
-/// and has texts for its alerts, a line in <see cref="ConditionCatalog"/>, and a row in docs/ALERTS.md.
+/// The base type for rule conditions. To add a condition, derive from this type, register it in <see cref="ConditionCatalog"/>, and
+/// document it in docs/ALERTS.md.
 /// </summary>
 internal abstract record Condition
 {
-    /// <summary>The text of the rule's alerts when the rule has none of its own.</summary>
+    /// <summary>The template for firing alerts if the rule does not define one.</summary>
     public abstract string DefaultText { get; }
 
-    /// <summary>The text of an alert that is over, when the rule has none of its own.</summary>
-    public abstract string ClearText { get; }
+    /// <summary>The template for resolved alerts if the rule does not define one.</summary>
+    public abstract string DefaultResolvedText { get; }
 
-    /// <summary>The text for <c>{limit}</c>; null: the condition has no limit.</summary>
-    public virtual double? Limit => null;
+    /// <summary>The value of the <c>{limit}</c> placeholder, or null if the condition has no threshold.</summary>
+    public virtual double? ThresholdValue => null;
 
-    /// <summary>The level whose time <c>{trend}</c> predicts.</summary>
-    public virtual double Goal => 1;
+    /// <summary>The target value for which the <c>{trend}</c> placeholder predicts the remaining time.</summary>
+    public virtual double TrendTarget => 1;
 
-    /// <summary>The same condition with another threshold, if it has one.</summary>
-    /// <param name="clear">The value at which an alert ends; null: it follows the threshold.</param>
+    /// <summary>Returns a copy with a different threshold, or this instance if the condition has no threshold.</summary>
+    /// <param name="clear">The value at which the alert resolves, or null to derive it from the threshold.</param>
     public virtual Condition WithThreshold(double threshold, double? clear) => this;
 }

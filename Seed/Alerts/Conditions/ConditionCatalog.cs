@@ -2,10 +2,10 @@ using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Alerts.Conditions;
 
-/// <summary>The only list of conditions: the key by which a rule has one, and what reads it.</summary>
+/// <summary>Maps rule configuration keys to the readers of all supported conditions.</summary>
 internal static class ConditionCatalog
 {
-    private static readonly (string Key, Func<ConfigBlock, Condition> Read)[] Subjects =
+    private static readonly (string Key, Func<ConfigBlock, Condition> Read)[] ConditionReaders =
     [
         ("state", StateCondition.Read),
         ("service", ServiceCondition.Read),
@@ -15,7 +15,7 @@ internal static class ConditionCatalog
         (ServiceWarningCondition.Key, ServiceWarningCondition.Read),
     ];
 
-    private static readonly (string Key, Func<ConfigBlock, Condition> Read)[] OfMetric =
+    private static readonly (string Key, Func<ConfigBlock, Condition> Read)[] MetricConditionReaders =
     [
         ("above", ThresholdCondition.Read),
         ("below", ThresholdCondition.Read),
@@ -23,28 +23,28 @@ internal static class ConditionCatalog
         ("absent", AbsenceCondition.Read),
     ];
 
-    /// <exception cref="HoconException">It has none, more than one, or one that is malformed.</exception>
-    public static Condition Read(ConfigBlock fields) => Choose(fields, Subjects, "what is it about?", "it is about")(fields);
+    /// <exception cref="HoconException">The rule has no condition, multiple conditions, or a malformed condition.</exception>
+    public static Condition Read(ConfigBlock fields) => SelectReader(fields, ConditionReaders, "what is it about?", "it is about")(fields);
 
-    /// <summary>Whether the block has the key of a condition, possibly misspelled.</summary>
+    /// <summary>Returns true if the block contains a condition key or a likely misspelling of one.</summary>
     public static bool MayHaveCondition(ConfigBlock fields) =>
-        fields.Keys.Any(key => DidYouMean.To(key, Subjects.Select(s => s.Key)) is not null);
+        fields.Keys.Any(key => DidYouMean.FindClosest(key, ConditionReaders.Select(s => s.Key)) is not null);
 
     private static Condition ReadMetric(ConfigBlock fields)
     {
-        ColumnCondition.ReadColumns(fields); // so that suggestions for a misspelt key include these
-        return Choose(fields, OfMetric, "when does it fire?", "it fires by")(fields);
+        SeriesCondition.ReadSeriesSelector(fields); // Registers keys for suggestions.
+        return SelectReader(fields, MetricConditionReaders, "when does it fire?", "it fires by")(fields);
     }
 
-    private static Func<ConfigBlock, Condition> Choose(
-        ConfigBlock fields, (string Key, Func<ConfigBlock, Condition> Read)[] kinds, string question, string answer)
+    private static Func<ConfigBlock, Condition> SelectReader(
+        ConfigBlock fields, (string Key, Func<ConfigBlock, Condition> Read)[] readers, string missingMessage, string conflictMessage)
     {
-        string[] keys = [.. kinds.Select(k => k.Key)];
-        return kinds.Where(k => fields.Has(k.Key)).ToList() switch
+        string[] keys = [.. readers.Select(k => k.Key)];
+        return readers.Where(k => fields.Contains(k.Key)).ToList() switch
         {
-            [var one] => one.Read,
-            [] => throw fields.Missing(keys, $"{question} Set one of {string.Join(", ", keys)}"),
-            var several => throw fields.Problem($"{answer} one of {string.Join(" and ", several.Select(k => k.Key))}, not several"),
+            [var match] => match.Read,
+            [] => throw fields.MissingKeyError(keys, $"{missingMessage} Set one of {string.Join(", ", keys)}"),
+            var conflicts => throw fields.CreateError($"{conflictMessage} one of {string.Join(" and ", conflicts.Select(k => k.Key))}, not several"),
         };
     }
 }

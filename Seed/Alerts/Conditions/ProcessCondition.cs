@@ -3,14 +3,14 @@ using ClusterMonitor.Seed.Alerts.Rules;
 namespace ClusterMonitor.Seed.Alerts.Conditions;
 
 /// <summary>
-/// <c>process = "COMMAND", fewer-than = 1</c>, or <c>more-than</c>: the number of a node's processes with this command line. The seed asks
-/// agents to count them.
+/// The <c>process = "COMMAND"</c> condition, which compares the number of matching processes with <c>fewer-than</c> or <c>more-than</c>.
+/// Agents count the processes at the seed's request.
 /// </summary>
-/// <param name="Count">The limit, which does not fire itself.</param>
+/// <param name="Count">The exclusive threshold.</param>
 internal sealed record ProcessCondition(string Command, bool Above, int Count)
     : ThresholdCondition(
         CountMetric,
-        new KeyedPatterns([KeyValuePair.Create(CommandAttribute, new Patterns([Literal(Command)]))]),
+        new KeyedPatterns([KeyValuePair.Create(CommandAttribute, new Patterns([EscapeNegation(Command)]))]),
         Sum: false,
         Above,
         Count,
@@ -21,22 +21,22 @@ internal sealed record ProcessCondition(string Command, bool Above, int Count)
 
     public override string DefaultText => "{node}: {value} with the command line \"{command}\"";
 
-    public override string ClearText => Above
+    public override string DefaultResolvedText => Above
         ? "{node}: {value} with the command line \"{command}\", as it should be"
         : "{node}: \"{command}\" runs again";
 
     public static new ProcessCondition Read(ConfigBlock fields)
     {
-        var command = fields.Text("process");
+        var command = fields.GetString("process");
         if (command.Length is 0 or > 255)
         {
-            throw fields.Problem("process", "must be a command line of 1 to 255 letters; * matches any");
+            throw fields.CreateError("process", "must be a command line of 1 to 255 letters; * matches any");
         }
 
-        var atMost = fields.Has("more-than");
-        return new ProcessCondition(command, atMost, fields.Integer(atMost ? "more-than" : "fewer-than", 1, atMost ? 0 : 1));
+        var hasUpperBound = fields.Contains("more-than");
+        return new ProcessCondition(command, hasUpperBound, fields.GetInt32(hasUpperBound ? "more-than" : "fewer-than", 1, hasUpperBound ? 0 : 1));
     }
 
-    // The attribute is the rule's own text, so a ! at its start excludes nothing.
-    private static string Literal(string command) => command.StartsWith('!') ? "?" + command[1..] : command;
+    // The attribute value is the rule's own pattern, so a leading ! must not be treated as an exclusion.
+    private static string EscapeNegation(string command) => command.StartsWith('!') ? "?" + command[1..] : command;
 }

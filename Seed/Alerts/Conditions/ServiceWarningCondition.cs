@@ -2,7 +2,10 @@ using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Alerts.Conditions;
 
-/// <summary><c>service-warning = certificate</c>: a check reports this warning, whatever the state of its service.</summary>
+/// <summary>
+/// The <c>service-warning = certificate</c> condition, which is true when a check reports one of the given warnings, regardless of its
+/// state.
+/// </summary>
 internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> Kinds) : StateCondition([])
 {
     public const string Key = "service-warning";
@@ -13,14 +16,14 @@ internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> 
         ["version"] = CheckWarningKind.Version,
     };
 
-    public override bool IsAboutServices => true;
+    public override bool AppliesToChecks => true;
 
     public override string DefaultText => "{node}: {warning}";
 
-    public override string ClearText => "{node}: the warning has cleared";
+    public override string DefaultResolvedText => "{node}: the warning has cleared";
 
-    public static new ServiceWarningCondition Read(ConfigBlock fields) => new(fields.Words(Key, KindsByName));
+    public static new ServiceWarningCondition Read(ConfigBlock fields) => new(fields.GetChoices(Key, KindsByName));
 
-    /// <summary>Whether it is true; null: unknown.</summary>
-    public bool? Test(CheckWarning? warning) => warning is null ? null : Kinds.Contains(warning.Kind);
+    /// <summary>Returns the result of the condition, or null if unknown.</summary>
+    public bool? EvaluateWarning(CheckWarning? warning) => warning is null ? null : Kinds.Contains(warning.Kind);
 }

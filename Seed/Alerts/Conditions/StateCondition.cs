@@ -3,10 +3,10 @@ using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Alerts.Conditions;
 
-/// <summary><c>state = [unreachable, down]</c>: the node is in one of these states.</summary>
+/// <summary>The <c>state = [unreachable, down]</c> condition, which is true when the node is in one of the given states.</summary>
 internal record StateCondition(ImmutableArray<AvailabilityState> States) : Condition
 {
-    private static readonly SortedDictionary<string, AvailabilityState> ByWord = new(
+    private static readonly SortedDictionary<string, AvailabilityState> StatesByName = new(
         new[]
         {
             AvailabilityJoining,
@@ -18,30 +18,32 @@ internal record StateCondition(ImmutableArray<AvailabilityState> States) : Condi
         }.ToDictionary(s => s.Word()),
         StringComparer.Ordinal);
 
-    public virtual bool IsAboutServices => false;
+    public virtual bool AppliesToChecks => false;
 
     public override string DefaultText => "{node} is {state}: {reason}";
 
-    public override string ClearText => "{node} is {standing}";
+    public override string DefaultResolvedText => "{node} is {standing}";
 
     public static StateCondition Read(ConfigBlock fields) => new(ReadStates(fields, "state"));
 
-    protected static ImmutableArray<AvailabilityState> ReadStates(ConfigBlock fields, string key) => fields.Words(key, ByWord);
+    protected static ImmutableArray<AvailabilityState> ReadStates(ConfigBlock fields, string key) => fields.GetChoices(key, StatesByName);
 
-    /// <summary>Whether it is true; null: nobody watched the node.</summary>
-    /// <param name="isFiring">The alert is open. It stays open until its subject recovers, whatever other state comes in between.</param>
-    public bool? Test(AvailabilityState state, bool isFiring) =>
-        state is AvailabilityUnknown ? null : States.Contains(state) || (isFiring && !Resolves(state));
+    /// <summary>Returns the result of the condition, or null if the node's state is unknown.</summary>
+    /// <param name="isFiring">
+    /// Whether the alert is open. An open alert keeps firing through intermediate states until its subject recovers.
+    /// </param>
+    public bool? Evaluate(AvailabilityState state, bool isFiring) =>
+        state is AvailabilityUnknown ? null : States.Contains(state) || (isFiring && !IsResolvingState(state));
 
-    private bool Resolves(AvailabilityState state) => state switch
+    private bool IsResolvingState(AvailabilityState state) => state switch
     {
         AvailabilityExpectedOff => false,
 
-        // Both count as available in the ledger.
+        // Both states count as available in the availability history.
         AvailabilityUp or AvailabilitySuspect => true,
 
-        // The service's check was removed.
-        AvailabilityLeft when IsAboutServices => true,
+        // For a check, this state means that the check was removed.
+        AvailabilityLeft when AppliesToChecks => true,
         _ => States.Contains(AvailabilityUp),
     };
 }

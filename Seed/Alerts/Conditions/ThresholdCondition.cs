@@ -3,56 +3,55 @@ using ClusterMonitor.Seed.Alerts.Rules;
 namespace ClusterMonitor.Seed.Alerts.Conditions;
 
 /// <summary>
-/// <c>above = 90%, clear = 85%</c>, or <c>below</c>: a gauge's value or a counter's rate per second is past a limit, until it is back
-/// at another one.
+/// The <c>above</c> or <c>below</c> condition, which compares a gauge value or per-second counter rate with a threshold, using hysteresis.
 /// </summary>
-/// <param name="Threshold">It becomes true past this value.</param>
-/// <param name="Clear">It ends when the value is back at this one.</param>
-internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool Sum, bool Above, double Threshold, double Clear)
-    : ColumnCondition(Metric, Attributes, Sum)
+/// <param name="Threshold">The value beyond which the condition becomes true.</param>
+/// <param name="ClearThreshold">The value at which the condition becomes false again.</param>
+internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool Sum, bool Above, double Threshold, double ClearThreshold)
+    : SeriesCondition(Metric, Attributes, Sum)
 {
     public override string DefaultText => $"{{node}}: {Metric} {{instance}} is {{value}} (limit {{limit}})";
 
-    public override string ClearText => $"{{node}}: {Metric} {{instance}} is back at {{value}}";
+    public override string DefaultResolvedText => $"{{node}}: {Metric} {{instance}} is back at {{value}}";
 
-    public override double? Limit => Threshold;
+    public override double? ThresholdValue => Threshold;
 
     public static ThresholdCondition Read(ConfigBlock fields)
     {
-        var (metric, attributes, sum) = ReadColumns(fields);
-        var above = fields.Has("above");
-        var threshold = fields.Quantity(above ? "above" : "below")!.Value;
-        return new ThresholdCondition(metric, attributes, sum, above, threshold, ReadClear(fields, above, threshold));
+        var (metric, attributes, sum) = ReadSeriesSelector(fields);
+        var above = fields.Contains("above");
+        var threshold = fields.ReadQuantity(above ? "above" : "below")!.Value;
+        return new ThresholdCondition(metric, attributes, sum, above, threshold, ReadClearThreshold(fields, above, threshold));
     }
 
-    public static double ReadClear(ConfigBlock fields, bool above, double threshold)
+    public static double ReadClearThreshold(ConfigBlock fields, bool above, double threshold)
     {
-        var clear = fields.Quantity("clear") ?? threshold;
+        var clear = fields.ReadQuantity("clear") ?? threshold;
         return above == (clear <= threshold) || clear == threshold
             ? clear
-            : throw fields.Problem(
+            : throw fields.CreateError(
                 "clear", $"must be {(above ? "below" : "above")} the limit, or the alert would end and start at the same value");
     }
 
     public override Condition WithThreshold(double threshold, double? clear) =>
-        this with { Threshold = threshold, Clear = clear ?? ClearFor(threshold) };
+        this with { Threshold = threshold, ClearThreshold = clear ?? GetClearThreshold(threshold) };
 
     /// <summary>
-    /// The value of <see cref="Clear"/> for another threshold. The margin stays the same, but shrinks in proportion with a smaller
-    /// threshold: otherwise it could pass zero, and the alert would never end.
+    /// Returns the value of <see cref="ClearThreshold"/> for a different threshold. The margin is preserved, but scaled down for smaller thresholds
+    /// so that the result cannot cross zero and prevent the alert from resolving.
     /// </summary>
-    public double ClearFor(double threshold)
+    public double GetClearThreshold(double threshold)
     {
         var scale = Math.Abs(threshold) < Math.Abs(Threshold) ? Math.Abs(threshold / Threshold) : 1;
-        return threshold + ((Clear - Threshold) * scale);
+        return threshold + ((ClearThreshold - Threshold) * scale);
     }
 
-    public override bool? Test(in ColumnReading reading) => Test(reading.Value, reading.WasTrue);
+    public override bool? Evaluate(in SeriesReading reading) => Evaluate(reading.Value, reading.WasTrue);
 
-    /// <summary>Whether a value makes it true; null: there is no value.</summary>
-    public bool? Test(double value, bool wasTrue)
+    /// <summary>Returns the result of the condition for a value, or null if the value is NaN.</summary>
+    public bool? Evaluate(double value, bool wasTrue)
     {
-        var limit = wasTrue ? Clear : Threshold;
-        return double.IsNaN(value) ? null : Above ? value > limit : value < limit;
+        var activeThreshold = wasTrue ? ClearThreshold : Threshold;
+        return double.IsNaN(value) ? null : Above ? value > activeThreshold : value < activeThreshold;
     }
 }

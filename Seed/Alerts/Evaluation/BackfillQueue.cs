@@ -1,41 +1,41 @@
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
-/// <summary>Columns of a node whose trends lack a past: after a restart of the seed, or with a new rule.</summary>
-/// <param name="OverMs">Length of the longest of their trends, in milliseconds.</param>
-internal sealed record BackfillRequest(string NodeId, IReadOnlyList<MetricDescriptor> Columns, long OverMs);
+/// <summary>The series of a node whose trends need backfilling after a seed restart or a rule change.</summary>
+/// <param name="WindowMs">The longest trend window of these series, in milliseconds.</param>
+internal sealed record BackfillRequest(string NodeId, IReadOnlyList<MetricDescriptor> Series, long WindowMs);
 
-/// <summary>The queue of nodes whose past has to be read, each once.</summary>
+/// <summary>A queue of backfill requests, coalesced per node.</summary>
 internal sealed class BackfillQueue
 {
-    private readonly Dictionary<string, (HashSet<MetricDescriptor> Columns, long OverMs)> _byNode = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (HashSet<MetricDescriptor> Columns, long OverMs)> _pendingByNode = new(StringComparer.Ordinal);
     private readonly Queue<string> _order = new();
 
-    public void Want(string nodeId, MetricSchema schema, RuleInstance check)
+    public void Enqueue(string nodeId, MetricSchema schema, RuleInstance instance)
     {
-        // Of sums no past is kept that would be the same sum, and what the seed measures itself has none.
-        if (check.Target.Columns is not [var column] || nodeId == AlertKey.SeedNode)
+        // No history is stored for sums or for the seed's own metrics.
+        if (instance.Target.Columns is not [var column] || nodeId == AlertKey.SeedNode)
         {
             return;
         }
 
-        if (!_byNode.TryGetValue(nodeId, out var wanted))
+        if (!_pendingByNode.TryGetValue(nodeId, out var pending))
         {
-            wanted = ([], 0);
+            pending = ([], 0);
             _order.Enqueue(nodeId);
         }
 
-        wanted.Columns.Add(schema.Descriptors[column]);
-        _byNode[nodeId] = wanted with { OverMs = Math.Max(wanted.OverMs, NodeSampleEvaluator.OverMs(check.Target.Rule)) };
+        pending.Columns.Add(schema.Descriptors[column]);
+        _pendingByNode[nodeId] = pending with { OverMs = Math.Max(pending.OverMs, NodeSampleEvaluator.GetTrendWindowMs(instance.Target.Rule)) };
     }
 
-    public BackfillRequest? Next()
+    public BackfillRequest? Dequeue()
     {
         if (!_order.TryDequeue(out var nodeId))
         {
             return null;
         }
 
-        _byNode.Remove(nodeId, out var wanted);
-        return new BackfillRequest(nodeId, [.. wanted.Columns], wanted.OverMs);
+        _pendingByNode.Remove(nodeId, out var pending);
+        return new BackfillRequest(nodeId, [.. pending.Columns], pending.OverMs);
     }
 }

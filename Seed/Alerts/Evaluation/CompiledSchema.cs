@@ -4,10 +4,10 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
-/// <summary>The columns of one schema that a rule tests.</summary>
-/// <param name="Columns">Columns of the schema; several are summed. Empty: the wanted columns are absent.</param>
-/// <param name="Instance">Identifies one of the node's devices, mounts, …; empty when the rule can have only one.</param>
-/// <param name="Unit">Unit of the value; a counter's value is a rate.</param>
+/// <summary>The schema columns that a rule evaluates.</summary>
+/// <param name="Columns">The column indexes. Multiple columns are summed, and an empty array means that the metric is absent.</param>
+/// <param name="Instance">Identifies the device or mount. Empty if the rule has only one instance per node.</param>
+/// <param name="Unit">The unit of the value, which is a rate for counters.</param>
 internal sealed record RuleTarget(
     Rule Rule,
     int[] Columns,
@@ -15,34 +15,32 @@ internal sealed record RuleTarget(
     ImmutableArray<KeyValuePair<string, string>> Attributes,
     string Unit)
 {
-    public ColumnCondition Condition => (ColumnCondition)Rule.Condition;
+    public SeriesCondition Condition => (SeriesCondition)Rule.Condition;
 }
 
-/// <summary>
-/// All rules against one schema: which columns each looks at. Made once for each schema and reading of the file, shared by all nodes.
-/// </summary>
+/// <summary>Maps all rules to the columns of one schema. Built once per schema and rule set, and shared by all nodes.</summary>
 internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTarget> Targets)
 {
-    /// <param name="rules">Those about states are passed over.</param>
-    /// <param name="absences">Whether a rule of absence may be about this source.</param>
-    public static CompiledSchema Of(MetricSchema schema, IEnumerable<Rule> rules, bool absences)
+    /// <param name="rules">The rules to compile. State rules are skipped.</param>
+    /// <param name="includeAbsenceRules">Whether absence rules apply to this sample source.</param>
+    public static CompiledSchema Compile(MetricSchema schema, IEnumerable<Rule> rules, bool includeAbsenceRules)
     {
         var byName = Enumerable.Range(0, schema.Count).ToLookup(i => schema.Descriptors[i].Name, StringComparer.Ordinal);
         var targets = ImmutableArray.CreateBuilder<RuleTarget>();
         foreach (var rule in rules)
         {
-            if (rule.Condition is not ColumnCondition condition)
+            if (rule.Condition is not SeriesCondition condition)
             {
                 continue;
             }
 
-            int[] columns = [.. byName[condition.Metric].Where(i => condition.Fits(schema.Descriptors[i]))];
+            int[] columns = [.. byName[condition.Metric].Where(i => condition.Matches(schema.Descriptors[i]))];
             if (condition.Sum)
             {
-                if (columns.Length > 0 || (condition.IsAboutAbsence && absences))
+                if (columns.Length > 0 || (condition.DetectsAbsence && includeAbsenceRules))
                 {
                     targets.Add(new RuleTarget(
-                        rule, columns, "", [], columns.Length > 0 ? SeriesPlan.Unit(schema.Descriptors[columns[0]]) : ""));
+                        rule, columns, "", [], columns.Length > 0 ? SelectorResolver.GetDisplayUnit(schema.Descriptors[columns[0]]) : ""));
                 }
 
                 continue;
@@ -52,19 +50,19 @@ internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTa
             foreach (var column in columns)
             {
                 var metric = schema.Descriptors[column];
-                var instance = InstanceOf(metric, condition);
+                var instance = GetInstanceName(metric, condition);
                 targets.Add(new RuleTarget(
-                    rule, [column], seen.Add(instance) ? instance : metric.ToString(), metric.Attributes, SeriesPlan.Unit(metric)));
+                    rule, [column], seen.Add(instance) ? instance : metric.ToString(), metric.Attributes, SelectorResolver.GetDisplayUnit(metric)));
             }
         }
 
         return new CompiledSchema(schema, targets.ToImmutable());
     }
 
-    /// <summary>The targets of the rules that apply to one node, with its overrides. Overrides never change a rule's columns.</summary>
-    public CompiledSchema For(AlertSubject node)
+    /// <summary>Returns the targets that apply to a node, with its overrides applied. Overrides never change a rule's columns.</summary>
+    public CompiledSchema ForSubject(AlertSubject node)
     {
-        var rules = Targets.Select(t => t.Rule).DistinctBy(r => r.Name).ToDictionary(r => r.Name, r => r.For(node.Name, node.Labels));
+        var rules = Targets.Select(t => t.Rule).DistinctBy(r => r.Name).ToDictionary(r => r.Name, r => r.ResolveFor(node.Name, node.Labels));
         return Targets.All(t => ReferenceEquals(rules[t.Rule.Name], t.Rule)) ? this : this with
         {
             Targets = [.. Targets.Where(t => rules[t.Rule.Name] is not null).Select(t => t with { Rule = rules[t.Rule.Name]! })],
@@ -72,9 +70,9 @@ internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTa
     }
 
     /// <summary>
-    /// The attributes that identify a device or mount: a mount point is enough, since its device may be another tomorrow.
+    /// Returns the attributes that identify an instance. Mounts are identified by mount point only, because the backing device can change.
     /// </summary>
-    private static string InstanceOf(MetricDescriptor metric, ColumnCondition condition)
+    private static string GetInstanceName(MetricDescriptor metric, SeriesCondition condition)
     {
         var attributes = metric.Attributes.AsEnumerable();
         if (metric.Attribute("mountpoint") is not null)
@@ -82,9 +80,9 @@ internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTa
             attributes = attributes.Where(a => a.Key is not ("device" or "type"));
         }
 
-        // Attributes that the rule fixes need not be named.
+        // Omit attributes that the rule restricts to a single value.
         return string.Join(',', attributes
-            .Where(a => condition.Attributes.Of(a.Key) is not { All: [var only] } || only != a.Value)
+            .Where(a => condition.Attributes.Find(a.Key) is not { All: [var single] } || single != a.Value)
             .Select(a => $"{a.Key}={a.Value}"));
     }
 }

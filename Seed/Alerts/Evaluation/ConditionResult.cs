@@ -2,54 +2,54 @@ using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
-/// <summary>A step of a condition, with the details for people.</summary>
-/// <param name="Attributes">Attributes of the metric's column, such as the mountpoint.</param>
-/// <param name="Unit">Unit of the value; empty when there is none.</param>
-/// <param name="Text">The rule's text; empty when it is not needed.</param>
-/// <param name="SinceMonoMs">Start of the condition's phase, in milliseconds of the steady clock.</param>
-/// <param name="Why">With <see cref="ConditionStep.Cleared"/> and <see cref="ConditionStep.Gone"/>: the reason for the end.</param>
+/// <summary>A condition transition, with the details needed to create or update an alert.</summary>
+/// <param name="Attributes">The attributes of the series, such as the mount point.</param>
+/// <param name="Unit">The unit of the value, or an empty string.</param>
+/// <param name="Text">The rendered alert text, or an empty string if the transition has none.</param>
+/// <param name="SinceMonoMs">The start of the current phase, in monotonic milliseconds.</param>
+/// <param name="Reason">The resolution reason for <see cref="ConditionStep.Cleared"/> and <see cref="ConditionStep.Gone"/>.</param>
 internal sealed record ConditionResult(
-    ConditionState Progress,
+    ConditionState Condition,
     ConditionStep Step,
     AlertSubject Node,
     ImmutableArray<KeyValuePair<string, string>> Attributes,
     string Unit,
     string Text,
     long SinceMonoMs,
-    string Why)
+    string Reason)
 {
-    /// <summary>The alert about it, without an id.</summary>
-    /// <param name="sinceMs">Start of the condition, Unix milliseconds.</param>
+    /// <summary>Creates an alert without an ID.</summary>
+    /// <param name="sinceMs">The time at which the condition became true, in Unix milliseconds.</param>
     public AlertInfo ToAlert(AlertState state, long sinceMs) => new()
     {
-        Rule = Progress.Rule.Name,
-        NodeId = Progress.Key.NodeId,
+        Rule = Condition.Rule.Name,
+        NodeId = Condition.Key.NodeId,
         Node = Node.Name,
-        Instance = Progress.Key.Instance,
-        Severity = Progress.Rule.Severity,
+        Instance = Condition.Key.Instance,
+        Severity = Condition.Rule.Severity,
         State = state,
         Text = Text,
         Unit = Unit,
-        Metric = Progress.Rule.Metric,
-        MachineId = Node.MachineId,
+        Metric = Condition.Rule.Metric,
+        MachineId = Node.HostNodeId,
         SinceMs = sinceMs,
-        Labels = { Node.With(Progress.Rule) },
+        Labels = { Node.MergeLabels(Condition.Rule) },
         Attributes = { Attributes.ToDictionary() },
     };
 }
 
 internal sealed record AlertSubject(string Id, string Name, ImmutableSortedDictionary<string, string> Labels)
 {
-    /// <summary>Precedes the name of a service in place of a node's id.</summary>
-    public const string ServicePrefix = "service:";
+    /// <summary>The prefix that distinguishes check IDs from node IDs.</summary>
+    public const string CheckPrefix = "service:";
 
-    public bool IsService => Id.StartsWith(ServicePrefix, StringComparison.Ordinal);
+    public bool IsCheck => Id.StartsWith(CheckPrefix, StringComparison.Ordinal);
 
-    /// <summary>Id of the node that the service runs on; empty: unknown.</summary>
-    public string MachineId { get; init; } = "";
+    /// <summary>The ID of the node that hosts the checked service, or an empty string if unknown.</summary>
+    public string HostNodeId { get; init; } = "";
 
     public static AlertSubject Seed { get; } = new(AlertKey.SeedNode, AlertKey.SeedNode, ImmutableSortedDictionary<string, string>.Empty);
 
-    /// <summary>The labels of an alert: the rule's over the node's.</summary>
-    public ImmutableSortedDictionary<string, string> With(Rule rule) => Labels.SetItems(rule.Labels);
+    /// <summary>Returns the labels for an alert. Rule labels override node labels.</summary>
+    public ImmutableSortedDictionary<string, string> MergeLabels(Rule rule) => Labels.SetItems(rule.Labels);
 }

@@ -3,9 +3,9 @@ using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
-/// <summary>The subject of an alert: a rule, a node, and one of its devices, mounts, …. Each has one alert at a time.</summary>
-/// <param name="NodeId">Id of the node; <see cref="SeedNode"/> for the seed itself.</param>
-/// <param name="Instance"><c>mountpoint=/var</c>; empty when the node has only one.</param>
+/// <summary>Identifies an alert by rule, node and instance. At most one alert is open per key.</summary>
+/// <param name="NodeId">The node ID, or <see cref="SeedNode"/> for the seed itself.</param>
+/// <param name="Instance">The instance, such as <c>mountpoint=/var</c>, or an empty string if the node has only one.</param>
 internal readonly record struct AlertKey(string Rule, string NodeId, string Instance)
 {
     public const string SeedNode = "seed";
@@ -17,13 +17,13 @@ internal enum ConditionPhase : byte
 {
     Clear,
 
-    /// <summary>True, not for long enough.</summary>
+    /// <summary>The condition is true, but the rule's <c>for</c> duration has not elapsed.</summary>
     Pending,
 
-    /// <summary>True for long enough.</summary>
+    /// <summary>The condition has been true for at least the rule's <c>for</c> duration.</summary>
     Firing,
 
-    /// <summary>It fires, and has been false, but not for long enough.</summary>
+    /// <summary>The condition is false, but the alert keeps firing until the resolve delay elapses.</summary>
     Clearing,
 }
 
@@ -32,37 +32,37 @@ internal enum ConditionStep : byte
     None,
     Began,
 
-    /// <summary>It was pending, and is not true.</summary>
+    /// <summary>A pending condition became false before firing.</summary>
     Dropped,
 
     Fired,
 
-    /// <summary>It has not been true for long enough.</summary>
+    /// <summary>The condition has been false for the full resolve delay.</summary>
     Cleared,
 
-    /// <summary>It fires, and its node has stopped reporting.</summary>
+    /// <summary>The node of a firing alert stopped reporting.</summary>
     Lost,
 
-    /// <summary>It fires still, and for a while nobody knew.</summary>
+    /// <summary>New data confirmed an alert whose state was unknown.</summary>
     Confirmed,
 
     /// <summary>The alert's subject was removed.</summary>
     Gone,
 }
 
-/// <summary>One condition on one thing of one node: true for how long? Pure: time is handed in, on the clock that never steps.</summary>
+/// <summary>The state machine for one condition on one instance. All times are monotonic milliseconds supplied by the caller.</summary>
 internal sealed class ConditionState(Rule rule, AlertKey key)
 {
-    private bool? _latest;
+    private bool? _lastResult;
     private bool _hasNewThreshold;
 
-    /// <summary>The rule as of the last reading of the file.</summary>
+    /// <summary>The most recently loaded version of the rule.</summary>
     public Rule Rule
     {
         get;
         set
         {
-            _hasNewThreshold |= value.Condition is ThresholdCondition && value.Condition.Limit != field.Condition.Limit;
+            _hasNewThreshold |= value.Condition is ThresholdCondition && value.Condition.ThresholdValue != field.Condition.ThresholdValue;
             field = value;
         }
     } = rule;
@@ -70,113 +70,113 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
     public AlertKey Key { get; } = key;
     public ConditionPhase Phase { get; private set; }
 
-    /// <summary>Start of the phase, steady clock.</summary>
+    /// <summary>The start of the current phase, in monotonic milliseconds.</summary>
     public long SinceMs { get; private set; }
 
-    /// <summary>It fires, and its node has stopped reporting.</summary>
+    /// <summary>Whether the alert is firing but its node has stopped reporting.</summary>
     public bool IsUnknown { get; private set; }
 
-    /// <summary>Time it must be clear when it flaps, if that is longer than the rule's.</summary>
-    public long CalmMs { get; set; }
+    /// <summary>How long a flapping condition must stay false before resolving, if longer than the rule's own delay.</summary>
+    public long StableForMs { get; set; }
 
-    /// <summary>Whether the evaluator has it among those that time may change.</summary>
-    public bool IsListed { get; set; }
+    /// <summary>Whether the evaluator is tracking this condition's deadline.</summary>
+    public bool IsScheduled { get; set; }
 
-    /// <summary>The newest value; NaN = none.</summary>
+    /// <summary>The most recent value, or NaN if there is none.</summary>
     public double Value { get; set; } = double.NaN;
 
     /// <summary>
-    /// Whether the condition counts as true now: for hysteresis. A changed threshold has to be passed first, so that raising it above the
-    /// current value ends the alert.
+    /// Whether the condition counts as true for hysteresis. A changed threshold must be crossed again, so raising it above the current
+    /// value resolves the alert.
     /// </summary>
     public bool IsTrue => Phase != ConditionPhase.Clear && !_hasNewThreshold;
 
-    /// <summary>Whether its alert is open.</summary>
+    /// <summary>Whether the condition has an open alert.</summary>
     public bool IsFiring => Phase is ConditionPhase.Firing or ConditionPhase.Clearing;
 
-    /// <summary>Whether time alone may change it.</summary>
-    public bool Waits => Phase is ConditionPhase.Pending or ConditionPhase.Clearing && _latest is not null;
+    /// <summary>Whether the phase can change without new data.</summary>
+    public bool HasDeadline => Phase is ConditionPhase.Pending or ConditionPhase.Clearing && _lastResult is not null;
 
-    /// <summary>When time alone changes its phase.</summary>
-    public long DueMs => SinceMs + (Phase == ConditionPhase.Pending ? Rule.ForMs : Math.Max(Rule.ClearForMs, CalmMs));
+    /// <summary>The time of the next timed phase change, in monotonic milliseconds.</summary>
+    public long DueMs => SinceMs + (Phase == ConditionPhase.Pending ? Rule.ForMs : Math.Max(Rule.ClearForMs, StableForMs));
 
-    /// <summary>It fired before the seed was started.</summary>
-    public void Recall(bool unknown, long nowMs)
+    /// <summary>Restores a condition that was firing before the seed started.</summary>
+    public void RestoreFiring(bool isUnknown, long nowMs)
     {
         Phase = ConditionPhase.Firing;
         SinceMs = nowMs;
-        IsUnknown = unknown;
+        IsUnknown = isUnknown;
     }
 
-    /// <param name="isTrue">Null: unknown.</param>
-    /// <param name="trueSinceMs">Start of the condition, if known more precisely.</param>
+    /// <param name="isTrue">The evaluation result, or null if unknown.</param>
+    /// <param name="trueSinceMs">The exact time at which the condition became true, if known.</param>
     public ConditionStep Observe(bool? isTrue, long nowMs, long? trueSinceMs = null)
     {
-        _latest = isTrue;
-        if (isTrue is not { } truth)
+        _lastResult = isTrue;
+        if (isTrue is not { } result)
         {
             return ConditionStep.None;
         }
 
         var wasUnknown = IsUnknown;
         IsUnknown = false;
-        _hasNewThreshold &= !truth;
+        _hasNewThreshold &= !result;
         switch (Phase)
         {
-            case ConditionPhase.Clear when truth:
-                Enter(ConditionPhase.Pending, Math.Min(nowMs, trueSinceMs ?? nowMs));
-                return Due(nowMs) is ConditionStep.Fired ? ConditionStep.Fired : ConditionStep.Began;
-            case ConditionPhase.Pending when !truth:
-                Enter(ConditionPhase.Clear, nowMs);
+            case ConditionPhase.Clear when result:
+                EnterPhase(ConditionPhase.Pending, Math.Min(nowMs, trueSinceMs ?? nowMs));
+                return Advance(nowMs) is ConditionStep.Fired ? ConditionStep.Fired : ConditionStep.Began;
+            case ConditionPhase.Pending when !result:
+                EnterPhase(ConditionPhase.Clear, nowMs);
                 return ConditionStep.Dropped;
-            case ConditionPhase.Firing when !truth:
-                Enter(ConditionPhase.Clearing, nowMs);
-                return Due(nowMs) is ConditionStep.Cleared ? ConditionStep.Cleared
+            case ConditionPhase.Firing when !result:
+                EnterPhase(ConditionPhase.Clearing, nowMs);
+                return Advance(nowMs) is ConditionStep.Cleared ? ConditionStep.Cleared
                     : wasUnknown ? ConditionStep.Confirmed
                     : ConditionStep.None;
-            case ConditionPhase.Clearing when truth:
-                Enter(ConditionPhase.Firing, nowMs);
+            case ConditionPhase.Clearing when result:
+                EnterPhase(ConditionPhase.Firing, nowMs);
                 return wasUnknown ? ConditionStep.Confirmed : ConditionStep.None;
             default:
-                return Due(nowMs) is var step and not ConditionStep.None ? step
+                return Advance(nowMs) is var step and not ConditionStep.None ? step
                     : wasUnknown && Phase != ConditionPhase.Clear ? ConditionStep.Confirmed
                     : ConditionStep.None;
         }
     }
 
-    /// <summary>Looks at the time alone.</summary>
-    public ConditionStep Due(long nowMs)
+    /// <summary>Applies the timed phase change if its deadline has passed.</summary>
+    public ConditionStep Advance(long nowMs)
     {
-        if (!Waits || nowMs < DueMs)
+        if (!HasDeadline || nowMs < DueMs)
         {
             return ConditionStep.None;
         }
 
         if (Phase == ConditionPhase.Pending)
         {
-            // Not the current time: the tick comes a little later, and people see the condition's real start.
-            Enter(ConditionPhase.Firing, DueMs);
+            // Use the deadline instead of the current time, so that tick latency does not shift the reported start.
+            EnterPhase(ConditionPhase.Firing, DueMs);
             return ConditionStep.Fired;
         }
 
-        Enter(ConditionPhase.Clear, nowMs);
-        CalmMs = 0;
+        EnterPhase(ConditionPhase.Clear, nowMs);
+        StableForMs = 0;
         return ConditionStep.Cleared;
     }
 
-    public ConditionStep LoseSight(long nowMs)
+    public ConditionStep MarkUnknown(long nowMs)
     {
-        _latest = null;
+        _lastResult = null;
         Value = double.NaN;
         if (Phase == ConditionPhase.Pending)
         {
-            Enter(ConditionPhase.Clear, nowMs);
+            EnterPhase(ConditionPhase.Clear, nowMs);
             return ConditionStep.Dropped;
         }
 
         if (Phase == ConditionPhase.Clearing)
         {
-            Enter(ConditionPhase.Firing, nowMs);
+            EnterPhase(ConditionPhase.Firing, nowMs);
         }
 
         if (Phase != ConditionPhase.Firing || IsUnknown)
@@ -188,7 +188,7 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
         return ConditionStep.Lost;
     }
 
-    private void Enter(ConditionPhase phase, long sinceMs)
+    private void EnterPhase(ConditionPhase phase, long sinceMs)
     {
         Phase = phase;
         SinceMs = sinceMs;

@@ -5,263 +5,267 @@ using static ClusterMonitor.Messages.AvailabilityState;
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 /// <summary>
-/// All rules against all nodes, as samples and states come in. Says what changed; keeps no alerts, sends nothing, and takes time as it is
-/// handed in. Conditions are compiled once per schema, so a sample costs a comparison for each column that a rule looks at.
+/// Evaluates all rules against incoming samples and node states, and reports the transitions. Conditions are compiled once per schema, so a
+/// sample costs one comparison per evaluated series.
 /// </summary>
-/// <param name="recall">Whether an alert of this key is open: true = its state is known, false = it is not, null = there is none.</param>
-internal sealed class Evaluator(Func<AlertKey, bool?> recall)
+/// <param name="getOpenAlertState">
+/// Looks up the open alert for a key. Returns true if its state is known, false if unknown, and null if no alert is open.
+/// </param>
+internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
 {
-    /// <summary>A column must be missing for this long before its subject counts as removed.</summary>
-    public const long GoneAfterMs = 60_000;
+    /// <summary>How long a series must be missing before its instance is considered removed.</summary>
+    public const long StaleTimeoutMs = 60_000;
 
-    /// <summary>Time for agents to reconnect after the seed's start: a node that is recorded as left may have been back for long.</summary>
+    /// <summary>
+    /// The time allowed for agents to reconnect after the seed starts, because a node recorded as left may have restarted in the meantime.
+    /// </summary>
     private const long ReconnectGraceMs = 60_000;
 
-    private const int MostCompiled = 512;
+    private const int MaxCompiledSchemas = 512;
 
     private readonly Dictionary<string, NodeConditions> _nodes = new(StringComparer.Ordinal);
-    private readonly Dictionary<(ulong Hash, bool IsFacts), CompiledSchema> _compiled = [];
-    private readonly Dictionary<AlertKey, (NodeConditions Node, RuleInstance? NodeCheck, ConditionState Progress)> _waiting = [];
-    private List<ConditionResult> _findings = [];
-    private readonly BackfillQueue _pasts = new();
+    private readonly Dictionary<(ulong Hash, bool IsFacts), CompiledSchema> _schemaCache = [];
+    private readonly Dictionary<AlertKey, (NodeConditions Node, RuleInstance? NodeCheck, ConditionState Progress)> _scheduled = [];
+    private List<ConditionResult> _results = [];
+    private readonly BackfillQueue _backfillQueue = new();
 
     public RuleSet Rules { get; private set; } = RuleSet.Empty;
 
-    public IEnumerable<ConditionResult> Pending => _waiting.Values
+    public IEnumerable<ConditionResult> Pending => _scheduled.Values
         .Where(w => w.Progress.Phase == ConditionPhase.Pending)
-        .Select(w => Describe(w.Node, w.NodeCheck, w.Progress, ConditionStep.Began, ""));
+        .Select(w => CreateResult(w.Node, w.NodeCheck, w.Progress, ConditionStep.Began, ""));
 
     /// <summary>
-    /// Whether an alert's condition is still evaluated; null: unknown, as its node has not reported since the seed's start.
+    /// Returns whether an alert's condition is still evaluated, or null if its node has not reported since the seed started.
     /// </summary>
     public bool? IsEvaluated(AlertKey key)
     {
-        if (!_nodes.TryGetValue(key.NodeId, out var node) || !node.IsNamed)
+        if (!_nodes.TryGetValue(key.NodeId, out var node) || !node.HasIdentity)
         {
             return null;
         }
 
-        return node.States.Any(w => w.Key == key) || node.Measured.Has(key) || node.Facts.Has(key) ? true
-            : node.Measured.Compiled is null && node.Facts.Compiled is null ? null
+        return node.StateConditions.Any(w => w.Key == key) || node.AgentMetrics.Contains(key) || node.DerivedMetrics.Contains(key) ? true
+            : node.AgentMetrics.Compiled is null && node.DerivedMetrics.Compiled is null ? null
             : false;
     }
 
-    /// <summary>Whether an alert's rule applies to its node, by the node's current labels if they are known.</summary>
-    public bool Covers(AlertInfo alert) => _nodes.GetValueOrDefault(alert.NodeId) is { IsNamed: true, Face: var face }
-        ? Rules.Find(alert.Rule)?.For(face.Name, face.Labels) is not null
-        : Rules.Find(alert.Rule)?.For(alert.Node, alert.Labels) is not null;
+    /// <summary>Returns whether an alert's rule applies to its node, using the node's current labels if available.</summary>
+    public bool RuleAppliesTo(AlertInfo alert) => _nodes.GetValueOrDefault(alert.NodeId) is { HasIdentity: true, Subject: var subject }
+        ? Rules.Find(alert.Rule)?.ResolveFor(subject.Name, subject.Labels) is not null
+        : Rules.Find(alert.Rule)?.ResolveFor(alert.Node, alert.Labels) is not null;
 
-    /// <summary>All known nodes and services.</summary>
-    public IEnumerable<AlertSubject> Subjects => _nodes.Values.Where(n => n.IsNamed && n.Face.Id != AlertKey.SeedNode).Select(n => n.Face);
+    /// <summary>All known nodes and checks.</summary>
+    public IEnumerable<AlertSubject> Subjects => _nodes.Values.Where(n => n.HasIdentity && n.Subject.Id != AlertKey.SeedNode).Select(n => n.Subject);
 
-    /// <summary>Changes whenever <see cref="Subjects"/> or <see cref="Rules"/> do.</summary>
+    /// <summary>Incremented whenever <see cref="Subjects"/> or <see cref="Rules"/> changes.</summary>
     public long Revision { get; private set; }
 
-    public IEnumerable<string> Services => _nodes.Values.Where(n => n.Face.IsService).Select(n => n.Face.Id);
+    public IEnumerable<string> CheckIds => _nodes.Values.Where(n => n.Subject.IsCheck).Select(n => n.Subject.Id);
 
-    /// <summary>The name of a node that has reported; null: there is none.</summary>
-    public string? NameOf(string nodeId) => _nodes.GetValueOrDefault(nodeId) is { IsNamed: true, Face: var face } ? face.Name : null;
+    /// <summary>Returns the name of a node, or null if its identity is unknown.</summary>
+    public string? GetNodeName(string nodeId) => _nodes.GetValueOrDefault(nodeId) is { HasIdentity: true, Subject: var subject } ? subject.Name : null;
 
-    /// <summary>Whether any node is in a maintenance that time alone may end.</summary>
-    public bool AnyHeld { get; private set; }
+    /// <summary>Whether any node is in a maintenance window with an end time.</summary>
+    public bool HasActiveMaintenance { get; private set; }
 
-    /// <summary>Whether an operator expects a node to be away.</summary>
-    public bool IsHeld(string nodeId, ClockReading now) => _nodes.GetValueOrDefault(nodeId) is { } node
+    /// <summary>Returns true if the node is expected to be off or is in a maintenance window.</summary>
+    public bool IsInMaintenance(string nodeId, ClockReading now) => _nodes.GetValueOrDefault(nodeId) is { } node
         && (node.State is AvailabilityExpectedOff || node.MaintenanceUntilMs > now.WallMs);
 
-    public IReadOnlyList<ConditionResult> Take()
+    public IReadOnlyList<ConditionResult> DrainResults()
     {
-        var taken = _findings;
-        _findings = [];
-        return taken;
+        var results = _results;
+        _results = [];
+        return results;
     }
 
-    /// <summary>Other rules: what goes on under the same name keeps how far it has got.</summary>
-    public void Use(RuleSet rules, ClockReading now)
+    /// <summary>Replaces the rules. Rules that keep their name also keep their condition state.</summary>
+    public void SetRules(RuleSet rules, ClockReading now)
     {
         Rules = rules;
         Revision++;
-        _compiled.Clear();
+        _schemaCache.Clear();
         foreach (var node in _nodes.Values)
         {
             Recompile(node, now);
-            TestState(node, now); // samples come each second, but a state may last for ever
+            EvaluateStateRules(node, now); // States may never be resent.
         }
     }
 
-    public void Identity(string nodeId, NodeIdentity identity, ClockReading now) =>
-        Introduce(new AlertSubject(nodeId, identity.Name, identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal)), now);
+    public void UpdateIdentity(string nodeId, NodeIdentity identity, ClockReading now) =>
+        UpdateSubject(new AlertSubject(nodeId, identity.Name, identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal)), now);
 
-    /// <summary>A service's state has changed. True as with <see cref="Standing"/>.</summary>
-    public bool Service(ServiceStatusChanged service, ClockReading now)
+    /// <summary>Applies a check status change. The return value is the same as for <see cref="UpdateStatus"/>.</summary>
+    public bool UpdateCheckStatus(ServiceStatusChanged change, ClockReading now)
     {
-        var id = AlertSubject.ServicePrefix + service.Name;
-        var labels = service.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal);
-        Introduce(new AlertSubject(id, service.Name, labels) { MachineId = service.MachineId }, now);
-        NodeOf(id).Warning = service.Warning;
-        return Standing(id, service.Standing, now);
+        var id = AlertSubject.CheckPrefix + change.Name;
+        var labels = change.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal);
+        UpdateSubject(new AlertSubject(id, change.Name, labels) { HostNodeId = change.HostNodeId }, now);
+        GetOrAddNode(id).Warning = change.Warning;
+        return UpdateStatus(id, change.Status, now);
     }
 
-    /// <summary>Takes a node's state from the ledger. True when its alerts were held and are no longer, or the other way round.</summary>
-    public bool Standing(string nodeId, NodeStanding standing, ClockReading now, bool leftBeforeUpgrade = false)
+    /// <summary>Applies a node status change. Returns true if the node entered or left maintenance.</summary>
+    public bool UpdateStatus(string nodeId, NodeStanding status, ClockReading now, bool leftBeforeUpgrade = false)
     {
-        var node = NodeOf(nodeId);
-        var wasHeld = IsHeld(nodeId, now);
-        node.State = standing.State;
-        node.Reason = standing.Reason;
+        var node = GetOrAddNode(nodeId);
+        var wasInMaintenance = IsInMaintenance(nodeId, now);
+        node.State = status.State;
+        node.Reason = status.Reason;
         node.LeftBeforeUpgrade = leftBeforeUpgrade;
-        node.WatchedSinceMs ??= now.MonoMs;
-        node.MaintenanceUntilMs = standing.MaintenanceUntilMs;
-        AnyHeld |= standing.MaintenanceUntilMs > 0;
-        node.StateSinceMs = now.MonoMs - Math.Max(0, now.WallMs - standing.SinceMs);
-        TestState(node, now);
-        if (standing.State is AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft or AvailabilityExpectedOff
+        node.FirstStatusAtMs ??= now.MonoMs;
+        node.MaintenanceUntilMs = status.MaintenanceUntilMs;
+        HasActiveMaintenance |= status.MaintenanceUntilMs > 0;
+        node.StateSinceMs = now.MonoMs - Math.Max(0, now.WallMs - status.SinceMs);
+        EvaluateStateRules(node, now);
+        if (status.State is AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft or AvailabilityExpectedOff
             or AvailabilityUnknown)
         {
-            foreach (var check in node.Checks)
+            foreach (var ruleInstance in node.RuleInstances)
             {
-                Note(node, check, check.Progress, check.Progress.LoseSight(now.MonoMs));
+                RecordTransition(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonoMs));
             }
         }
 
-        return wasHeld != IsHeld(nodeId, now);
+        return wasInMaintenance != IsInMaintenance(nodeId, now);
     }
 
-    public void Sample(NodeSampled taken, ClockReading now)
+    public void EvaluateSample(NodeSampled sampled, ClockReading now)
     {
-        var node = NodeOf(taken.NodeId);
-        if (!node.IsNamed)
+        var node = GetOrAddNode(sampled.NodeId);
+        if (!node.HasIdentity)
         {
-            // Which rules are about it depends on its name.
+            // Rules cannot be matched until the node's name is known.
             return;
         }
 
-        node.Collectors = taken.FailedCollectors;
-        Feed(node, node.Measured, taken.Schema, taken.Sample, now);
-        var facts = SeedMetrics.Node(taken.Sample.TimeMs, taken.SkewMs, node.Collectors.Count);
-        Feed(node, node.Facts, SeedMetrics.OfNode, facts, now);
+        node.FailedCollectors = sampled.FailedCollectors;
+        EvaluateSource(node, node.AgentMetrics, sampled.Schema, sampled.Sample, now);
+        var derivedSample = SeedMetrics.CreateNodeSample(sampled.Sample.TimeMs, sampled.SkewMs, node.FailedCollectors.Count);
+        EvaluateSource(node, node.DerivedMetrics, SeedMetrics.NodeSchema, derivedSample, now);
     }
 
-    public void Seed(Sample sample, ClockReading now)
+    public void EvaluateSeedSample(Sample sample, ClockReading now)
     {
-        var node = NodeOf(AlertKey.SeedNode);
-        node.Face = AlertSubject.Seed;
-        node.IsNamed = true;
-        Feed(node, node.Facts, SeedMetrics.OfSeed, sample, now);
+        var node = GetOrAddNode(AlertKey.SeedNode);
+        node.Subject = AlertSubject.Seed;
+        node.HasIdentity = true;
+        EvaluateSource(node, node.DerivedMetrics, SeedMetrics.SeedSchema, sample, now);
     }
 
-    public void Forget(string nodeId)
+    public void RemoveNode(string nodeId)
     {
         if (_nodes.Remove(nodeId, out var node))
         {
             Revision++;
-            foreach (var progress in node.Checks.Select(s => s.Progress).Concat(node.States))
+            foreach (var conditionState in node.RuleInstances.Select(s => s.State).Concat(node.StateConditions))
             {
-                _waiting.Remove(progress.Key);
+                _scheduled.Remove(conditionState.Key);
             }
         }
     }
 
     public void Tick(ClockReading now)
     {
-        if (_waiting.Count == 0)
+        if (_scheduled.Count == 0)
         {
             return;
         }
 
-        foreach (var (node, check, progress) in _waiting.Values.Where(w => w.Progress.DueMs <= now.MonoMs).ToList())
+        foreach (var (node, ruleInstance, conditionState) in _scheduled.Values.Where(w => w.Progress.DueMs <= now.MonoMs).ToList())
         {
-            Note(node, check, progress, progress.Due(now.MonoMs));
+            RecordTransition(node, ruleInstance, conditionState, conditionState.Advance(now.MonoMs));
         }
     }
 
-    /// <summary>Every few seconds, looks for removed subjects.</summary>
+    /// <summary>Removes instances whose series have gone stale. Must be called periodically.</summary>
     public void Sweep(ClockReading now)
     {
-        AnyHeld = _nodes.Values.Any(n => n.MaintenanceUntilMs > now.WallMs);
-        foreach (var node in _nodes.Values.Where(n => n.Measured.HasMissing || n.Facts.HasMissing))
+        HasActiveMaintenance = _nodes.Values.Any(n => n.MaintenanceUntilMs > now.WallMs);
+        foreach (var node in _nodes.Values.Where(n => n.AgentMetrics.HasMissing || n.DerivedMetrics.HasMissing))
         {
-            foreach (var source in (NodeSampleEvaluator[])[node.Measured, node.Facts])
+            foreach (var source in (NodeSampleEvaluator[])[node.AgentMetrics, node.DerivedMetrics])
             {
-                foreach (var check in source.Missing.Where(s => now.MonoMs - s.MissingSinceMs >= GoneAfterMs).ToList())
+                foreach (var ruleInstance in source.Missing.Where(s => now.MonoMs - s.MissingSinceMs >= StaleTimeoutMs).ToList())
                 {
-                    source.Remove(check.Progress.Key);
-                    var named = check.Progress.Key.Instance.Length > 0 ? check.Progress.Key.Instance : check.Progress.Rule.Metric;
-                    _waiting.Remove(check.Progress.Key);
-                    _findings.Add(Describe(node, check, check.Progress, ConditionStep.Gone, $"{named} is no longer there"));
+                    source.Remove(ruleInstance.State.Key);
+                    var displayName = ruleInstance.State.Key.Instance.Length > 0 ? ruleInstance.State.Key.Instance : ruleInstance.State.Rule.Metric;
+                    _scheduled.Remove(ruleInstance.State.Key);
+                    _results.Add(CreateResult(node, ruleInstance, ruleInstance.State, ConditionStep.Gone, $"{displayName} is no longer there"));
                 }
             }
         }
     }
 
-    /// <summary>The next node whose trends lack a past, and the part to read; null: none.</summary>
-    public BackfillRequest? NextPast() => _pasts.Next();
+    /// <summary>Returns the next backfill request, or null if there is none.</summary>
+    public BackfillRequest? DequeueBackfill() => _backfillQueue.Dequeue();
 
-    public void Recall(string nodeId, MetricDescriptor column, IReadOnlyList<(long TimeMs, double Value)> past)
+    public void ApplyBackfill(string nodeId, MetricDescriptor column, IReadOnlyList<(long TimeMs, double Value)> points)
     {
-        foreach (var check in _nodes.GetValueOrDefault(nodeId)?.Measured.Checks ?? [])
+        foreach (var ruleInstance in _nodes.GetValueOrDefault(nodeId)?.AgentMetrics.Instances ?? [])
         {
-            if (check is { Trend: { } trend, Target.Columns: [var only] } && check.MissingSinceMs is null
-                && _nodes[nodeId].Measured.Compiled!.Schema.Descriptors[only].Equals(column))
+            if (ruleInstance is { Trend: { } trend, Target.Columns: [var columnIndex] } && ruleInstance.MissingSinceMs is null
+                && _nodes[nodeId].AgentMetrics.Compiled!.Schema.Descriptors[columnIndex].Equals(column))
             {
-                trend.Precede(past);
+                trend.Backfill(points);
             }
         }
     }
 
-    private void TestState(NodeConditions node, ClockReading now)
+    private void EvaluateStateRules(NodeConditions node, ClockReading now)
     {
-        if (node is not { StateSinceMs: { } stateSinceMs, WatchedSinceMs: { } watchedSinceMs })
+        if (node is not { StateSinceMs: { } stateSinceMs, FirstStatusAtMs: { } watchedSinceMs })
         {
             return;
         }
 
-        foreach (var progress in node.States)
+        foreach (var conditionState in node.StateConditions)
         {
-            if (progress.Rule.Condition is ServiceWarningCondition warning)
+            if (conditionState.Rule.Condition is ServiceWarningCondition warning)
             {
-                Note(node, null, progress, progress.Observe(warning.Test(node.Warning), now.MonoMs));
+                RecordTransition(node, null, conditionState, conditionState.Observe(warning.EvaluateWarning(node.Warning), now.MonoMs));
                 continue;
             }
 
-            var isTrue = ((StateCondition)progress.Rule.Condition).Test(node.State, progress.IsFiring);
+            var isTrue = ((StateCondition)conditionState.Rule.Condition).Evaluate(node.State, conditionState.IsFiring);
             var sinceMs = stateSinceMs;
-            if (node.State is AvailabilityLeft && !progress.IsFiring)
+            if (node.State is AvailabilityLeft && !conditionState.IsFiring)
             {
                 isTrue &= !node.LeftBeforeUpgrade;
-                sinceMs = Math.Max(sinceMs, watchedSinceMs - Math.Max(0, progress.Rule.ForMs - ReconnectGraceMs));
+                sinceMs = Math.Max(sinceMs, watchedSinceMs - Math.Max(0, conditionState.Rule.ForMs - ReconnectGraceMs));
             }
 
-            Note(node, null, progress, progress.Observe(isTrue, now.MonoMs, sinceMs));
+            RecordTransition(node, null, conditionState, conditionState.Observe(isTrue, now.MonoMs, sinceMs));
         }
     }
 
-    private void Introduce(AlertSubject face, ClockReading now)
+    private void UpdateSubject(AlertSubject subject, ClockReading now)
     {
-        var node = NodeOf(face.Id);
-        var known = node.Face;
-        if (!node.IsNamed || (face.Name, face.MachineId) != (known.Name, known.MachineId) || !face.Labels.SequenceEqual(known.Labels))
+        var node = GetOrAddNode(subject.Id);
+        var known = node.Subject;
+        if (!node.HasIdentity || (subject.Name, subject.HostNodeId) != (known.Name, known.HostNodeId) || !subject.Labels.SequenceEqual(known.Labels))
         {
-            node.Face = face;
-            node.IsNamed = true;
+            node.Subject = subject;
+            node.HasIdentity = true;
             Revision++;
             Recompile(node, now);
         }
     }
 
-    private void Feed(NodeConditions node, NodeSampleEvaluator source, MetricSchema schema, Sample sample, ClockReading now)
+    private void EvaluateSource(NodeConditions node, NodeSampleEvaluator source, MetricSchema schema, Sample sample, ClockReading now)
     {
         if (source.Compiled is null || source.Compiled.Schema.Hash != schema.Hash)
         {
             Compile(node, source, schema, now);
         }
 
-        source.Take(sample, now.MonoMs, (check, step) => Note(node, check, check.Progress, step));
+        source.Evaluate(sample, now.MonoMs, (ruleInstance, step) => RecordTransition(node, ruleInstance, ruleInstance.State, step));
     }
 
     private void Recompile(NodeConditions node, ClockReading now)
     {
-        foreach (var source in (NodeSampleEvaluator[])[node.Measured, node.Facts])
+        foreach (var source in (NodeSampleEvaluator[])[node.AgentMetrics, node.DerivedMetrics])
         {
             if (source.Compiled is { } compiled)
             {
@@ -269,105 +273,105 @@ internal sealed class Evaluator(Func<AlertKey, bool?> recall)
             }
         }
 
-        if (!node.IsNamed)
+        if (!node.HasIdentity)
         {
             return;
         }
 
-        var before = node.States.ToDictionary(w => w.Key);
-        node.States = [];
+        var previousStates = node.StateConditions.ToDictionary(w => w.Key);
+        node.StateConditions = [];
         foreach (var rule in Rules.Rules
-            .Where(r => r.Condition is StateCondition state && state.IsAboutServices == node.Face.IsService)
-            .Select(r => r.For(node.Face.Name, node.Face.Labels))
+            .Where(r => r.Condition is StateCondition state && state.AppliesToChecks == node.Subject.IsCheck)
+            .Select(r => r.ResolveFor(node.Subject.Name, node.Subject.Labels))
             .OfType<Rule>())
         {
-            var progress = before.Remove(new AlertKey(rule.Name, node.Face.Id, ""), out var known) ? known : Make(node, rule, "", now);
-            progress.Rule = rule;
-            node.States.Add(progress);
+            var conditionState = previousStates.Remove(new AlertKey(rule.Name, node.Subject.Id, ""), out var known) ? known : CreateConditionState(node, rule, "", now);
+            conditionState.Rule = rule;
+            node.StateConditions.Add(conditionState);
         }
 
-        foreach (var gone in before.Values)
+        foreach (var removed in previousStates.Values)
         {
-            _waiting.Remove(gone.Key);
+            _scheduled.Remove(removed.Key);
         }
     }
 
     private void Compile(NodeConditions node, NodeSampleEvaluator source, MetricSchema schema, ClockReading now)
     {
-        if (!_compiled.TryGetValue((schema.Hash, source.IsFacts), out var compiled))
+        if (!_schemaCache.TryGetValue((schema.Hash, source.IsDerived), out var compiled))
         {
-            if (_compiled.Count >= MostCompiled)
+            if (_schemaCache.Count >= MaxCompiledSchemas)
             {
-                _compiled.Clear();
+                _schemaCache.Clear();
             }
 
-            _compiled.Add((schema.Hash, source.IsFacts), compiled = CompiledSchema.Of(schema, Rules.Rules, absences: !source.IsFacts));
+            _schemaCache.Add((schema.Hash, source.IsDerived), compiled = CompiledSchema.Compile(schema, Rules.Rules, includeAbsenceRules: !source.IsDerived));
         }
 
-        source.Use(
-            compiled.For(node.Face),
-            (rule, instance) => Make(node, rule, instance, now),
-            check => _pasts.Want(node.Face.Id, compiled.Schema, check),
+        source.SetSchema(
+            compiled.ForSubject(node.Subject),
+            (rule, instance) => CreateConditionState(node, rule, instance, now),
+            ruleInstance => _backfillQueue.Enqueue(node.Subject.Id, compiled.Schema, ruleInstance),
             now.MonoMs);
-        foreach (var check in source.Missing.ToList())
+        foreach (var ruleInstance in source.Missing.ToList())
         {
-            // A condition that can no longer be observed must not fire by time alone.
-            Note(node, check, check.Progress, check.Progress.LoseSight(now.MonoMs));
-            if (Rules.Find(check.Progress.Key.Rule)?.For(node.Face.Name, node.Face.Labels) is null)
+            // A pending condition must not fire after its series has disappeared.
+            RecordTransition(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonoMs));
+            if (Rules.Find(ruleInstance.State.Key.Rule)?.ResolveFor(node.Subject.Name, node.Subject.Labels) is null)
             {
-                // Its alert ends with the rule. If the rule comes back, the condition has to start over to fire again.
-                source.Remove(check.Progress.Key);
+                // The alert is resolved with the rule. Discard the state so that a re-added rule starts from the beginning.
+                source.Remove(ruleInstance.State.Key);
             }
         }
     }
 
-    private ConditionState Make(NodeConditions node, Rule rule, string instance, ClockReading now)
+    private ConditionState CreateConditionState(NodeConditions node, Rule rule, string instance, ClockReading now)
     {
-        var progress = new ConditionState(rule, new AlertKey(rule.Name, node.Face.Id, instance));
-        if (recall(progress.Key) is { } known)
+        var conditionState = new ConditionState(rule, new AlertKey(rule.Name, node.Subject.Id, instance));
+        if (getOpenAlertState(conditionState.Key) is { } known)
         {
-            progress.Recall(unknown: !known, now.MonoMs);
+            conditionState.RestoreFiring(isUnknown: !known, now.MonoMs);
         }
 
-        return progress;
+        return conditionState;
     }
 
-    private void Note(NodeConditions node, RuleInstance? check, ConditionState progress, ConditionStep step)
+    private void RecordTransition(NodeConditions node, RuleInstance? ruleInstance, ConditionState conditionState, ConditionStep step)
     {
-        if (progress.Waits != progress.IsListed)
+        if (conditionState.HasDeadline != conditionState.IsScheduled)
         {
-            progress.IsListed = progress.Waits;
-            if (progress.IsListed)
+            conditionState.IsScheduled = conditionState.HasDeadline;
+            if (conditionState.IsScheduled)
             {
-                _waiting[progress.Key] = (node, check, progress);
+                _scheduled[conditionState.Key] = (node, ruleInstance, conditionState);
             }
             else
             {
-                _waiting.Remove(progress.Key);
+                _scheduled.Remove(conditionState.Key);
             }
         }
 
         if (step != ConditionStep.None)
         {
-            _findings.Add(Describe(node, check, progress, step, step == ConditionStep.Cleared ? "cleared" : ""));
+            _results.Add(CreateResult(node, ruleInstance, conditionState, step, step == ConditionStep.Cleared ? "cleared" : ""));
         }
     }
 
-    private static ConditionResult Describe(NodeConditions node, RuleInstance? check, ConditionState progress, ConditionStep step, string why)
+    private static ConditionResult CreateResult(NodeConditions node, RuleInstance? ruleInstance, ConditionState conditionState, ConditionStep step, string reason)
     {
-        var attributes = check?.Target.Attributes ?? [];
-        var unit = check?.Target.Unit ?? "";
+        var attributes = ruleInstance?.Target.Attributes ?? [];
+        var unit = ruleInstance?.Target.Unit ?? "";
         var template = step switch
         {
-            ConditionStep.Began or ConditionStep.Fired or ConditionStep.Confirmed => progress.Rule.Text,
-            ConditionStep.Cleared => progress.Rule.ClearText,
+            ConditionStep.Began or ConditionStep.Fired or ConditionStep.Confirmed => conditionState.Rule.Text,
+            ConditionStep.Cleared => conditionState.Rule.ClearText,
             _ => TextTemplate.Empty,
         };
-        var text = template.Fill(name => AlertTemplateValues.Of(name, node, check, progress));
-        return new ConditionResult(progress, step, node.Face, attributes, unit, text, progress.SinceMs, why);
+        var text = template.Render(name => AlertTemplateValues.Resolve(name, node, ruleInstance, conditionState));
+        return new ConditionResult(conditionState, step, node.Subject, attributes, unit, text, conditionState.SinceMs, reason);
     }
 
-    private NodeConditions NodeOf(string nodeId)
+    private NodeConditions GetOrAddNode(string nodeId)
     {
         if (!_nodes.TryGetValue(nodeId, out var node))
         {

@@ -4,36 +4,36 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 internal sealed class NodeConditions(string nodeId)
 {
-    public AlertSubject Face { get; set; } = new(nodeId, nodeId, ImmutableSortedDictionary<string, string>.Empty);
+    public AlertSubject Subject { get; set; } = new(nodeId, nodeId, ImmutableSortedDictionary<string, string>.Empty);
 
-    /// <summary>Whether membership has sent the identity.</summary>
-    public bool IsNamed { get; set; }
+    /// <summary>Whether the node's identity has been received from the membership actor.</summary>
+    public bool HasIdentity { get; set; }
 
     public AvailabilityState State { get; set; }
     public string Reason { get; set; } = "";
 
-    /// <summary>Start of the state on the steady clock; null: membership has not sent it.</summary>
+    /// <summary>The start of the current state in monotonic milliseconds, or null if no state has been received.</summary>
     public long? StateSinceMs { get; set; }
 
-    /// <summary>When this evaluator got the node's first state, on the steady clock.</summary>
-    public long? WatchedSinceMs { get; set; }
+    /// <summary>The time at which the evaluator received the node's first status, in monotonic milliseconds.</summary>
+    public long? FirstStatusAtMs { get; set; }
 
-    /// <summary>See <see cref="NodeStatusChanged.LeftBeforeUpgrade"/>.</summary>
+    /// <summary>The value of <see cref="NodeStatusChanged.LeftBeforeUpgrade"/> from the latest status update.</summary>
     public bool LeftBeforeUpgrade { get; set; }
 
-    /// <summary>Until when an operator expects it to be away; 0 = not announced.</summary>
+    /// <summary>The end of the maintenance window in Unix milliseconds, or 0 if there is none.</summary>
     public long MaintenanceUntilMs { get; set; }
 
-    /// <summary>See <see cref="ServiceStatusChanged.Warning"/>.</summary>
+    /// <summary>The value of <see cref="ServiceStatusChanged.Warning"/> from the latest status update.</summary>
     public CheckWarning? Warning { get; set; }
 
-    public IReadOnlyList<string> Collectors { get; set; } = [];
-    public NodeSampleEvaluator Measured { get; } = new(isFacts: false);
+    public IReadOnlyList<string> FailedCollectors { get; set; } = [];
+    public NodeSampleEvaluator AgentMetrics { get; } = new(isDerived: false);
 
-    /// <summary>The seed's own facts about it.</summary>
-    public NodeSampleEvaluator Facts { get; } = new(isFacts: true);
+    /// <summary>Evaluates the metrics that the seed computes for this node, such as clock skew.</summary>
+    public NodeSampleEvaluator DerivedMetrics { get; } = new(isDerived: true);
 
-    public List<ConditionState> States { get; set; } = [];
+    public List<ConditionState> StateConditions { get; set; } = [];
 
-    public IEnumerable<RuleInstance> Checks => Measured.Checks.Concat(Facts.Checks);
+    public IEnumerable<RuleInstance> RuleInstances => AgentMetrics.Instances.Concat(DerivedMetrics.Instances);
 }

@@ -4,90 +4,90 @@ using ClusterMonitor.Seed.Nodes;
 
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
-/// <summary>A rule's condition on columns of one node: how far it has got, and where the value is going.</summary>
-internal sealed class RuleInstance(RuleTarget target, ConditionState progress)
+/// <summary>The condition state and trend of one rule for one instance on a node.</summary>
+internal sealed class RuleInstance(RuleTarget target, ConditionState state)
 {
     public RuleTarget Target { get; set; } = target;
-    public ConditionState Progress { get; } = progress;
+    public ConditionState State { get; } = state;
 
-    /// <summary>Where the value is going; null when neither the condition nor the rule's text needs it.</summary>
+    /// <summary>The trend of the value, or null if neither the condition nor the rule's text uses it.</summary>
     public Trend? Trend { get; set; }
 
-    /// <summary>Since when the column is missing; null while it is there. Steady clock.</summary>
+    /// <summary>The time at which the series disappeared, in monotonic milliseconds, or null if it is present.</summary>
     public long? MissingSinceMs { get; set; }
 }
 
-/// <summary>A stream of samples of one node, and the checks on it.</summary>
-/// <param name="isFacts">The seed itself measures it.</param>
-internal sealed class NodeSampleEvaluator(bool isFacts)
+/// <summary>Evaluates rule instances against one sample stream of a node.</summary>
+/// <param name="isDerived">True if the samples are computed by the seed instead of the agent.</param>
+internal sealed class NodeSampleEvaluator(bool isDerived)
 {
     private readonly Dictionary<AlertKey, RuleInstance> _byKey = [];
-    private RuleInstance[] _checks = [];
-    private Sample? _before;
+    private RuleInstance[] _activeInstances = [];
+    private Sample? _previousSample;
 
-    public bool IsFacts => isFacts;
+    public bool IsDerived => isDerived;
 
-    /// <summary>The rules' columns in the current schema, or null before the first sample.</summary>
+    /// <summary>The rules compiled for the current schema, or null before the first sample.</summary>
     public CompiledSchema? Compiled { get; private set; }
 
-    /// <summary>All checks, also those whose column is missing at present.</summary>
-    public IEnumerable<RuleInstance> Checks => _byKey.Values;
+    /// <summary>All rule instances, including those whose series is currently missing.</summary>
+    public IEnumerable<RuleInstance> Instances => _byKey.Values;
 
     public IEnumerable<RuleInstance> Missing => HasMissing ? _byKey.Values.Where(s => s.MissingSinceMs is not null) : [];
 
     public bool HasMissing { get; private set; }
 
-    /// <summary>Sets other columns or rules: checks that continue keep their progress.</summary>
-    /// <param name="fresh">Called for each check whose trend lacks a past.</param>
-    public void Use(CompiledSchema compiled, Func<Rule, string, ConditionState> make, Action<RuleInstance> fresh, long nowMs)
+    /// <summary>Switches to a new schema or rule set. Existing instances keep their state.</summary>
+    /// <param name="requestBackfill">Invoked for each instance whose trend needs backfilling.</param>
+    public void SetSchema(CompiledSchema compiled, Func<Rule, string, ConditionState> createState, Action<RuleInstance> requestBackfill, long nowMs)
     {
         if (Compiled?.Schema.Hash != compiled.Schema.Hash)
         {
-            // An increase in the second in which the schema changes must still be seen.
-            _before = _before is null ? null : compiled.Schema.Convert(_before, Compiled!.Schema);
+            // Convert the previous sample so that counter increases are not lost across a schema change.
+            _previousSample = _previousSample is null ? null : compiled.Schema.Convert(_previousSample, Compiled!.Schema);
         }
 
         Compiled = compiled;
         var present = new HashSet<AlertKey>();
-        var checks = new List<RuleInstance>();
+        var instances = new List<RuleInstance>();
         foreach (var target in compiled.Targets)
         {
-            var progress = make(target.Rule, target.Instance);
-            if (!_byKey.TryGetValue(progress.Key, out var check))
+            var state = createState(target.Rule, target.Instance);
+            if (!_byKey.TryGetValue(state.Key, out var instance))
             {
-                _byKey.Add(progress.Key, check = new RuleInstance(target, progress));
+                _byKey.Add(state.Key, instance = new RuleInstance(target, state));
             }
 
-            check.Target = target;
-            check.Progress.Rule = target.Rule;
-            check.MissingSinceMs = null;
-            if (!target.Rule.WantsTrend)
+            instance.Target = target;
+            instance.State.Rule = target.Rule;
+            instance.MissingSinceMs = null;
+            if (!target.Rule.RequiresTrend)
             {
-                check.Trend = null;
+                instance.Trend = null;
             }
-            else if (check.Trend is null)
+            else if (instance.Trend is null)
             {
-                check.Trend = new Trend(OverMs(target.Rule));
-                fresh(check);
+                instance.Trend = new Trend(GetTrendWindowMs(target.Rule));
+                requestBackfill(instance);
             }
 
-            present.Add(progress.Key);
-            checks.Add(check);
+            present.Add(state.Key);
+            instances.Add(instance);
         }
 
-        foreach (var (key, check) in _byKey)
+        foreach (var (key, instance) in _byKey)
         {
             if (!present.Contains(key))
             {
-                check.MissingSinceMs ??= nowMs;
+                instance.MissingSinceMs ??= nowMs;
             }
         }
 
-        _checks = [.. checks];
+        _activeInstances = [.. instances];
         HasMissing = _byKey.Count > present.Count;
     }
 
-    public bool Has(AlertKey key) => _byKey.ContainsKey(key);
+    public bool Contains(AlertKey key) => _byKey.ContainsKey(key);
 
     public void Remove(AlertKey key)
     {
@@ -95,57 +95,57 @@ internal sealed class NodeSampleEvaluator(bool isFacts)
         HasMissing = Missing.Any();
     }
 
-    /// <summary>Takes a sample; calls <paramref name="found"/> for each check on which something changed.</summary>
-    public void Take(Sample sample, long nowMs, Action<RuleInstance, ConditionStep> found)
+    /// <summary>Evaluates a sample and invokes <paramref name="onTransition"/> for each instance whose state may have changed.</summary>
+    public void Evaluate(Sample sample, long nowMs, Action<RuleInstance, ConditionStep> onTransition)
     {
-        foreach (var check in _checks)
+        foreach (var instance in _activeInstances)
         {
-            var progress = check.Progress;
-            var value = Read(check.Target, sample);
-            progress.Value = value;
-            var moved = check.Trend?.Add(sample.TimeMs, value) ?? false;
-            var isThere = !double.IsNaN(value) || IsAnyMeasured(check.Target.Columns, sample.Values);
-            var isTrue = check.Target.Condition.Test(new ColumnReading(value, isThere, check.Trend, moved, progress.IsTrue));
-            if (isTrue is false && progress.Phase == ConditionPhase.Clear)
+            var state = instance.State;
+            var value = ReadValue(instance.Target, sample);
+            state.Value = value;
+            var hasTrendChanged = instance.Trend?.Add(sample.TimeMs, value) ?? false;
+            var isPresent = !double.IsNaN(value) || HasAnyValue(instance.Target.Columns, sample.Values);
+            var isTrue = instance.Target.Condition.Evaluate(new SeriesReading(value, isPresent, instance.Trend, hasTrendChanged, state.IsTrue));
+            if (isTrue is false && state.Phase == ConditionPhase.Clear)
             {
                 continue;
             }
 
-            found(check, progress.Observe(isTrue, nowMs));
+            onTransition(instance, state.Observe(isTrue, nowMs));
         }
 
-        _before = sample;
+        _previousSample = sample;
     }
 
-    public static long OverMs(Rule rule) => rule.TrendOverMs ?? 3_600_000;
+    public static long GetTrendWindowMs(Rule rule) => rule.TrendWindowMs ?? 3_600_000;
 
-    private static bool IsAnyMeasured(int[] columns, long[] values) => Array.Exists(columns, c => values[c] != MetricValue.Missing);
+    private static bool HasAnyValue(int[] columns, long[] values) => Array.Exists(columns, c => values[c] != MetricValue.Missing);
 
-    private double Read(RuleTarget target, Sample sample)
+    private double ReadValue(RuleTarget target, Sample sample)
     {
         var schema = Compiled!.Schema;
-        if (target.Columns is [var only])
+        if (target.Columns is [var singleColumn])
         {
-            return CounterRate.ValueOf(schema, only, sample, _before);
+            return CounterRate.GetDisplayValue(schema, singleColumn, sample, _previousSample);
         }
 
-        var levels = new LevelSum();
+        var gauges = new GaugeSum();
         var rates = new RateSum();
-        var counters = false;
+        var hasCounters = false;
         foreach (var column in target.Columns)
         {
             var metric = schema.Descriptors[column];
             if (metric.Kind == MetricKind.Gauge)
             {
-                levels.Add(metric, sample.Values[column]);
+                gauges.Add(metric, sample.Values[column]);
             }
             else
             {
-                counters = true;
-                rates.Add(CounterRate.ValueOf(schema, column, sample, _before));
+                hasCounters = true;
+                rates.Add(CounterRate.GetDisplayValue(schema, column, sample, _previousSample));
             }
         }
 
-        return counters ? rates.Value : levels.Value;
+        return hasCounters ? rates.Value : gauges.Value;
     }
 }

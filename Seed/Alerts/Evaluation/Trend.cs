@@ -1,48 +1,47 @@
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 /// <summary>
-/// The direction of a level: a straight line (least squares) through the means of up to <see cref="Points"/> equal spans of time. When they
-/// are used up before they cover the whole time, each two become one of twice the length, so a new level has a trend within a minute
-/// and an old one a trend over hours, in the same little memory. A level that rose once and stays there has no trend: the last third must
-/// rise as well, and the slower of both lines counts. Pure.
+/// Estimates a slope by least-squares regression over up to <see cref="MaxBuckets"/> bucket averages. Buckets are merged in pairs until they
+/// cover the window, so a trend is available within a minute and memory use is constant. The smaller of the overall slope and the slope of
+/// the last third is used, so a single step change is not a trend.
 /// </summary>
-internal sealed class Trend(long overMs)
+internal sealed class Trend(long windowMs)
 {
-    public const int Points = 48;
-    private const long FirstSpanMs = 5_000;
+    public const int MaxBuckets = 48;
+    private const long InitialBucketMs = 5_000;
 
-    // Slopes of less than this many units a second are level: a share of 1 that takes more than three years.
-    private const double Level = 1e-8;
+    // Smaller slopes, in units per second, are treated as flat. At this rate a change of 1 takes more than three years.
+    private const double MinSlope = 1e-8;
 
-    private readonly float[] _means = new float[Points];
-    private readonly long[] _times = new long[Points];
+    private readonly float[] _means = new float[MaxBuckets];
+    private readonly long[] _times = new long[MaxBuckets];
     private int _count;
-    private long _spanMs = FirstSpanMs;
-    private long _beganMs;
+    private long _bucketMs = InitialBucketMs;
+    private long _bucketStartMs;
     private double _sum;
-    private int _samples;
-    private int _first;
+    private int _sampleCount;
+    private int _firstIndex;
     private long _lastMs;
 
-    /// <summary>Time between the first mean and the last, milliseconds.</summary>
-    public long SpanMs => _count < 2 ? 0 : _times[_count - 1] - _times[_first];
+    /// <summary>The time between the first and last bucket, in milliseconds.</summary>
+    public long SpanMs => _count < 2 ? 0 : _times[_count - 1] - _times[_firstIndex];
 
-    /// <summary>Units per second; NaN while there are too few means.</summary>
+    /// <summary>The slope in units per second, or NaN if there are too few buckets.</summary>
     public double Slope { get; private set; } = double.NaN;
 
-    /// <summary>Adds values from before the first one, in order of time, as if they had always been there.</summary>
-    public void Precede(IEnumerable<(long TimeMs, double Value)> past)
+    /// <summary>Prepends historical values, which must be in time order.</summary>
+    public void Backfill(IEnumerable<(long TimeMs, double Value)> history)
     {
-        var own = _times.Zip(_means, (time, mean) => (TimeMs: time, Value: (double)mean)).Take(_count).ToList();
-        var firstMs = own.Count > 0 ? own[0].TimeMs : _samples > 0 ? _beganMs : long.MaxValue;
-        Forget();
-        foreach (var (timeMs, value) in past.Where(p => p.TimeMs < firstMs).Concat(own))
+        var existing = _times.Zip(_means, (time, mean) => (TimeMs: time, Value: (double)mean)).Take(_count).ToList();
+        var firstMs = existing.Count > 0 ? existing[0].TimeMs : _sampleCount > 0 ? _bucketStartMs : long.MaxValue;
+        Reset();
+        foreach (var (timeMs, value) in history.Where(p => p.TimeMs < firstMs).Concat(existing))
         {
             Add(timeMs, value);
         }
     }
 
-    /// <summary>Takes a value. True when the slope may be another one.</summary>
+    /// <summary>Adds a value. Returns true if the slope was recomputed.</summary>
     public bool Add(long timeMs, double value)
     {
         if (double.IsNaN(value))
@@ -50,49 +49,51 @@ internal sealed class Trend(long overMs)
             return false;
         }
 
-        if (timeMs < _lastMs || timeMs - _lastMs > overMs / 4)
+        if (timeMs < _lastMs || timeMs - _lastMs > windowMs / 4)
         {
-            // The clock was set back, or there was a long gap: the old values are no evidence.
-            Forget();
+            // Discard the old values after a backward clock jump or a long gap.
+            Reset();
         }
 
         _lastMs = timeMs;
 
-        if (_samples == 0)
+        if (_sampleCount == 0)
         {
-            _beganMs = timeMs;
+            _bucketStartMs = timeMs;
         }
 
         _sum += value;
-        _samples++;
-        if (timeMs - _beganMs < _spanMs - 500)
+        _sampleCount++;
+        if (timeMs - _bucketStartMs < _bucketMs - 500)
         {
             return false;
         }
 
-        Push((_beganMs + timeMs) / 2, (float)(_sum / _samples));
+        AddBucket((_bucketStartMs + timeMs) / 2, (float)(_sum / _sampleCount));
         _sum = 0;
-        _samples = 0;
-        Fit();
+        _sampleCount = 0;
+        UpdateSlope();
         return true;
     }
 
-    /// <summary>Seconds until a level is reached; infinite when it goes elsewhere, NaN when there is no trend.</summary>
-    public double SecondsTo(double level, double value) =>
+    /// <summary>
+    /// Returns the seconds until the target is reached, infinity if the value is not approaching the target, or NaN if there is no trend.
+    /// </summary>
+    public double SecondsTo(double target, double value) =>
         double.IsNaN(Slope) ? double.NaN
-        : Math.Abs(Slope) < Level || (level - value) * Slope < 0 ? double.PositiveInfinity
-        : (level - value) / Slope;
+        : Math.Abs(Slope) < MinSlope || (target - value) * Slope < 0 ? double.PositiveInfinity
+        : (target - value) / Slope;
 
-    /// <summary>The trend in words: <c>full in 3.2 h</c>, <c>level</c>, <c>falling</c>.</summary>
-    public string Say(double value, double level)
+    /// <summary>Formats the trend for alert text, for example <c>full in 3.2 h</c>, <c>not growing</c> or <c>falling</c>.</summary>
+    public string Format(double value, double target)
     {
-        var seconds = SecondsTo(level, value);
+        var seconds = SecondsTo(target, value);
         if (double.IsNaN(seconds))
         {
             return "trend not known yet";
         }
 
-        if (Math.Abs(Slope) * 86_400 < 0.001 * Math.Max(1, Math.Abs(level)))
+        if (Math.Abs(Slope) * 86_400 < 0.001 * Math.Max(1, Math.Abs(target)))
         {
             return "level";
         }
@@ -105,29 +106,29 @@ internal sealed class Trend(long overMs)
         return Slope > 0 ? "rising slowly" : "falling";
     }
 
-    private void Forget()
+    private void Reset()
     {
         _count = 0;
-        _first = 0;
-        _samples = 0;
+        _firstIndex = 0;
+        _sampleCount = 0;
         _sum = 0;
-        _spanMs = FirstSpanMs;
+        _bucketMs = InitialBucketMs;
         Slope = double.NaN;
         _lastMs = 0;
     }
 
-    private void Push(long timeMs, float mean)
+    private void AddBucket(long timeMs, float mean)
     {
-        if (_count == Points)
+        if (_count == MaxBuckets)
         {
-            if (_spanMs * Points < overMs)
+            if (_bucketMs * MaxBuckets < windowMs)
             {
-                Halve();
+                MergeBuckets();
             }
             else
             {
-                Array.Copy(_means, 1, _means, 0, Points - 1);
-                Array.Copy(_times, 1, _times, 0, Points - 1);
+                Array.Copy(_means, 1, _means, 0, MaxBuckets - 1);
+                Array.Copy(_times, 1, _times, 0, MaxBuckets - 1);
                 _count--;
             }
         }
@@ -136,52 +137,52 @@ internal sealed class Trend(long overMs)
         _times[_count++] = timeMs;
     }
 
-    private void Halve()
+    private void MergeBuckets()
     {
-        _count = Points / 2;
+        _count = MaxBuckets / 2;
         for (var i = 0; i < _count; i++)
         {
             _means[i] = (_means[2 * i] + _means[(2 * i) + 1]) / 2;
             _times[i] = (_times[2 * i] + _times[(2 * i) + 1]) / 2;
         }
 
-        _spanMs *= 2;
+        _bucketMs *= 2;
     }
 
-    private void Fit()
+    private void UpdateSlope()
     {
-        _first = 0;
-        while (_count > 0 && _times[_first] < _times[_count - 1] - overMs)
+        _firstIndex = 0;
+        while (_count > 0 && _times[_firstIndex] < _times[_count - 1] - windowMs)
         {
-            _first++;
+            _firstIndex++;
         }
 
-        var used = _count - _first;
+        var used = _count - _firstIndex;
         if (used < 3)
         {
             Slope = double.NaN;
             return;
         }
 
-        var all = Line(_first);
-        var lately = Line(_count - Math.Max(3, used / 3));
-        Slope = all * lately <= 0 ? 0 : Math.Abs(lately) < Math.Abs(all) ? lately : all;
+        var overallSlope = ComputeSlope(_firstIndex);
+        var recentSlope = ComputeSlope(_count - Math.Max(3, used / 3));
+        Slope = overallSlope * recentSlope <= 0 ? 0 : Math.Abs(recentSlope) < Math.Abs(overallSlope) ? recentSlope : overallSlope;
     }
 
-    private double Line(int from)
+    private double ComputeSlope(int startIndex)
     {
         double meanTime = 0, mean = 0, products = 0, squares = 0;
-        for (var i = from; i < _count; i++)
+        for (var i = startIndex; i < _count; i++)
         {
-            meanTime += (_times[i] - _times[from]) / 1000.0;
+            meanTime += (_times[i] - _times[startIndex]) / 1000.0;
             mean += _means[i];
         }
 
-        meanTime /= _count - from;
-        mean /= _count - from;
-        for (var i = from; i < _count; i++)
+        meanTime /= _count - startIndex;
+        mean /= _count - startIndex;
+        for (var i = startIndex; i < _count; i++)
         {
-            var time = ((_times[i] - _times[from]) / 1000.0) - meanTime;
+            var time = ((_times[i] - _times[startIndex]) / 1000.0) - meanTime;
             products += time * (_means[i] - mean);
             squares += time * time;
         }

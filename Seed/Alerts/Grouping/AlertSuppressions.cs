@@ -3,85 +3,83 @@ using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Alerts.Grouping;
 
-/// <summary>The reasons that keep an alert from being sent.</summary>
-/// <param name="Cause">The alert that it is a consequence of, or empty.</param>
-/// <param name="RepairMs">Milliseconds for which its rule's repair is waited for.</param>
-internal readonly record struct Suppression(string Silence, long SilencedUntilMs, bool Held, string Cause, long RepairMs = 0)
+/// <summary>The reasons why notifications for an alert are suppressed.</summary>
+/// <param name="InhibitedBy">The inhibiting alert, or an empty string.</param>
+/// <param name="RemediationWaitMs">The remaining time to wait for a remediation, in milliseconds.</param>
+internal readonly record struct Suppression(string SilenceId, long SilencedUntilMs, bool IsInMaintenance, string InhibitedBy, long RemediationWaitMs = 0)
 {
-    public bool None => Silence.Length == 0 && !Held && Cause.Length == 0 && RepairMs == 0;
+    public bool IsEmpty => SilenceId.Length == 0 && !IsInMaintenance && InhibitedBy.Length == 0 && RemediationWaitMs == 0;
 }
 
-/// <summary>
-/// All alerts at one moment: open ones, pending ones, and the reasons that keep each from being sent. Rebuilt when anything changes. Pure.
-/// </summary>
+/// <summary>A snapshot of the open and pending alerts and their suppressions. A new snapshot is built after every change.</summary>
 internal sealed class AlertSuppressions
 {
-    private const int MostActions = 5;
+    private const int MaxActionsPerAlert = 5;
 
-    private readonly Dictionary<string, Suppression> _hushes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Suppression> _suppressions = new(StringComparer.Ordinal);
     private readonly ILookup<string, MachineAction> _actions;
 
-    /// <param name="pending">What may fire soon, without ids, and when (steady clock).</param>
+    /// <param name="pending">The pending alerts, which have no IDs yet, and the monotonic times at which they will fire.</param>
     public AlertSuppressions(
-        AlertsState book,
+        AlertsState state,
         RuleSet rules,
         IReadOnlyList<(AlertInfo Alert, long DueMs)> pending,
-        Func<string, bool> isHeld,
+        Func<string, bool> isInMaintenance,
         IReadOnlyDictionary<string, long> bootTimes,
         ClockReading now)
     {
         BootTimes = bootTimes;
-        Book = book;
+        State = state;
         Rules = rules;
         Pending = pending;
-        _actions = book.Deeds.Select(d => d.Action).OfType<MachineAction>().ToLookup(a => a.Alert, StringComparer.Ordinal);
-        var causes = new Inhibitor(rules, book.Open.Values.Concat(pending.Select(p => p.Alert)));
-        List<Silence> silences = [.. book.Silences.Values.Where(s => !s.IsOver(now))];
-        foreach (var alert in book.Open.Values)
+        _actions = state.AuditLog.Select(d => d.Action).OfType<MachineAction>().ToLookup(a => a.Alert, StringComparer.Ordinal);
+        var inhibitor = new Inhibitor(rules, state.Open.Values.Concat(pending.Select(p => p.Alert)));
+        List<Silence> silences = [.. state.Silences.Values.Where(s => !s.IsExpired(now))];
+        foreach (var alert in state.Open.Values)
         {
-            var silence = silences.Find(s => s.Fits(alert));
-            _hushes.Add(
+            var silence = silences.Find(s => s.Matches(alert));
+            _suppressions.Add(
                 alert.Id,
                 new Suppression(
                     silence?.Info.Id ?? "",
                     silence?.Info.UntilMs ?? 0,
-                    isHeld(alert.NodeId) || (alert.MachineId.Length > 0 && isHeld(alert.MachineId)),
-                    causes.Of(alert),
-                    AutoRemediation.WaitMs(alert, this, now)));
+                    isInMaintenance(alert.NodeId) || (alert.MachineId.Length > 0 && isInMaintenance(alert.MachineId)),
+                    inhibitor.FindInhibitingAlert(alert),
+                    AutoRemediation.GetRemainingWaitMs(alert, this, now)));
         }
     }
 
-    /// <summary>Milliseconds until the first alert has waited long enough for its repair.</summary>
-    public long NextRepairMs => _hushes.Values.Where(h => h.RepairMs > 0).Select(h => h.RepairMs).DefaultIfEmpty(long.MaxValue).Min();
+    /// <summary>The milliseconds until the earliest remediation wait expires.</summary>
+    public long NextRemediationWaitMs => _suppressions.Values.Where(h => h.RemediationWaitMs > 0).Select(h => h.RemediationWaitMs).DefaultIfEmpty(long.MaxValue).Min();
 
-    public AlertsState Book { get; }
+    public AlertsState State { get; }
     public RuleSet Rules { get; }
 
-    /// <summary>When each machine booted, in Unix milliseconds, by node ID.</summary>
+    /// <summary>The boot time of each node in Unix milliseconds, keyed by node ID.</summary>
     public IReadOnlyDictionary<string, long> BootTimes { get; }
 
     public IReadOnlyList<(AlertInfo Alert, long DueMs)> Pending { get; }
 
-    public Suppression Of(string id) => _hushes.GetValueOrDefault(id, new Suppression("", 0, false, ""));
+    public Suppression Get(string id) => _suppressions.GetValueOrDefault(id, new Suppression("", 0, false, ""));
 
-    /// <summary>Whether somebody should hear of it: it fires, nothing keeps it from being sent, and nobody has acknowledged it.</summary>
-    public bool Speaks(AlertInfo alert) => alert.State == AlertState.Firing && alert.Acknowledged is null && Of(alert.Id).None;
+    /// <summary>Returns true if the alert is firing, unacknowledged and not suppressed.</summary>
+    public bool ShouldNotify(AlertInfo alert) => alert.State == AlertState.Firing && alert.Acknowledged is null && Get(alert.Id).IsEmpty;
 
-    public AlertInfo Show(AlertInfo alert)
+    public AlertInfo ToView(AlertInfo alert)
     {
-        var hush = Of(alert.Id);
-        var shown = alert.Clone();
-        shown.SilenceId = hush.Silence;
-        shown.SilencedUntilMs = hush.SilencedUntilMs;
-        shown.Held = hush.Held;
-        shown.Cause = hush.Cause;
-        shown.Told.Add(Book.ToldOf(alert.Id));
-        shown.Incident = Book.IncidentsOf(alert.Id) is [.., var newest] ? newest.Id : "";
-        shown.Actions.Add(_actions[alert.Id].TakeLast(MostActions));
-        return shown;
+        var suppression = Get(alert.Id);
+        var view = alert.Clone();
+        view.SilenceId = suppression.SilenceId;
+        view.SilencedUntilMs = suppression.SilencedUntilMs;
+        view.Held = suppression.IsInMaintenance;
+        view.Cause = suppression.InhibitedBy;
+        view.Told.Add(State.GetNotifiedReceivers(alert.Id));
+        view.Incident = State.GetGroups(alert.Id) is [.., var newest] ? newest.Id : "";
+        view.Actions.Add(_actions[alert.Id].TakeLast(MaxActionsPerAlert));
+        return view;
     }
 
-    /// <summary>An alert that is over, with the actions that were done for it.</summary>
-    public AlertInfo ShowOver(AlertInfo alert) =>
-        _actions.Contains(alert.Id) ? new AlertInfo(alert) { Actions = { _actions[alert.Id].TakeLast(MostActions) } } : alert;
+    /// <summary>Returns a resolved alert together with the actions that were run for it.</summary>
+    public AlertInfo ToResolvedView(AlertInfo alert) =>
+        _actions.Contains(alert.Id) ? new AlertInfo(alert) { Actions = { _actions[alert.Id].TakeLast(MaxActionsPerAlert) } } : alert;
 }

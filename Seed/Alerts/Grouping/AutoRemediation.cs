@@ -4,125 +4,127 @@ using ClusterMonitor.Seed.Alerts.Rules;
 namespace ClusterMonitor.Seed.Alerts.Grouping;
 
 /// <summary>
-/// Decides when a rule acts on a machine, and how long people are spared an alert meanwhile: once when it fires, as long as that takes and
-/// for the rule's wait after it. By the book alone, so a seed that takes over repairs nothing twice. Pure.
+/// Decides when a rule runs its remediation. The action runs once per alert, and notifications are delayed while it runs and for the
+/// configured wait afterward. Decisions depend only on replicated state, so a failover does not repeat an action.
 /// </summary>
 internal static class AutoRemediation
 {
     private const long HourMs = 3_600_000;
 
-    /// <summary>An alert that has fired for longer is for people.</summary>
-    private const long FreshMs = 60_000;
+    /// <summary>Alerts that have been firing for longer are not remediated automatically.</summary>
+    private const long MaxAlertAgeMs = 60_000;
 
-    /// <summary>People don't wait longer than this for the end of a repair.</summary>
-    private const long LongestMs = 10 * 60_000;
+    /// <summary>The maximum time that notifications wait for a running remediation.</summary>
+    private const long RemediationTimeoutMs = 10 * 60_000;
 
-    /// <summary>The repair that an alert waits for, and the milliseconds left; 0: it waits for none.</summary>
-    public static long WaitMs(AlertInfo alert, AlertSuppressions situation, ClockReading now) =>
-        situation.Rules.Find(alert.Rule)?.Repair is not { } plan || FindRepair(alert, plan, situation) is not { } repair ? 0
-        : repair.EndedMs == 0 ? Left(repair.Word.TimeMs, LongestMs, now)
-        : repair.ExitCode == 0 ? Left(repair.EndedMs, plan.WaitMs, now)
+    /// <summary>Returns the milliseconds for which notifications should wait for the alert's remediation, or 0 for no wait.</summary>
+    public static long GetRemainingWaitMs(AlertInfo alert, AlertSuppressions suppressions, ClockReading now) =>
+        suppressions.Rules.Find(alert.Rule)?.Remediation is not { } config || FindRemediation(alert, config, suppressions) is not { } remediation ? 0
+        : remediation.EndedMs == 0 ? GetRemainingMs(remediation.Word.TimeMs, RemediationTimeoutMs, now)
+        : remediation.ExitCode == 0 ? GetRemainingMs(remediation.EndedMs, config.WaitMs, now)
         : 0;
 
-    /// <summary>The repairs that are due now, written as begun.</summary>
-    /// <param name="nameOf">Of a node, by its id; null: it is not known.</param>
-    public static IReadOnlyList<MachineAction> Begin(AlertSuppressions situation, Func<string, string?> nameOf, ClockReading now) =>
+    /// <summary>Returns the remediation actions that are due, recorded as started.</summary>
+    /// <param name="getNodeName">Returns the node name for a node ID, or null if unknown.</param>
+    public static IReadOnlyList<MachineAction> CreateActions(AlertSuppressions suppressions, Func<string, string?> getNodeName, ClockReading now) =>
     [
-        .. Due(situation, nameOf, now).DistinctBy(a => (a.NodeId, a.Verb, StoppedTargets.Normalize(a.Target))),
+        .. GetDueActions(suppressions, getNodeName, now).DistinctBy(a => (a.NodeId, a.Verb, StoppedTargets.Normalize(a.Target))),
     ];
 
-    private static IEnumerable<MachineAction> Due(AlertSuppressions situation, Func<string, string?> nameOf, ClockReading now) =>
-        from alert in situation.Book.Open.Values
-        let plan = situation.Rules.Find(alert.Rule)?.Repair
-        where plan is not null && IsFresh(alert, now) && situation.Speaks(alert) && FindRepair(alert, plan, situation) is null
-        let machine = MachineOf(alert)
-        let name = nameOf(machine)
-        where name is not null && !IsAtLimit(alert, plan, situation.Book, now) && StopOf(alert, plan, situation.Book) is null
+    private static IEnumerable<MachineAction> GetDueActions(AlertSuppressions suppressions, Func<string, string?> getNodeName, ClockReading now) =>
+        from alert in suppressions.State.Open.Values
+        let config = suppressions.Rules.Find(alert.Rule)?.Remediation
+        where config is not null && IsRecentlyFired(alert, now) && suppressions.ShouldNotify(alert) && FindRemediation(alert, config, suppressions) is null
+        let nodeId = GetHostNodeId(alert)
+        let name = getNodeName(nodeId)
+        where name is not null && !IsRateLimited(alert, config, suppressions.State, now) && FindOperatorStop(alert, config, suppressions.State) is null
         select new MachineAction
         {
-            Id = IdOf(alert),
+            Id = GetActionId(alert),
             Word = new AlertWord { Who = AlertsState.RulePrefix + alert.Rule, TimeMs = now.WallMs },
-            NodeId = machine,
+            NodeId = nodeId,
             Node = name,
-            Verb = plan.Verb,
-            Target = plan.Target,
+            Verb = config.Command,
+            Target = config.Target,
             Alert = alert.Id,
         };
 
-    /// <summary>A sentence for an alert that a repair did not end; null: there was no repair.</summary>
-    public static string? Remark(AlertInfo alert, AlertSuppressions situation, ClockReading now)
+    /// <summary>Returns a suffix for the alert text that explains why remediation failed or was skipped, or null if none applies.</summary>
+    public static string? GetAnnotation(AlertInfo alert, AlertSuppressions suppressions, ClockReading now)
     {
-        var book = situation.Book;
-        if (alert.State != AlertState.Firing || situation.Rules.Find(alert.Rule)?.Repair is not { } plan
-            || WaitMs(alert, situation, now) > 0)
+        var state = suppressions.State;
+        if (alert.State != AlertState.Firing || suppressions.Rules.Find(alert.Rule)?.Remediation is not { } config
+            || GetRemainingWaitMs(alert, suppressions, now) > 0)
         {
             return null;
         }
 
-        return FindRepair(alert, plan, situation) switch
+        return FindRemediation(alert, config, suppressions) switch
         {
-            { EndedMs: 0 } repair => $" ({repair.Verb} of {repair.Target} failed: it takes too long)",
-            { ExitCode: 0 } repair => $" ({repair.Verb} of {repair.Target} did not help)",
-            { } repair => $" ({repair.Verb} of {repair.Target} failed: {repair.Outcome})",
-            null when IsFresh(alert, now) && StopOf(alert, plan, book) is { } stop =>
-                $" (no {plan.Verb} of {plan.Target}: {stop.Word.Who} has stopped it)",
-            null when IsFresh(alert, now) && IsAtLimit(alert, plan, book, now) =>
-                $" (no {plan.Verb} of {plan.Target}: the limit of {plan.MostInAnHour} an hour is reached)",
+            { EndedMs: 0 } remediation => $" ({remediation.Verb} of {remediation.Target} failed: it takes too long)",
+            { ExitCode: 0 } remediation => $" ({remediation.Verb} of {remediation.Target} did not help)",
+            { } remediation => $" ({remediation.Verb} of {remediation.Target} failed: {remediation.Outcome})",
+            null when IsRecentlyFired(alert, now) && FindOperatorStop(alert, config, state) is { } stop =>
+                $" (no {config.Command} of {config.Target}: {stop.Word.Who} has stopped it)",
+            null when IsRecentlyFired(alert, now) && IsRateLimited(alert, config, state, now) =>
+                $" (no {config.Command} of {config.Target}: the limit of {config.MaxAttemptsPerHour} an hour is reached)",
             null => null,
         };
     }
 
     /// <summary>
-    /// The rule's own action for this alert, or an equivalent one that was still taking effect when the alert fired: by an operator, by
-    /// another rule, or a boot of the machine. Repeating it would interrupt a service that is starting.
+    /// Finds the rule's action for this alert, or an equivalent action or reboot that was still taking effect when the alert fired.
+    /// Repeating the action would interrupt a service that is starting.
     /// </summary>
-    private static MachineAction? FindRepair(AlertInfo alert, RemediationConfig plan, AlertSuppressions situation)
+    private static MachineAction? FindRemediation(AlertInfo alert, RemediationConfig config, AlertSuppressions suppressions)
     {
-        if (situation.Book.RepairOf(alert.Id) is { } own)
+        if (suppressions.State.FindRemediation(alert.Id) is { } ruleAction)
         {
-            return own;
+            return ruleAction;
         }
 
-        // A repair whose alert has resolved is complete: a new failure gets a new repair, up to the hourly limit.
-        if (LastActionOn(alert, plan, situation.Book) is { } last && IsEquivalent(last.Verb) && IsRecent(last) && !HasWorked(last))
+        // A remediation whose alert has resolved is complete, so a new failure triggers a new remediation, up to the hourly limit.
+        if (FindLastAction(alert, config, suppressions.State) is { } last && IsEquivalent(last.Verb) && IsRecent(last) && !HasResolvedAlert(last))
         {
             return last;
         }
 
-        var bootedMs = situation.BootTimes.GetValueOrDefault(MachineOf(alert));
+        var bootedMs = suppressions.BootTimes.GetValueOrDefault(GetHostNodeId(alert));
         var boot = new MachineAction { Verb = "boot", Target = "the machine", Word = new() { TimeMs = bootedMs }, EndedMs = bootedMs };
         return bootedMs > 0 && IsEquivalent("start") && IsRecent(boot) ? boot : null;
 
-        bool IsEquivalent(string verb) => verb == plan.Verb || (verb is "start" or "restart" && plan.Verb is "start" or "restart");
+        bool IsEquivalent(string command) => command == config.Command || (command is "start" or "restart" && config.Command is "start" or "restart");
 
-        bool HasWorked(MachineAction action) => action.Word.Who.StartsWith(AlertsState.RulePrefix, StringComparison.Ordinal)
-            && situation.Book.Find(action.Alert) is { ResolvedMs: > 0 } repaired && repaired.ResolvedMs <= alert.FiredMs;
+        bool HasResolvedAlert(MachineAction action) => action.Word.Who.StartsWith(AlertsState.RulePrefix, StringComparison.Ordinal)
+            && suppressions.State.Find(action.Alert) is { ResolvedMs: > 0 } remediatedAlert && remediatedAlert.ResolvedMs <= alert.FiredMs;
 
-        bool IsRecent(MachineAction action) => action.Word.TimeMs < alert.FiredMs + FreshMs
-            && alert.FiredMs < (action.EndedMs == 0 ? action.Word.TimeMs + LongestMs : action.EndedMs + plan.WaitMs);
+        bool IsRecent(MachineAction action) => action.Word.TimeMs < alert.FiredMs + MaxAlertAgeMs
+            && alert.FiredMs < (action.EndedMs == 0 ? action.Word.TimeMs + RemediationTimeoutMs : action.EndedMs + config.WaitMs);
     }
 
-    /// <summary>The latest action on the rule's target that has succeeded or is still running.</summary>
-    private static MachineAction? LastActionOn(AlertInfo alert, RemediationConfig plan, AlertsState book) =>
-        book.Deeds.Select(d => d.Action).LastOrDefault(a => a is { ExitCode: 0 } && a.NodeId == MachineOf(alert) && plan.IsAbout(a.Target))
-            ?? book.OlderStops.Find(MachineOf(alert), plan.Target);
+    /// <summary>Returns the latest successful or running action on the rule's target.</summary>
+    private static MachineAction? FindLastAction(AlertInfo alert, RemediationConfig config, AlertsState state) =>
+        state.AuditLog.Select(d => d.Action).LastOrDefault(a => a is { ExitCode: 0 } && a.NodeId == GetHostNodeId(alert) && config.MatchesTarget(a.Target))
+            ?? state.EvictedStops.Find(GetHostNodeId(alert), config.Target);
 
-    private static bool IsFresh(AlertInfo alert, ClockReading now) => Left(alert.FiredMs, FreshMs, now) > 0;
+    private static bool IsRecentlyFired(AlertInfo alert, ClockReading now) => GetRemainingMs(alert.FiredMs, MaxAlertAgeMs, now) > 0;
 
-    private static bool IsAtLimit(AlertInfo alert, RemediationConfig plan, AlertsState book, ClockReading now) =>
-        book.RepairsSince(alert.Rule, MachineOf(alert), now.WallMs - HourMs) >= plan.MostInAnHour;
+    private static bool IsRateLimited(AlertInfo alert, RemediationConfig config, AlertsState state, ClockReading now) =>
+        state.CountRemediationsSince(alert.Rule, GetHostNodeId(alert), now.WallMs - HourMs) >= config.MaxAttemptsPerHour;
 
-    /// <summary>A rule does not undo an operator's stop, until an operator starts the target again. Null: there is no such stop.</summary>
-    private static MachineAction? StopOf(AlertInfo alert, RemediationConfig plan, AlertsState book) =>
-        LastActionOn(alert, plan, book) is { Verb: "stop" } stop && plan.Verb != "stop" ? stop : null;
+    /// <summary>
+    /// Returns the operator's stop action that blocks remediation until the target is started again, or null if there is none.
+    /// </summary>
+    private static MachineAction? FindOperatorStop(AlertInfo alert, RemediationConfig config, AlertsState state) =>
+        FindLastAction(alert, config, state) is { Verb: "stop" } stop && config.Command != "stop" ? stop : null;
 
-    private static string MachineOf(AlertInfo alert) => alert.MachineId.Length > 0 ? alert.MachineId : alert.NodeId;
+    private static string GetHostNodeId(AlertInfo alert) => alert.MachineId.Length > 0 ? alert.MachineId : alert.NodeId;
 
-    /// <summary>The same for an alert wherever it is computed, so that an agent sees when it is asked twice.</summary>
-    private static ulong IdOf(AlertInfo alert) =>
+    /// <summary>The ID is deterministic, so that the agent can detect duplicate requests from different seeds.</summary>
+    private static ulong GetActionId(AlertInfo alert) =>
         ((ulong)alert.FiredMs << 20) | (ulong.Parse(alert.Id.AsSpan(1), CultureInfo.InvariantCulture) & 0xFFFFF);
 
-    /// <summary>A clock that was set back ends it.</summary>
-    private static long Left(long fromMs, long lengthMs, ClockReading now) =>
-        now.WallMs < fromMs ? 0 : Math.Max(0, fromMs + lengthMs - now.WallMs);
+    /// <summary>Returns 0 if the clock has moved back past the start time.</summary>
+    private static long GetRemainingMs(long fromMs, long durationMs, ClockReading now) =>
+        now.WallMs < fromMs ? 0 : Math.Max(0, fromMs + durationMs - now.WallMs);
 }

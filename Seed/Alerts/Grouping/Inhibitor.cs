@@ -4,20 +4,20 @@ using ClusterMonitor.Seed.Alerts.Rules;
 namespace ClusterMonitor.Seed.Alerts.Grouping;
 
 /// <summary>
-/// Finds alerts that are the consequence of another one: a rule names the consequences of its alerts, and the label that both must share.
-/// Pending alerts are causes as well, so that the consequences wait until they are known. Pure.
+/// Finds alerts that are inhibited by another alert with matching labels. Pending alerts also inhibit, so that dependent alerts wait until
+/// the source alert fires or clears.
 /// </summary>
 internal sealed class Inhibitor
 {
     private readonly RuleSet _rules;
-    private readonly Rule[] _inhibiting;
-    private readonly Dictionary<(string Rule, int Inhibition, string Common), string> _causes = [];
+    private readonly Rule[] _inhibitingRules;
+    private readonly Dictionary<(string Rule, int Inhibition, string Common), string> _sources = [];
 
     public Inhibitor(RuleSet rules, IEnumerable<AlertInfo> alerts)
     {
         _rules = rules;
-        _inhibiting = [.. rules.Rules.Where(r => !r.Inhibits.IsEmpty)];
-        var byName = _inhibiting.ToDictionary(r => r.Name, StringComparer.Ordinal);
+        _inhibitingRules = [.. rules.Rules.Where(r => !r.Inhibits.IsEmpty)];
+        var byName = _inhibitingRules.ToDictionary(r => r.Name, StringComparer.Ordinal);
         if (byName.Count == 0)
         {
             return;
@@ -28,33 +28,35 @@ internal sealed class Inhibitor
             var inhibitions = byName.GetValueOrDefault(alert.Rule)?.Inhibits ?? [];
             for (var i = 0; i < inhibitions.Length; i++)
             {
-                if (Common(inhibitions[i], alert) is { } common)
+                if (GetMatchKey(inhibitions[i], alert) is { } matchKey)
                 {
-                    _causes.TryAdd((alert.Rule, i, common), alert.Id.Length > 0 ? alert.Id : alert.Rule);
+                    _sources.TryAdd((alert.Rule, i, matchKey), alert.Id.Length > 0 ? alert.Id : alert.Rule);
                 }
             }
         }
     }
 
-    /// <summary>The id (or, while it is pending, the rule) of the alert that this one is a consequence of; empty: none.</summary>
-    public string Of(AlertInfo alert)
+    /// <summary>
+    /// Returns the ID of the inhibiting alert, its rule name if that alert is still pending, or an empty string if there is none.
+    /// </summary>
+    public string FindInhibitingAlert(AlertInfo alert)
     {
-        if (_causes.Count == 0)
+        if (_sources.Count == 0)
         {
             return "";
         }
 
-        foreach (var rule in _inhibiting)
+        foreach (var rule in _inhibitingRules)
         {
             for (var i = 0; i < rule.Inhibits.Length; i++)
             {
                 if (rule.Name != alert.Rule
-                    && rule.Inhibits[i].Rules.Fit(alert.Rule)
-                    && Common(rule.Inhibits[i], alert) is { } common
-                    && _causes.TryGetValue((rule.Name, i, common), out var cause)
-                    && !GivesWay(rule, alert))
+                    && rule.Inhibits[i].Rules.Matches(alert.Rule)
+                    && GetMatchKey(rule.Inhibits[i], alert) is { } matchKey
+                    && _sources.TryGetValue((rule.Name, i, matchKey), out var source)
+                    && !LosesMutualInhibition(rule, alert))
                 {
-                    return cause;
+                    return source;
                 }
             }
         }
@@ -62,23 +64,25 @@ internal sealed class Inhibitor
         return "";
     }
 
-    /// <summary>If two rules name each other, the more severe is the cause, else the first by name, so that one of them is sent.</summary>
-    private bool GivesWay(Rule cause, AlertInfo alert) =>
+    /// <summary>
+    /// If two rules inhibit each other, the more severe rule wins and ties are broken by name, so that one alert is always sent.
+    /// </summary>
+    private bool LosesMutualInhibition(Rule source, AlertInfo alert) =>
         _rules.Find(alert.Rule) is { } other
-        && other.Inhibits.Any(back => back.Rules.Fit(cause.Name))
-        && (other.Severity > cause.Severity || (other.Severity == cause.Severity && string.CompareOrdinal(other.Name, cause.Name) < 0));
+        && other.Inhibits.Any(reverse => reverse.Rules.Matches(source.Name))
+        && (other.Severity > source.Severity || (other.Severity == source.Severity && string.CompareOrdinal(other.Name, source.Name) < 0));
 
-    /// <summary>The values that an alert must share with its cause; null when it lacks any of them.</summary>
-    private static string? Common(Inhibition inhibition, AlertInfo alert)
+    /// <summary>Returns the label values that must match the inhibiting alert, or null if any label is missing.</summary>
+    private static string? GetMatchKey(Inhibition inhibition, AlertInfo alert)
     {
-        // A service has in common with a node what runs on it.
+        // A check is matched by the node that hosts its service.
         var node = alert.MachineId.Length > 0 ? alert.MachineId : alert.NodeId;
-        if (inhibition.Same is ["node"])
+        if (inhibition.EqualKeys is ["node"])
         {
             return node;
         }
 
-        var values = inhibition.Same.Select(key => key == "node" ? node : AlertFields.Of(alert, key)).ToList();
+        var values = inhibition.EqualKeys.Select(key => key == "node" ? node : AlertFields.GetValue(alert, key)).ToList();
         return values.Contains("") ? null : string.Join('\n', values);
     }
 }

@@ -6,45 +6,45 @@ namespace ClusterMonitor.Seed.Alerts.Grouping;
 
 internal static class NotificationBuilder
 {
-    private const int NamedNodes = 3;
+    private const int MaxListedNodes = 3;
 
-    /// <summary>One line: an alert's own words, or how many of which rule on which nodes.</summary>
-    public static string Title(NotificationKind kind, Severity severity, IReadOnlyList<AlertInfo> alerts)
+    /// <summary>Returns a one-line title: the alert text for a single alert, or a summary of the rules and nodes for a group.</summary>
+    public static string FormatTitle(NotificationKind kind, Severity severity, IReadOnlyList<AlertInfo> alerts)
     {
-        var mark = kind switch
+        var prefix = kind switch
         {
             NotificationKind.Resolved => "resolved",
             NotificationKind.Reminder => "still " + severity.Word(),
             NotificationKind.Escalation => "unanswered, " + severity.Word(),
             _ => severity.Word(),
         };
-        if (alerts is [var only])
+        if (alerts is [var single])
         {
-            return $"{mark}: {only.Text}";
+            return $"{prefix}: {single.Text}";
         }
 
         var rules = alerts.Select(a => a.Rule).Distinct(StringComparer.Ordinal).ToList();
         var nodes = alerts.Select(a => a.Node).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();
-        var named = string.Join(", ", nodes.Take(NamedNodes))
-            + (nodes.Count > NamedNodes ? $" and {nodes.Count - NamedNodes} more" : "");
-        var what = rules is [var rule] ? rule : $"{alerts.Count} alerts";
+        var nodeList = string.Join(", ", nodes.Take(MaxListedNodes))
+            + (nodes.Count > MaxListedNodes ? $" and {nodes.Count - MaxListedNodes} more" : "");
+        var summary = rules is [var rule] ? rule : $"{alerts.Count} alerts";
         if (kind == NotificationKind.Resolved)
         {
-            what = rules is [var one] ? $"{one} is over" : $"{alerts.Count} alerts are over";
+            summary = rules is [var ruleName] ? $"{ruleName} is over" : $"{alerts.Count} alerts are over";
         }
 
-        var things = alerts.All(a => a.NodeId.StartsWith(AlertSubject.ServicePrefix, StringComparison.Ordinal)) ? "services" : "nodes";
+        var subjectKind = alerts.All(a => a.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal)) ? "services" : "nodes";
         return nodes.Count == 1
-            ? $"{mark}: {what}{(kind == NotificationKind.Resolved ? "" : $": {alerts.Count}")} on {named}"
-            : $"{mark}: {what} on {nodes.Count} {things}: {named}";
+            ? $"{prefix}: {summary}{(kind == NotificationKind.Resolved ? "" : $": {alerts.Count}")} on {nodeList}"
+            : $"{prefix}: {summary} on {nodes.Count} {subjectKind}: {nodeList}";
     }
 
-    /// <summary>The notification with everything that a channel may use. The state of its alerts is the current one.</summary>
-    /// <param name="pages">Address of the seed's web pages, which ends with a slash; empty: not known.</param>
-    public static Notification Write(PagePlanned planned, AlertsState book, string pages = "")
+    /// <summary>Builds the complete notification from the current state of its alerts.</summary>
+    /// <param name="externalUrl">The base URL of the web UI with a trailing slash, or an empty string if not configured.</param>
+    public static Notification Build(PagePlanned planned, AlertsState state, string externalUrl = "")
     {
         var alerts = planned.Alerts
-            .Select(book.Find)
+            .Select(state.Find)
             .OfType<AlertInfo>()
             .OrderByDescending(a => a.Severity)
             .ThenBy(a => a.Node, StringComparer.Ordinal)
@@ -56,16 +56,16 @@ internal static class NotificationBuilder
             (NotificationKind)planned.Kind,
             planned.Severity,
             planned.Title,
-            [.. alerts.Take(Notification.MostAlerts)],
-            TimestampFormat.Instant(planned.TimeMs))
+            [.. alerts.Take(Notification.MaxAlerts)],
+            TimestampFormat.ToDateTimeOffset(planned.TimeMs))
         {
-            LeftOut = Math.Max(0, alerts.Count - Notification.MostAlerts),
-            Incident = planned.Incident,
-            FirstMessage = planned.FirstMessage,
-            EarlierSeverities = [.. planned.EarlierSeverities],
+            TruncatedAlerts = Math.Max(0, alerts.Count - Notification.MaxAlerts),
+            GroupId = planned.Incident,
+            FirstMessageId = planned.FirstMessage,
+            PreviousSeverities = [.. planned.EarlierSeverities],
         };
-        return pages.Length == 0
+        return externalUrl.Length == 0
             ? notification
-            : notification with { Link = $"{pages}alerts?id={Uri.EscapeDataString(notification.Id)}" };
+            : notification with { Link = $"{externalUrl}alerts?id={Uri.EscapeDataString(notification.Id)}" };
     }
 }

@@ -4,51 +4,50 @@ using ClusterMonitor.Seed.Alerts.Notify;
 namespace ClusterMonitor.Seed.Alerts.Grouping;
 
 /// <summary>
-/// Decides which receiver gets which notification, and when: alerts that start together become an incident, and each receiver gets a
-/// message about an incident once, about alerts that join it after the interval, a reminder after the repeat interval while nobody has
-/// acknowledged, and its end if it got its start. Decides by the book alone, except for the time that a group has been gathering. Pure.
+/// Schedules notifications for alert groups. Each receiver gets an initial notification, updates after the group interval, reminders until
+/// acknowledgment, and a resolved notification. All decisions except the group wait depend only on persisted state.
 /// </summary>
-internal sealed class NotificationPlanner(AlertsState book, AlertLifecycle life)
+internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle lifecycle)
 {
-    private const long LookAgainMs = 15_000;
+    private const long QuietHoursRecheckMs = 15_000;
 
-    private readonly Dictionary<string, long> _gathering = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _groupWaitStartMs = new(StringComparer.Ordinal);
 
-    /// <summary>Latest time of the next planning, steady clock.</summary>
-    public long NextMs { get; private set; } = long.MaxValue;
+    /// <summary>The deadline for the next planning run, in monotonic milliseconds.</summary>
+    public long NextRunMs { get; private set; } = long.MaxValue;
 
-    public void Plan(AlertSuppressions situation, ClockReading now)
+    public void Plan(AlertSuppressions suppressions, ClockReading now)
     {
-        NextMs = situation.NextRepairMs is var wait and < long.MaxValue ? now.MonoMs + wait : long.MaxValue;
-        Gather(situation, now);
-        foreach (var incident in book.Incidents.Values.ToList())
+        NextRunMs = suppressions.NextRemediationWaitMs is var wait and < long.MaxValue ? now.MonoMs + wait : long.MaxValue;
+        GroupAlerts(suppressions, now);
+        foreach (var alertGroup in state.Groups.Values.ToList())
         {
-            Tell(incident, situation, now);
+            PlanForGroup(alertGroup, suppressions, now);
         }
 
-        foreach (var receiver in book.Held.Keys.ToList())
+        foreach (var receiver in state.DeferredAlerts.Keys.ToList())
         {
-            TellHeld(receiver, situation, now);
+            PlanQuietHoursSummary(receiver, suppressions, now);
         }
     }
 
     /// <summary>
-    /// When quiet hours are over, a receiver is told of each incident that lasts, and in one message of all that came and went.
-    /// On-call services get no such summary: they have no open alert to show it on.
+    /// After quiet hours, sends one summary of the alerts that fired and resolved in the meantime. On-call services are skipped because
+    /// they have no open alert to attach the summary to.
     /// </summary>
-    private void TellHeld(string receiver, AlertSuppressions situation, ClockReading now)
+    private void PlanQuietHoursSummary(string receiver, AlertSuppressions suppressions, ClockReading now)
     {
-        if (situation.Rules.Quiet.TryGetValue(receiver, out var quiet) && quiet.Hold(Severity.Info, now.WallMs))
+        if (suppressions.Rules.Quiet.TryGetValue(receiver, out var quiet) && quiet.ShouldHold(Severity.Info, now.WallMs))
         {
-            Wake(now.MonoMs + LookAgainMs);
+            ScheduleRunAt(now.MonoMs + QuietHoursRecheckMs);
             return;
         }
 
-        var over = book.Held[receiver].Select(book.Find).OfType<AlertInfo>().Where(a => a.State == AlertState.Resolved).ToList();
-        if (over.Count > 0 && situation.Rules.Receivers.ContainsKey(receiver) && !TracksIncidents(receiver, situation))
+        var resolved = state.DeferredAlerts[receiver].Select(state.Find).OfType<AlertInfo>().Where(a => a.State == AlertState.Resolved).ToList();
+        if (resolved.Count > 0 && suppressions.Rules.Receivers.ContainsKey(receiver) && !IsOnCallReceiver(receiver, suppressions))
         {
-            var severity = over.Max(a => a.Severity);
-            life.Do(
+            var severity = resolved.Max(a => a.Severity);
+            lifecycle.Emit(
                 new PagePlanned
                 {
                     Key = $"quiet-{now.WallMs:x}/{receiver}/1",
@@ -56,194 +55,198 @@ internal sealed class NotificationPlanner(AlertsState book, AlertLifecycle life)
                     Kind = (int)NotificationKind.Resolved,
                     TimeMs = now.WallMs,
                     Severity = severity,
-                    Title = $"{NotificationBuilder.Title(NotificationKind.Resolved, severity, over)} (in quiet hours)",
-                    Alerts = { over.OrderBy(a => a.FiredMs).Select(a => a.Id) },
+                    Title = $"{NotificationBuilder.FormatTitle(NotificationKind.Resolved, severity, resolved)} (in quiet hours)",
+                    Alerts = { resolved.OrderBy(a => a.FiredMs).Select(a => a.Id) },
                 },
                 now);
         }
 
-        life.Do(new PageHeld { Receiver = receiver }, now);
+        lifecycle.Emit(new PageHeld { Receiver = receiver }, now);
     }
 
-    private void Gather(AlertSuppressions situation, ClockReading now)
+    private void GroupAlerts(AlertSuppressions suppressions, ClockReading now)
     {
         var groups = new Dictionary<string, List<string>>(StringComparer.Ordinal);
-        foreach (var alert in book.Open.Values.Where(situation.Speaks))
+        foreach (var alert in state.Open.Values.Where(suppressions.ShouldNotify))
         {
-            foreach (var destination in Router.Of(alert, situation.Rules).Where(d => !Belongs(alert, d)))
+            foreach (var destination in AlertRouter.GetDestinations(alert, suppressions.Rules).Where(d => !IsAlreadyGrouped(alert, d)))
             {
-                if (!groups.TryGetValue(destination.Group, out var alerts))
+                if (!groups.TryGetValue(destination.GroupKey, out var alerts))
                 {
-                    groups.Add(destination.Group, alerts = []);
+                    groups.Add(destination.GroupKey, alerts = []);
                 }
 
                 alerts.Add(alert.Id);
             }
         }
 
-        foreach (var gone in _gathering.Keys.Where(g => !groups.ContainsKey(g)).ToList())
+        foreach (var staleKey in _groupWaitStartMs.Keys.Where(g => !groups.ContainsKey(g)).ToList())
         {
-            _gathering.Remove(gone);
+            _groupWaitStartMs.Remove(staleKey);
         }
 
-        foreach (var (group, alerts) in groups)
+        foreach (var (groupKey, alerts) in groups)
         {
-            _gathering.TryAdd(group, now.MonoMs);
-            var ready = ReadyMs(group, _gathering[group], situation);
-            if (now.MonoMs < ready)
+            _groupWaitStartMs.TryAdd(groupKey, now.MonoMs);
+            var flushAtMs = GetFlushTimeMs(groupKey, _groupWaitStartMs[groupKey], suppressions);
+            if (now.MonoMs < flushAtMs)
             {
-                Wake(ready);
+                ScheduleRunAt(flushAtMs);
                 continue;
             }
 
-            _gathering.Remove(group);
+            _groupWaitStartMs.Remove(groupKey);
             var joined = new IncidentJoined
             {
-                Id = Running(group, situation, now) ?? $"i{book.LastIncident + 1}",
-                Group = group,
+                Id = FindJoinableGroup(groupKey, suppressions, now) ?? $"i{state.LastGroupNumber + 1}",
+                Group = groupKey,
                 TimeMs = now.WallMs,
             };
             joined.Alerts.Add(alerts);
-            life.Do(joined, now);
+            lifecycle.Emit(joined, now);
         }
     }
 
-    /// <summary>Others of the group that would fire soon are waited for.</summary>
-    private static long ReadyMs(string group, long firstMs, AlertSuppressions situation)
+    /// <summary>
+    /// Returns the time at which a group is flushed, allowing for pending alerts of the same group that are about to fire.
+    /// </summary>
+    private static long GetFlushTimeMs(string groupKey, long firstMs, AlertSuppressions suppressions)
     {
-        var plan = situation.Rules.Grouping;
-        var ready = firstMs + plan.WaitMs;
-        foreach (var (alert, dueMs) in situation.Pending)
+        var grouping = suppressions.Rules.Grouping;
+        var flushAtMs = firstMs + grouping.WaitMs;
+        foreach (var (alert, dueMs) in suppressions.Pending)
         {
-            // A little more than its time: it fires with the next look at the clock.
-            var due = Math.Min(dueMs + plan.WaitMs, firstMs + Math.Max(plan.WaitMs, plan.GatherMs));
-            if (due > ready && dueMs <= firstMs + plan.GatherMs && Router.Of(alert, situation.Rules).Any(d => d.Group == group))
+            // Add a margin because the pending alert only fires on the next tick.
+            var due = Math.Min(dueMs + grouping.WaitMs, firstMs + Math.Max(grouping.WaitMs, grouping.GatherMs));
+            if (due > flushAtMs && dueMs <= firstMs + grouping.GatherMs && AlertRouter.GetDestinations(alert, suppressions.Rules).Any(d => d.GroupKey == groupKey))
             {
-                ready = due;
+                flushAtMs = due;
             }
         }
 
-        return ready;
+        return flushAtMs;
     }
 
-    /// <summary>The incident of a group that new alerts still join: no message about it was sent yet, or only just.</summary>
-    private string? Running(string group, AlertSuppressions situation, ClockReading now) => book.Incidents.Values
-        .Where(i => i.Group == group && (i.LastToldMonoMs is not { } last || now.MonoMs - last < situation.Rules.Grouping.IntervalMs))
+    /// <summary>
+    /// Returns the ID of an alert group that can still accept alerts, because its last notification, if any, was within the group interval.
+    /// </summary>
+    private string? FindJoinableGroup(string groupKey, AlertSuppressions suppressions, ClockReading now) => state.Groups.Values
+        .Where(i => i.GroupKey == groupKey && (i.LastNotifiedMonoMs is not { } last || now.MonoMs - last < suppressions.Rules.Grouping.IntervalMs))
         .MaxBy(i => i.OpenedMonoMs)?.Id;
 
-    private bool Belongs(AlertInfo alert, Destination destination) => book.IncidentsOf(alert.Id)
-        .Any(i => i.Group == destination.Group
-            || destination.Steps[0].Receivers.Any(r => i.Receivers.TryGetValue(r, out var told) && told.Alerts.Contains(alert.Id)));
+    private bool IsAlreadyGrouped(AlertInfo alert, Destination destination) => state.GetGroups(alert.Id)
+        .Any(i => i.GroupKey == destination.GroupKey
+            || destination.Steps[0].Receivers.Any(r => i.Receivers.TryGetValue(r, out var lastNotification) && lastNotification.Alerts.Contains(alert.Id)));
 
-    private void Tell(AlertIncident incident, AlertSuppressions situation, ClockReading now)
+    private void PlanForGroup(AlertGroup alertGroup, AlertSuppressions suppressions, ClockReading now)
     {
-        var open = incident.Alerts.Select(id => book.Open.GetValueOrDefault(id)).OfType<AlertInfo>().ToList();
+        var open = alertGroup.Alerts.Select(id => state.Open.GetValueOrDefault(id)).OfType<AlertInfo>().ToList();
         if (open.Count == 0)
         {
-            TellEnd(incident, situation, now);
+            PlanResolved(alertGroup, suppressions, now);
             return;
         }
 
-        var speaking = open.Where(situation.Speaks).ToList();
-        if (speaking.Count == 0)
+        var notifiable = open.Where(suppressions.ShouldNotify).ToList();
+        if (notifiable.Count == 0)
         {
             return;
         }
 
-        // Receivers may have been added or renamed since: then the route counts that leads to somebody who got the first message.
-        var destinations = Router.Of(speaking[0], situation.Rules).ToList();
-        var destination = destinations.Find(d => d.Group == incident.Group)
-            ?? destinations.Find(d => d.Steps[0].Receivers.Any(incident.Receivers.ContainsKey));
+        // If receivers were added or renamed, fall back to a route that includes a previously notified receiver.
+        var destinations = AlertRouter.GetDestinations(notifiable[0], suppressions.Rules).ToList();
+        var destination = destinations.Find(d => d.GroupKey == alertGroup.GroupKey)
+            ?? destinations.Find(d => d.Steps[0].Receivers.Any(alertGroup.Receivers.ContainsKey));
         for (var step = 0; step < destination?.Steps.Length; step++)
         {
-            var due = incident.OpenedMonoMs + destination.Steps[step].AfterMs;
+            var due = alertGroup.OpenedMonoMs + destination.Steps[step].AfterMs;
             if (step > 0 && now.MonoMs < due)
             {
-                Wake(due);
+                ScheduleRunAt(due);
                 break;
             }
 
-            // A receiver that was added to the first step hears of alerts that start from now on.
-            foreach (var receiver in destination.Steps[step].Receivers.Where(r => step > 0 || destination.Group == incident.Group
-                || incident.Receivers.ContainsKey(r)))
+            // A receiver added to the first step is only notified of new alert groups.
+            foreach (var receiver in destination.Steps[step].Receivers.Where(r => step > 0 || destination.GroupKey == alertGroup.GroupKey
+                || alertGroup.Receivers.ContainsKey(r)))
             {
-                Tell(incident, receiver, step, speaking, destination.RepeatMs, situation, now);
+                PlanForGroup(alertGroup, receiver, step, notifiable, destination.RepeatMs, suppressions, now);
             }
         }
     }
 
-    private void Tell(
-        AlertIncident incident, string receiver, int step, List<AlertInfo> speaking, long repeatMs, AlertSuppressions situation, ClockReading now)
+    private void PlanForGroup(
+        AlertGroup alertGroup, string receiver, int step, List<AlertInfo> notifiable, long repeatMs, AlertSuppressions suppressions, ClockReading now)
     {
-        var told = incident.Receivers.GetValueOrDefault(receiver);
-        var news = told is null ? speaking : speaking.Where(a => !told.Alerts.Contains(a.Id)).ToList();
-        if (told is null)
+        var lastNotification = alertGroup.Receivers.GetValueOrDefault(receiver);
+        var newAlerts = lastNotification is null ? notifiable : notifiable.Where(a => !lastNotification.Alerts.Contains(a.Id)).ToList();
+        if (lastNotification is null)
         {
-            Plan(incident, receiver, step == 0 ? NotificationKind.Firing : NotificationKind.Escalation, step, speaking, situation, now);
+            Plan(alertGroup, receiver, step == 0 ? NotificationKind.Firing : NotificationKind.Escalation, step, notifiable, suppressions, now);
         }
-        else if (news.Count > 0)
+        else if (newAlerts.Count > 0)
         {
-            if (now.MonoMs < told.MonoMs + situation.Rules.Grouping.IntervalMs)
+            if (now.MonoMs < lastNotification.MonoMs + suppressions.Rules.Grouping.IntervalMs)
             {
-                Wake(told.MonoMs + situation.Rules.Grouping.IntervalMs);
+                ScheduleRunAt(lastNotification.MonoMs + suppressions.Rules.Grouping.IntervalMs);
             }
             else
             {
-                // An on-call service replaces the text of its alert, so it needs the earlier alerts too.
-                var alerts = TracksIncidents(receiver, situation) ? speaking : news;
-                Plan(incident, receiver, NotificationKind.Firing, step, alerts, situation, now);
+                // On-call services replace the alert text on update, so include the earlier alerts.
+                var alerts = IsOnCallReceiver(receiver, suppressions) ? notifiable : newAlerts;
+                Plan(alertGroup, receiver, NotificationKind.Firing, step, alerts, suppressions, now);
             }
         }
         else if (repeatMs > 0)
         {
-            if (now.MonoMs < told.MonoMs + repeatMs)
+            if (now.MonoMs < lastNotification.MonoMs + repeatMs)
             {
-                Wake(told.MonoMs + repeatMs);
+                ScheduleRunAt(lastNotification.MonoMs + repeatMs);
             }
             else
             {
-                Plan(incident, receiver, NotificationKind.Reminder, step, speaking, situation, now);
+                Plan(alertGroup, receiver, NotificationKind.Reminder, step, notifiable, suppressions, now);
             }
         }
     }
 
-    private void TellEnd(AlertIncident incident, AlertSuppressions situation, ClockReading now)
+    private void PlanResolved(AlertGroup alertGroup, AlertSuppressions suppressions, ClockReading now)
     {
-        foreach (var (receiver, told) in incident.Receivers.Where(r => r.Value.Kind != NotificationKind.Resolved).ToList())
+        foreach (var (receiver, lastNotification) in alertGroup.Receivers.Where(r => r.Value.Kind != NotificationKind.Resolved).ToList())
         {
-            if (situation.Rules.Receivers.ContainsKey(receiver))
+            if (suppressions.Rules.Receivers.ContainsKey(receiver))
             {
                 Plan(
-                    incident,
+                    alertGroup,
                     receiver,
                     NotificationKind.Resolved,
-                    told.Step,
-                    [.. told.Alerts.Select(book.Find).OfType<AlertInfo>()],
-                    situation,
+                    lastNotification.Step,
+                    [.. lastNotification.Alerts.Select(state.Find).OfType<AlertInfo>()],
+                    suppressions,
                     now);
             }
             else
             {
-                incident.Forget(receiver);
+                alertGroup.RemoveReceiver(receiver);
             }
         }
     }
 
     private void Plan(
-        AlertIncident incident, string receiver, NotificationKind kind, int step, List<AlertInfo> alerts, AlertSuppressions situation, ClockReading now)
+        AlertGroup alertGroup, string receiver, NotificationKind kind, int step, List<AlertInfo> alerts, AlertSuppressions suppressions, ClockReading now)
     {
         var severity = alerts.Count == 0 ? Severity.Info : alerts.Max(a => a.Severity);
 
-        // An alert that stays open in an on-call service would go on escalating during quiet hours.
-        var closesAlert = kind == NotificationKind.Resolved && TracksIncidents(receiver, situation);
-        if (!closesAlert && situation.Rules.Quiet.TryGetValue(receiver, out var quiet) && quiet.Hold(severity, now.WallMs))
+        // Resolved notifications bypass quiet hours for on-call services, which would otherwise keep escalating.
+        var closesAlert = kind == NotificationKind.Resolved && IsOnCallReceiver(receiver, suppressions);
+        if (!closesAlert && suppressions.Rules.Quiet.TryGetValue(receiver, out var quiet) && quiet.ShouldHold(severity, now.WallMs))
         {
-            Wake(now.MonoMs + LookAgainMs);
-            var told = incident.Receivers.GetValueOrDefault(receiver)?.Alerts ?? ImmutableHashSet<string>.Empty;
-            var held = alerts.Select(a => a.Id).Except(told).Except(book.Held.GetValueOrDefault(receiver) ?? []).ToList();
-            if (held.Count > 0)
+            ScheduleRunAt(now.MonoMs + QuietHoursRecheckMs);
+            var lastNotification = alertGroup.Receivers.GetValueOrDefault(receiver)?.Alerts ?? ImmutableHashSet<string>.Empty;
+            var deferred = alerts.Select(a => a.Id).Except(lastNotification).Except(state.DeferredAlerts.GetValueOrDefault(receiver) ?? []).ToList();
+            if (deferred.Count > 0)
             {
-                life.Do(new PageHeld { Receiver = receiver, Alerts = { held } }, now);
+                lifecycle.Emit(new PageHeld { Receiver = receiver, Alerts = { deferred } }, now);
             }
 
             return;
@@ -251,23 +254,23 @@ internal sealed class NotificationPlanner(AlertsState book, AlertLifecycle life)
 
         var notification = new PagePlanned
         {
-            Key = incident.NextKey(receiver),
+            Key = alertGroup.GetNextNotificationKey(receiver),
             Receiver = receiver,
             Kind = (int)kind,
-            Incident = incident.Id,
+            Incident = alertGroup.Id,
             TimeMs = now.WallMs,
             Step = step,
             Severity = severity,
-            Title = NotificationBuilder.Title(kind, severity, alerts),
-            FirstMessage = incident.Receivers.GetValueOrDefault(receiver)?.FirstMessage ?? "",
-            EarlierSeverities = { incident.Receivers.GetValueOrDefault(receiver)?.Severities ?? [] },
+            Title = NotificationBuilder.FormatTitle(kind, severity, alerts),
+            FirstMessage = alertGroup.Receivers.GetValueOrDefault(receiver)?.FirstMessageId ?? "",
+            EarlierSeverities = { alertGroup.Receivers.GetValueOrDefault(receiver)?.Severities ?? [] },
         };
         notification.Alerts.Add(alerts.Select(a => a.Id));
-        life.Do(notification, now);
+        lifecycle.Emit(notification, now);
     }
 
-    private static bool TracksIncidents(string receiver, AlertSuppressions situation) =>
-        situation.Rules.Channels.ByName.GetValueOrDefault(receiver) is { Channel.TracksIncidents: true };
+    private static bool IsOnCallReceiver(string receiver, AlertSuppressions suppressions) =>
+        suppressions.Rules.Channels.ByName.GetValueOrDefault(receiver) is { Channel.TracksIncidents: true };
 
-    private void Wake(long monoMs) => NextMs = Math.Min(NextMs, monoMs);
+    private void ScheduleRunAt(long monoMs) => NextRunMs = Math.Min(NextRunMs, monoMs);
 }

@@ -4,60 +4,60 @@ using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Alerts.Grouping;
 
-/// <summary>Decides when a receiver gets a report: once for each week or month, when it is over, and not in quiet hours. Pure.</summary>
+/// <summary>Schedules one report per receiver after each week or month ends, outside quiet hours.</summary>
 internal static class ReportPlanner
 {
-    /// <summary>Of reports that fell due while no seed ran, the newest are sent.</summary>
-    private const int MostMissed = 2;
+    /// <summary>The maximum number of missed reports to send after an outage. The most recent ones are sent.</summary>
+    private const int MaxMissedReports = 2;
 
-    public static void Plan(AlertsState book, AlertLifecycle life, RuleSet rules, ClockReading now)
+    public static void Plan(AlertsState state, AlertLifecycle lifecycle, RuleSet rules, ClockReading now)
     {
-        foreach (var (receiver, plan) in rules.Reports)
+        foreach (var (receiver, schedule) in rules.Reports)
         {
-            var current = ReportPeriod.At(plan.Length, plan.Zone, now.WallMs);
-            if (!book.ReportsUntil.TryGetValue(receiver, out var untilMs) || untilMs >= current.ToMs)
+            var current = ReportPeriod.FromTimestamp(schedule.Length, schedule.Zone, now.WallMs);
+            if (!state.ReportsUntil.TryGetValue(receiver, out var untilMs) || untilMs >= current.ToMs)
             {
-                // The first report is about the first whole period; a time in the future comes from a clock that was wrong.
-                Note(current.FromMs);
+                // Start from the current period on first use, or if the stored time is in the future because of a clock error.
+                RecordProgress(current.FromMs);
                 continue;
             }
 
-            if (rules.Quiet.TryGetValue(receiver, out var quiet) && quiet.Hold(Severity.Info, now.WallMs))
+            if (rules.Quiet.TryGetValue(receiver, out var quiet) && quiet.ShouldHold(Severity.Info, now.WallMs))
             {
                 continue;
             }
 
-            foreach (var due in Due(current, untilMs))
+            foreach (var period in GetDuePeriods(current, untilMs))
             {
-                life.Do(
+                lifecycle.Emit(
                     new PagePlanned
                     {
-                        // A report that was sent early by a wrong clock is sent again, and must not be taken for a duplicate.
-                        Key = $"report-{due.Id}-{now.WallMs:x}/{receiver}",
+                        // The key includes the time, so that a report resent after a clock correction is not dropped as a duplicate.
+                        Key = $"report-{period.Id}-{now.WallMs:x}/{receiver}",
                         Receiver = receiver,
                         Kind = (int)NotificationKind.Report,
                         TimeMs = now.WallMs,
-                        Title = $"report about {due.Name}",
+                        Title = $"report about {period.Name}",
                         Severity = Severity.Info,
-                        Report = new ReportQuery { Period = due.Id, Zone = due.Zone.Id, DecimalComma = plan.DecimalComma },
+                        Report = new ReportQuery { Period = period.Id, Zone = period.Zone.Id, DecimalComma = schedule.UseDecimalComma },
                     },
                     now);
-                Note(due.ToMs);
+                RecordProgress(period.ToMs);
             }
 
-            void Note(long toMs) => life.Do(new ReportsTold { Receiver = receiver, UntilMs = toMs }, now);
+            void RecordProgress(long toMs) => lifecycle.Emit(new ReportsTold { Receiver = receiver, UntilMs = toMs }, now);
         }
     }
 
-    /// <summary>Periods that are over and not reported, oldest first.</summary>
-    private static IEnumerable<ReportPeriod> Due(ReportPeriod current, long untilMs)
+    /// <summary>Returns the completed periods that have not been reported, oldest first.</summary>
+    private static IEnumerable<ReportPeriod> GetDuePeriods(ReportPeriod current, long untilMs)
     {
         var missed = new Stack<ReportPeriod>();
 
-        // Another time zone moves the end of a period by some hours: one that was reported by more than half is not due again.
-        for (var over = current.Before; missed.Count < MostMissed && (over.FromMs + over.ToMs) / 2 > untilMs; over = over.Before)
+        // Compare midpoints, because a time zone change shifts period boundaries by a few hours.
+        for (var candidate = current.Previous; missed.Count < MaxMissedReports && (candidate.FromMs + candidate.ToMs) / 2 > untilMs; candidate = candidate.Previous)
         {
-            missed.Push(over);
+            missed.Push(candidate);
         }
 
         return missed;

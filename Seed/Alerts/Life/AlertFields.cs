@@ -2,8 +2,8 @@ namespace ClusterMonitor.Seed.Alerts.Life;
 
 internal static class AlertFields
 {
-    /// <summary>The rule, the node, an attribute or a label; empty when there is none.</summary>
-    public static string Of(AlertInfo alert, string key) => key switch
+    /// <summary>Returns the rule name, node name, attribute or label for a key, or an empty string if not found.</summary>
+    public static string GetValue(AlertInfo alert, string key) => key switch
     {
         "rule" => alert.Rule,
         "node" => alert.Node,

@@ -4,57 +4,57 @@ using ClusterMonitor.Seed.Alerts.Rules;
 namespace ClusterMonitor.Seed.Alerts.Life;
 
 /// <summary>
-/// Turns findings and operators' commands into events for the journal. Only an alert that has fired can end, and it fires only
-/// once while it is open, as each event is made from the book and applied to it at once. Pure.
+/// Converts evaluation results and operator commands into journal events. Each event is applied to the state immediately, so an alert
+/// cannot fire twice or resolve without having fired.
 /// </summary>
-/// <param name="book">The alerts; every event is applied to it at once.</param>
-internal sealed class AlertLifecycle(AlertsState book)
+/// <param name="state">The alert state to which events are applied.</param>
+internal sealed class AlertLifecycle(AlertsState state)
 {
-    /// <summary>The attribute that names the receiver, of an alert about one.</summary>
-    public const string Receiver = "receiver";
+    /// <summary>The attribute that holds the receiver name on a receiver failure alert.</summary>
+    public const string ReceiverAttribute = "receiver";
 
     private List<IMessage> _events = [];
 
-    /// <summary>Events since it was last asked: in the book already, to be journalled in this order.</summary>
-    public IReadOnlyList<IMessage> Take()
+    /// <summary>Returns the events emitted since the previous call. They are already applied and must be journaled in order.</summary>
+    public IReadOnlyList<IMessage> DrainEvents()
     {
-        var taken = _events;
+        var events = _events;
         _events = [];
-        return taken;
+        return events;
     }
 
-    public void Found(ConditionResult finding, FlappingConfig flapping, ClockReading now)
+    public void ApplyResult(ConditionResult result, FlappingConfig flapping, ClockReading now)
     {
-        var alert = book.Find(finding.Progress.Key);
-        switch (finding.Step)
+        var alert = state.Find(result.Condition.Key);
+        switch (result.Step)
         {
             case ConditionStep.Fired when alert is null:
-                Fire(finding, flapping, now);
+                Fire(result, flapping, now);
                 break;
             case ConditionStep.Fired or ConditionStep.Confirmed when alert is not null:
-                Change(alert, now, AlertState.Firing, finding.Text, finding.Progress.Value);
+                EmitChange(alert, now, AlertState.Firing, result.Text, result.Condition.Value);
                 break;
             case ConditionStep.Lost when alert is { State: AlertState.Firing }:
-                Change(alert, now, AlertState.Unknown);
+                EmitChange(alert, now, AlertState.Unknown);
                 break;
             case ConditionStep.Gone when alert is not null:
-                End(alert, finding.Why, now);
+                Resolve(alert, result.Reason, now);
                 break;
             case ConditionStep.Cleared when alert is not null:
-                var repair = book.RepairOf(alert.Id) is { ExitCode: 0, EndedMs: > 0 } r ? $" (after {r.Verb} of {r.Target})" : "";
-                Change(alert, now, AlertState.Resolved, finding.Text + repair, finding.Progress.Value, finding.Why);
+                var remediationSuffix = state.FindRemediation(alert.Id) is { ExitCode: 0, EndedMs: > 0 } r ? $" (after {r.Verb} of {r.Target})" : "";
+                EmitChange(alert, now, AlertState.Resolved, result.Text + remediationSuffix, result.Condition.Value, result.Reason);
                 break;
         }
     }
 
-    /// <summary>The alert about a receiver that can't be reached. No rule of the file is about that.</summary>
-    public static AlertKey BrokenKey(string receiver) => new(Rule.ReceiverBroken, AlertKey.SeedNode, $"{Receiver}={receiver}");
+    /// <summary>Returns the key of the built-in alert for an unreachable receiver, which has no rule in the rules file.</summary>
+    public static AlertKey GetReceiverFailureKey(string receiver) => new(Rule.ReceiverFailureRuleName, AlertKey.SeedNode, $"{ReceiverAttribute}={receiver}");
 
-    public void Break(string receiver, string error, long sinceMs, ClockReading now)
+    public void FireReceiverFailure(string receiver, string error, long sinceMs, ClockReading now)
     {
-        var key = BrokenKey(receiver);
+        var key = GetReceiverFailureKey(receiver);
         var text = $"receiver {receiver} can't be reached: {error}";
-        if (book.Find(key) is not { } open)
+        if (state.Find(key) is not { } open)
         {
             var alert = new AlertInfo
             {
@@ -66,167 +66,167 @@ internal sealed class AlertLifecycle(AlertsState book)
                 State = AlertState.Firing,
                 Text = text,
                 SinceMs = sinceMs,
-                Attributes = { [Receiver] = receiver },
+                Attributes = { [ReceiverAttribute] = receiver },
             };
             Fire(alert, double.NaN, now);
         }
         else if (open.Text != text)
         {
-            Change(open, now, open.State, text, double.NaN);
+            EmitChange(open, now, open.State, text, double.NaN);
         }
     }
 
-    /// <summary>An alert is over for another reason than its condition.</summary>
-    /// <param name="why">A clause that can follow the name of the node or receiver.</param>
-    public void End(AlertInfo alert, string why, ClockReading now)
+    /// <summary>Resolves an alert for a reason other than its condition clearing.</summary>
+    /// <param name="reason">The reason, displayed after the node or receiver name.</param>
+    public void Resolve(AlertInfo alert, string reason, ClockReading now)
     {
-        var subject = alert.Attributes.TryGetValue(Receiver, out var receiver) ? $"receiver {receiver}" : alert.Node;
-        Change(alert, now, AlertState.Resolved, $"{subject}: {why}", alert.Value, why);
+        var subject = alert.Attributes.TryGetValue(ReceiverAttribute, out var receiver) ? $"receiver {receiver}" : alert.Node;
+        EmitChange(alert, now, AlertState.Resolved, $"{subject}: {reason}", alert.Value, reason);
     }
 
-    /// <summary>Adds something to the text of an alert.</summary>
-    public void Remark(AlertInfo alert, string remark, ClockReading now) => Change(alert, now, alert.State, alert.Text + remark, alert.Value);
+    /// <summary>Appends a suffix to the alert text.</summary>
+    public void Annotate(AlertInfo alert, string suffix, ClockReading now) => EmitChange(alert, now, alert.State, alert.Text + suffix, alert.Value);
 
-    /// <summary>Time has passed. True when a silence ended with it.</summary>
-    public bool Pass(ClockReading now)
+    /// <summary>Expires silences and adjusts them for clock changes. Returns true if any silence expired.</summary>
+    public bool Tick(ClockReading now)
     {
-        book.Tidy();
-        var over = book.Silences.Values.Where(s => s.IsOver(now)).ToList();
-        foreach (var silence in over)
+        state.RemoveResolvedGroups();
+        var expired = state.Silences.Values.Where(s => s.IsExpired(now)).ToList();
+        foreach (var silence in expired)
         {
-            // Written down, as by another clock after a restart its time might not be over.
-            Do(new SilenceChanged { Silence = silence.Info, Ended = Word("", "its time is over", now) }, now);
+            // Persist the expiry, so that a clock change cannot revive the silence after a restart.
+            Emit(new SilenceChanged { Silence = silence.Info, Ended = CreateAuditInfo("", "its time is over", now) }, now);
         }
 
-        foreach (var reset in book.Silences.Values.Select(s => s.Reset(now)).OfType<SilenceInfo>().ToList())
+        foreach (var adjusted in state.Silences.Values.Select(s => s.AdjustForClockChange(now)).OfType<SilenceInfo>().ToList())
         {
-            Do(new SilenceChanged { Silence = reset }, now);
+            Emit(new SilenceChanged { Silence = adjusted }, now);
         }
 
-        return over.Count > 0;
+        return expired.Count > 0;
     }
 
-    /// <summary>Applies an event that was decided elsewhere: notifications.</summary>
-    public void Do(IMessage e, ClockReading now)
+    /// <summary>Applies an event to the state and queues it for the journal.</summary>
+    public void Emit(IMessage e, ClockReading now)
     {
-        book.Apply(e, now);
+        state.Apply(e, now);
         _events.Add(e);
     }
 
     public IMessage Acknowledge(AckAlert ack, ClockReading now)
     {
-        var incident = book.Incidents.GetValueOrDefault(ack.Id);
-        List<AlertInfo> alerts = incident is null
-            ? book.Open.TryGetValue(ack.Id, out var one) ? [one] : []
-            : [.. incident.Alerts.Select(id => book.Open.GetValueOrDefault(id)).OfType<AlertInfo>()];
+        var alertGroup = state.Groups.GetValueOrDefault(ack.Id);
+        List<AlertInfo> alerts = alertGroup is null
+            ? state.Open.TryGetValue(ack.Id, out var openAlert) ? [openAlert] : []
+            : [.. alertGroup.Alerts.Select(id => state.Open.GetValueOrDefault(id)).OfType<AlertInfo>()];
         if (alerts.Count == 0)
         {
-            return Refused(incident is not null ? $"all of {ack.Id} is over"
-                : book.Find(ack.Id) is { } over ? $"{ack.Id} is over: {over.Ended}"
+            return Reject(alertGroup is not null ? $"all of {ack.Id} is over"
+                : state.Find(ack.Id) is { } resolved ? $"{ack.Id} is over: {resolved.Ended}"
                 : $"there is no alert \"{ack.Id}\": Tui alerts lists them");
         }
 
         alerts.RemoveAll(a => ack.Undo && a.Acknowledged is null);
         if (alerts.Count == 0)
         {
-            return Refused($"nobody has acknowledged {ack.Id}");
+            return Reject($"nobody has acknowledged {ack.Id}");
         }
 
         foreach (var alert in alerts)
         {
-            Do(new AlertAcknowledged { Id = alert.Id, Word = Word(ack.Who, ack.Why, now), Undone = ack.Undo }, now);
+            Emit(new AlertAcknowledged { Id = alert.Id, Word = CreateAuditInfo(ack.Who, ack.Why, now), Undone = ack.Undo }, now);
         }
 
-        var what = alerts is [var only] ? $"{only.Id} is" : $"{alerts.Count} alerts are";
-        return new OperatorDone { Text = ack.Undo ? $"{what} no longer acknowledged" : $"{what} acknowledged: {alerts[0].Text}" };
+        var subject = alerts is [var single] ? $"{single.Id} is" : $"{alerts.Count} alerts are";
+        return new OperatorDone { Text = ack.Undo ? $"{subject} no longer acknowledged" : $"{subject} acknowledged: {alerts[0].Text}" };
     }
 
-    public IMessage Silence(SetSilence set, ClockReading now)
+    public IMessage CreateSilence(SetSilence request, ClockReading now)
     {
-        if (set.ForMs is <= 0 or > 366L * 86_400_000)
+        if (request.ForMs is <= 0 or > 366L * 86_400_000)
         {
-            return Refused("a silence lasts up to 366 days", QueryRefusal.BadRange);
+            return Reject("a silence lasts up to 366 days", QueryRefusal.BadRange);
         }
 
-        if (set.Rule.Length + set.Node.Length + set.AlertId.Length + set.Labels.Count == 0)
+        if (request.Rule.Length + request.Node.Length + request.AlertId.Length + request.Labels.Count == 0)
         {
-            return Refused("name what to silence: a rule, a node, labels, or one alert");
+            return Reject("name what to silence: a rule, a node, labels, or one alert");
         }
 
-        if (set.AlertId.Length > 0 && !book.Open.ContainsKey(set.AlertId))
+        if (request.AlertId.Length > 0 && !state.Open.ContainsKey(request.AlertId))
         {
-            return Refused($"there is no open alert \"{set.AlertId}\": Tui alerts lists them");
+            return Reject($"there is no open alert \"{request.AlertId}\": Tui alerts lists them");
         }
 
         var silence = new SilenceInfo
         {
-            Id = $"s{book.LastSilence + 1}",
-            Rule = set.Rule,
-            Node = set.Node,
-            AlertId = set.AlertId,
+            Id = $"s{state.LastSilenceNumber + 1}",
+            Rule = request.Rule,
+            Node = request.Node,
+            AlertId = request.AlertId,
             FromMs = now.WallMs,
-            UntilMs = now.WallMs + set.ForMs,
-            Set = Word(set.Who, set.Why, now),
+            UntilMs = now.WallMs + request.ForMs,
+            Set = CreateAuditInfo(request.Who, request.Why, now),
         };
-        silence.Labels.Add(set.Labels);
-        Do(new SilenceChanged { Silence = silence }, now);
+        silence.Labels.Add(request.Labels);
+        Emit(new SilenceChanged { Silence = silence }, now);
         return new OperatorDone
         {
-            Text = $"{Life.Silence.Say(silence)} is silenced until {TimestampFormat.Time(silence.UntilMs)} UTC ({silence.Id})",
+            Text = $"{Life.Silence.Describe(silence)} is silenced until {TimestampFormat.Format(silence.UntilMs)} UTC ({silence.Id})",
         };
     }
 
-    public IMessage Unsilence(EndSilence end, ClockReading now)
+    public IMessage ExpireSilence(EndSilence request, ClockReading now)
     {
-        if (!book.Silences.TryGetValue(end.Id, out var silence))
+        if (!state.Silences.TryGetValue(request.Id, out var silence))
         {
-            return Refused($"there is no silence \"{end.Id}\": Tui alerts lists them");
+            return Reject($"there is no silence \"{request.Id}\": Tui alerts lists them");
         }
 
-        Do(new SilenceChanged { Silence = silence.Info, Ended = Word(end.Who, "", now) }, now);
-        return new OperatorDone { Text = $"{Life.Silence.Say(silence.Info)} is no longer silenced" };
+        Emit(new SilenceChanged { Silence = silence.Info, Ended = CreateAuditInfo(request.Who, "", now) }, now);
+        return new OperatorDone { Text = $"{Life.Silence.Describe(silence.Info)} is no longer silenced" };
     }
 
-    private static QueryRefused Refused(string text, QueryRefusal reason = QueryRefusal.Unspecified) =>
+    private static QueryRefused Reject(string text, QueryRefusal reason = QueryRefusal.Unspecified) =>
         new() { Reason = reason, Text = text };
 
-    private static AlertWord Word(string who, string why, ClockReading now) => new() { Who = who, Why = why, TimeMs = now.WallMs };
+    private static AlertWord CreateAuditInfo(string user, string reason, ClockReading now) => new() { Who = user, Why = reason, TimeMs = now.WallMs };
 
-    private void Fire(ConditionResult finding, FlappingConfig flapping, ClockReading now)
+    private void Fire(ConditionResult result, FlappingConfig flapping, ClockReading now)
     {
-        var progress = finding.Progress;
-        var rule = finding.Progress.Rule;
-        var since = Math.Min(now.WallMs, now.WallOf(finding.SinceMonoMs - rule.ForMs));
-        var alert = finding.ToAlert(AlertState.Firing, since);
-        var times = book.Fires.Since(progress.Key, now.WallMs - flapping.WithinMs) + 1;
-        if (times >= flapping.Fires)
+        var conditionState = result.Condition;
+        var rule = result.Condition.Rule;
+        var since = Math.Min(now.WallMs, now.ToWallMs(result.SinceMonoMs - rule.ForMs));
+        var alert = result.ToAlert(AlertState.Firing, since);
+        var fireCount = state.FlapDetector.CountSince(conditionState.Key, now.WallMs - flapping.WindowMs) + 1;
+        if (fireCount >= flapping.FireCount)
         {
             alert.Flapping = true;
-            alert.Text += $" (it flaps: {times} times in {Durations.Say(flapping.WithinMs)})";
-            progress.CalmMs = flapping.CalmMs;
+            alert.Text += $" (it flaps: {fireCount} times in {Durations.Say(flapping.WindowMs)})";
+            conditionState.StableForMs = flapping.StableForMs;
         }
 
-        Fire(alert, progress.Value, now);
+        Fire(alert, conditionState.Value, now);
     }
 
     private void Fire(AlertInfo alert, double value, ClockReading now)
     {
-        alert.Id = $"a{book.LastAlert + 1}";
+        alert.Id = $"a{state.LastAlertNumber + 1}";
         alert.Value = value;
         alert.FiredMs = now.WallMs;
-        Do(new AlertFired { Alert = alert }, now);
+        Emit(new AlertFired { Alert = alert }, now);
     }
 
-    private void Change(
-        AlertInfo alert, ClockReading now, AlertState state, string text = "", double value = double.NaN, string ended = "") => Do(
+    private void EmitChange(
+        AlertInfo alert, ClockReading now, AlertState newState, string text = "", double value = double.NaN, string resolutionReason = "") => Emit(
         new AlertChanged
         {
             Id = alert.Id,
             TimeMs = now.WallMs,
-            State = state,
+            State = newState,
             Text = text,
             Value = value,
-            Ended = ended,
+            Ended = resolutionReason,
             Flapping = alert.Flapping,
         },
         now);

@@ -4,79 +4,79 @@ using ClusterMonitor.Seed.Journal;
 namespace ClusterMonitor.Seed.Alerts.Life;
 
 /// <summary>
-/// The state of alerts from the journal: open ones and the newest ended ones, silences, operators' actions, incidents,
-/// and notifications that are not delivered yet. Changed by events alone, the same ones live and after a restart. Pure.
+/// The event-sourced alert state: open and recently resolved alerts, silences, the audit log, alert groups and undelivered notifications.
+/// The same events are applied during normal operation and recovery.
 /// </summary>
 internal sealed class AlertsState : IEventSourcedState
 {
-    public const int MostOver = 10_000;
-    private const int MostDeeds = 1_000;
+    public const int MaxResolvedAlerts = 10_000;
+    private const int MaxAuditEntries = 1_000;
 
-    /// <summary>Precedes the name of a rule that acts on a machine, in place of a person's name.</summary>
+    /// <summary>The prefix that marks the user field of an action as a rule name.</summary>
     public const string RulePrefix = "rule ";
 
     private readonly Dictionary<string, AlertInfo> _open = new(StringComparer.Ordinal);
-    private readonly Dictionary<AlertKey, string> _byKey = [];
+    private readonly Dictionary<AlertKey, string> _openIdsByKey = [];
     private readonly Dictionary<string, Silence> _silences = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, AlertIncident> _incidents = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, List<AlertIncident>> _incidentsOf = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, AlertGroup> _groups = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<AlertGroup>> _groupsByAlert = new(StringComparer.Ordinal);
     private readonly Dictionary<string, PagePlanned> _notifications = new(StringComparer.Ordinal);
-    private readonly Queue<AlertInfo> _over = [];
-    private readonly Dictionary<string, AlertInfo> _overById = new(StringComparer.Ordinal);
-    private readonly List<AlertDeed> _deeds = [];
-    private readonly FlapDetector _fires = new();
-    private readonly Dictionary<string, HashSet<string>> _held = new(StringComparer.Ordinal);
+    private readonly Queue<AlertInfo> _resolved = [];
+    private readonly Dictionary<string, AlertInfo> _resolvedById = new(StringComparer.Ordinal);
+    private readonly List<AlertDeed> _auditLog = [];
+    private readonly FlapDetector _flapDetector = new();
+    private readonly Dictionary<string, HashSet<string>> _deferredAlerts = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _reportsUntil = new(StringComparer.Ordinal);
 
     public IReadOnlyDictionary<string, AlertInfo> Open => _open;
 
-    /// <summary>Alerts that are over, oldest first.</summary>
-    public IReadOnlyCollection<AlertInfo> Over => _over;
+    /// <summary>The resolved alerts, oldest first.</summary>
+    public IReadOnlyCollection<AlertInfo> Resolved => _resolved;
 
     public IReadOnlyDictionary<string, Silence> Silences => _silences;
 
-    /// <summary>Incidents whose end has not been sent to everybody.</summary>
-    public IReadOnlyDictionary<string, AlertIncident> Incidents => _incidents;
+    /// <summary>The alert groups that are still open or have resolved notifications left to send.</summary>
+    public IReadOnlyDictionary<string, AlertGroup> Groups => _groups;
 
-    /// <summary>Pages that are neither delivered nor given up, by key.</summary>
-    public IReadOnlyDictionary<string, PagePlanned> Pages => _notifications;
+    /// <summary>The notifications that have been neither delivered nor abandoned, by key.</summary>
+    public IReadOnlyDictionary<string, PagePlanned> PendingNotifications => _notifications;
 
-    public IReadOnlyCollection<AlertDeed> Deeds => _deeds;
+    public IReadOnlyCollection<AlertDeed> AuditLog => _auditLog;
 
-    /// <summary>By receiver: the alerts of quiet hours, of which it was not notified.</summary>
-    public IReadOnlyDictionary<string, HashSet<string>> Held => _held;
+    /// <summary>The IDs of the alerts deferred by quiet hours, keyed by receiver.</summary>
+    public IReadOnlyDictionary<string, HashSet<string>> DeferredAlerts => _deferredAlerts;
 
-    /// <summary>End of the last report for each receiver, Unix milliseconds.</summary>
+    /// <summary>The end of the last reported period for each receiver, in Unix milliseconds.</summary>
     public IReadOnlyDictionary<string, long> ReportsUntil => _reportsUntil;
 
-    public FlapDetector Fires => _fires;
+    public FlapDetector FlapDetector => _flapDetector;
 
-    public StoppedTargets OlderStops { get; } = new();
+    public StoppedTargets EvictedStops { get; } = new();
 
-    public long LastAlert { get; private set; }
-    public long LastSilence { get; private set; }
-    public long LastIncident { get; private set; }
+    public long LastAlertNumber { get; private set; }
+    public long LastSilenceNumber { get; private set; }
+    public long LastGroupNumber { get; private set; }
 
-    public static AlertKey KeyOf(AlertInfo alert) => new(alert.Rule, alert.NodeId, alert.Instance);
+    public static AlertKey GetKey(AlertInfo alert) => new(alert.Rule, alert.NodeId, alert.Instance);
 
-    public AlertInfo? Find(AlertKey key) => _byKey.TryGetValue(key, out var id) ? _open[id] : null;
+    public AlertInfo? Find(AlertKey key) => _openIdsByKey.TryGetValue(key, out var id) ? _open[id] : null;
 
-    public AlertInfo? Find(string id) => _open.GetValueOrDefault(id) ?? _overById.GetValueOrDefault(id);
+    public AlertInfo? Find(string id) => _open.GetValueOrDefault(id) ?? _resolvedById.GetValueOrDefault(id);
 
-    /// <summary>Receivers that were paged about an alert, in order.</summary>
-    public IEnumerable<string> ToldOf(string alertId) => _incidentsOf.GetValueOrDefault(alertId, [])
+    /// <summary>Returns the sorted names of the receivers that were notified of an alert.</summary>
+    public IEnumerable<string> GetNotifiedReceivers(string alertId) => _groupsByAlert.GetValueOrDefault(alertId, [])
         .SelectMany(i => i.Receivers.Where(r => r.Value.Alerts.Contains(alertId)).Select(r => r.Key))
         .Distinct(StringComparer.Ordinal)
         .Order(StringComparer.Ordinal);
 
-    /// <summary>The repair that a rule tried for an alert; null: none.</summary>
-    public MachineAction? RepairOf(string alertId) => _deeds.FindLast(d => IsRepair(d) && d.AlertId == alertId)?.Action;
+    /// <summary>Returns the remediation attempted for an alert, or null if there was none.</summary>
+    public MachineAction? FindRemediation(string alertId) => _auditLog.FindLast(d => IsRemediation(d) && d.AlertId == alertId)?.Action;
 
-    /// <summary>How often a rule has acted on a node.</summary>
-    public int RepairsSince(string rule, string nodeId, long ms) =>
-        _deeds.Count(d => IsRepair(d) && d.Word.TimeMs >= ms && d.Action.NodeId == nodeId && d.Word.Who == RulePrefix + rule);
+    /// <summary>Returns the number of remediations that a rule has run on a node since the given time.</summary>
+    public int CountRemediationsSince(string rule, string nodeId, long sinceMs) =>
+        _auditLog.Count(d => IsRemediation(d) && d.Word.TimeMs >= sinceMs && d.Action.NodeId == nodeId && d.Word.Who == RulePrefix + rule);
 
-    public IReadOnlyList<AlertIncident> IncidentsOf(string alertId) => _incidentsOf.GetValueOrDefault(alertId, []);
+    public IReadOnlyList<AlertGroup> GetGroups(string alertId) => _groupsByAlert.GetValueOrDefault(alertId, []);
 
     public void Apply(IMessage e, ClockReading now)
     {
@@ -86,37 +86,37 @@ internal sealed class AlertsState : IEventSourcedState
                 Add(fired.Alert);
                 break;
             case AlertChanged changed:
-                Change(changed);
+                ApplyChange(changed);
                 break;
             case AlertAcknowledged acknowledged:
                 Acknowledge(acknowledged);
                 break;
             case SilenceChanged silence:
-                Change(silence, now);
+                ApplyChange(silence, now);
                 break;
             case IncidentJoined joined:
-                Join(joined, now);
+                AddToGroup(joined, now);
                 break;
             case PagePlanned planned:
                 _notifications[planned.Key] = planned;
-                _held.GetValueOrDefault(planned.Receiver)?.ExceptWith(planned.Alerts);
-                if (_incidents.TryGetValue(planned.Incident, out var incident))
+                _deferredAlerts.GetValueOrDefault(planned.Receiver)?.ExceptWith(planned.Alerts);
+                if (_groups.TryGetValue(planned.Incident, out var alertGroup))
                 {
-                    incident.LastNotification(planned, now);
+                    alertGroup.RecordNotification(planned, now);
                 }
 
                 break;
-            case PageTaken taken:
-                Take(taken);
+            case PageTaken completed:
+                CompleteNotification(completed);
                 break;
-            case PageHeld held:
-                Hold(held);
+            case PageHeld deferred:
+                DeferAlerts(deferred);
                 break;
-            case ReportsTold told:
-                _reportsUntil[told.Receiver] = told.UntilMs;
+            case ReportsTold reportsSent:
+                _reportsUntil[reportsSent.Receiver] = reportsSent.UntilMs;
                 break;
             case MachineAction action:
-                Note(action);
+                RecordAuditEntry(action);
                 break;
         }
     }
@@ -124,15 +124,15 @@ internal sealed class AlertsState : IEventSourcedState
     public void Load(IMessage saved, ClockReading now)
     {
         var snapshot = (AlertsSnapshot)saved;
-        LastAlert = snapshot.LastAlert;
-        LastSilence = snapshot.LastSilence;
-        LastIncident = snapshot.LastIncident;
+        LastAlertNumber = snapshot.LastAlert;
+        LastSilenceNumber = snapshot.LastSilence;
+        LastGroupNumber = snapshot.LastIncident;
         foreach (var alert in snapshot.Alerts)
         {
             Add(alert);
             if (alert.State == AlertState.Resolved)
             {
-                End(alert);
+                MoveToResolved(alert);
             }
         }
 
@@ -141,11 +141,11 @@ internal sealed class AlertsState : IEventSourcedState
             _silences[silence.Id] = new Silence(silence, now);
         }
 
-        foreach (var incident in snapshot.Incidents)
+        foreach (var alertGroup in snapshot.Incidents)
         {
-            var known = new AlertIncident(incident, now);
-            _incidents[incident.Id] = known;
-            Index(known, known.Alerts);
+            var restored = new AlertGroup(alertGroup, now);
+            _groups[alertGroup.Id] = restored;
+            IndexGroup(restored, restored.Alerts);
         }
 
         foreach (var notification in snapshot.Pages)
@@ -153,40 +153,40 @@ internal sealed class AlertsState : IEventSourcedState
             _notifications[notification.Key] = notification;
         }
 
-        _deeds.AddRange(snapshot.Deeds);
-        snapshot.Stops.ToList().ForEach(OlderStops.Apply);
-        snapshot.Held.ToList().ForEach(Hold);
-        foreach (var told in snapshot.Reports)
+        _auditLog.AddRange(snapshot.Deeds);
+        snapshot.Stops.ToList().ForEach(EvictedStops.Apply);
+        snapshot.Held.ToList().ForEach(DeferAlerts);
+        foreach (var reportsSent in snapshot.Reports)
         {
-            _reportsUntil[told.Receiver] = told.UntilMs;
+            _reportsUntil[reportsSent.Receiver] = reportsSent.UntilMs;
         }
     }
 
     public IMessage ToSnapshot(ClockReading now)
     {
-        var snapshot = new AlertsSnapshot { LastAlert = LastAlert, LastSilence = LastSilence, LastIncident = LastIncident };
-        snapshot.Alerts.Add(_over);
+        var snapshot = new AlertsSnapshot { LastAlert = LastAlertNumber, LastSilence = LastSilenceNumber, LastIncident = LastGroupNumber };
+        snapshot.Alerts.Add(_resolved);
         snapshot.Alerts.Add(_open.Values);
         snapshot.Silences.Add(_silences.Values.Select(s => s.Info));
-        snapshot.Incidents.Add(_incidents.Values.Select(i => i.ToProto()));
+        snapshot.Incidents.Add(_groups.Values.Select(i => i.ToProto()));
         snapshot.Pages.Add(_notifications.Values);
-        snapshot.Deeds.Add(_deeds);
-        snapshot.Stops.Add(OlderStops.All);
-        snapshot.Held.Add(_held.Where(h => h.Value.Count > 0).Select(h => new PageHeld { Receiver = h.Key, Alerts = { h.Value } }));
+        snapshot.Deeds.Add(_auditLog);
+        snapshot.Stops.Add(EvictedStops.All);
+        snapshot.Held.Add(_deferredAlerts.Where(h => h.Value.Count > 0).Select(h => new PageHeld { Receiver = h.Key, Alerts = { h.Value } }));
         snapshot.Reports.Add(_reportsUntil.Select(r => new ReportsTold { Receiver = r.Key, UntilMs = r.Value }));
         return snapshot;
     }
 
-    /// <summary>Drops incidents whose end has been sent.</summary>
-    public void Tidy()
+    /// <summary>Removes the alert groups whose resolved notifications have all been planned.</summary>
+    public void RemoveResolvedGroups()
     {
-        foreach (var incident in _incidents.Values.Where(i => i.IsDone && i.Alerts.All(a => !_open.ContainsKey(a))).ToList())
+        foreach (var alertGroup in _groups.Values.Where(i => i.IsFullyResolved && i.Alerts.All(a => !_open.ContainsKey(a))).ToList())
         {
-            Remove(incident);
+            Remove(alertGroup);
         }
     }
 
-    private static long NumberOf(string id) =>
+    private static long ParseIdNumber(string id) =>
         id.Length > 1
             && long.TryParse(
                 id.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
@@ -195,20 +195,20 @@ internal sealed class AlertsState : IEventSourcedState
 
     private void Add(AlertInfo alert)
     {
-        LastAlert = Math.Max(LastAlert, NumberOf(alert.Id));
+        LastAlertNumber = Math.Max(LastAlertNumber, ParseIdNumber(alert.Id));
         _open[alert.Id] = alert;
-        _byKey[KeyOf(alert)] = alert.Id;
-        _fires.Add(KeyOf(alert), alert.FiredMs);
+        _openIdsByKey[GetKey(alert)] = alert.Id;
+        _flapDetector.Add(GetKey(alert), alert.FiredMs);
     }
 
-    private void Change(AlertChanged changed)
+    private void ApplyChange(AlertChanged changed)
     {
         if (!_open.TryGetValue(changed.Id, out var alert))
         {
             return;
         }
 
-        // Viewers have the old object.
+        // Clone because subscribers still reference the previous instance.
         alert = alert.Clone();
         alert.State = changed.State;
         alert.Flapping = changed.Flapping;
@@ -223,23 +223,23 @@ internal sealed class AlertsState : IEventSourcedState
         {
             alert.ResolvedMs = changed.TimeMs;
             alert.Ended = changed.Ended;
-            End(alert);
+            MoveToResolved(alert);
         }
     }
 
-    private void End(AlertInfo alert)
+    private void MoveToResolved(AlertInfo alert)
     {
         _open.Remove(alert.Id);
-        if (_byKey.TryGetValue(KeyOf(alert), out var id) && id == alert.Id)
+        if (_openIdsByKey.TryGetValue(GetKey(alert), out var id) && id == alert.Id)
         {
-            _byKey.Remove(KeyOf(alert));
+            _openIdsByKey.Remove(GetKey(alert));
         }
 
-        _over.Enqueue(alert);
-        _overById[alert.Id] = alert;
-        while (_over.Count > MostOver)
+        _resolved.Enqueue(alert);
+        _resolvedById[alert.Id] = alert;
+        while (_resolved.Count > MaxResolvedAlerts)
         {
-            _overById.Remove(_over.Dequeue().Id);
+            _resolvedById.Remove(_resolved.Dequeue().Id);
         }
     }
 
@@ -250,142 +250,142 @@ internal sealed class AlertsState : IEventSourcedState
             alert = alert.Clone();
             alert.Acknowledged = acknowledged.Undone ? null : acknowledged.Word;
             _open[alert.Id] = alert;
-            Note(
+            RecordAuditEntry(
                 acknowledged.Word,
                 acknowledged.Undone ? $"took the acknowledgement of {alert.Id} back" : $"acknowledged {alert.Id}",
                 alert.Id);
         }
     }
 
-    private void Change(SilenceChanged changed, ClockReading now)
+    private void ApplyChange(SilenceChanged changed, ClockReading now)
     {
         var info = changed.Silence;
-        LastSilence = Math.Max(LastSilence, NumberOf(info.Id));
-        if (changed.Ended is { } word)
+        LastSilenceNumber = Math.Max(LastSilenceNumber, ParseIdNumber(info.Id));
+        if (changed.Ended is { } auditInfo)
         {
             _silences.Remove(info.Id);
-            if (word.Who.Length > 0)
+            if (auditInfo.Who.Length > 0)
             {
-                Note(word, $"ended silence {info.Id}", info.AlertId);
+                RecordAuditEntry(auditInfo, $"ended silence {info.Id}", info.AlertId);
             }
         }
         else
         {
             if (!_silences.ContainsKey(info.Id))
             {
-                Note(info.Set, $"silenced {Silence.Say(info)} for {Durations.Say(info.UntilMs - info.FromMs)} ({info.Id})", info.AlertId);
+                RecordAuditEntry(info.Set, $"silenced {Silence.Describe(info)} for {Durations.Say(info.UntilMs - info.FromMs)} ({info.Id})", info.AlertId);
             }
 
             _silences[info.Id] = new Silence(info, now);
         }
     }
 
-    private void Join(IncidentJoined joined, ClockReading now)
+    private void AddToGroup(IncidentJoined joined, ClockReading now)
     {
-        LastIncident = Math.Max(LastIncident, NumberOf(joined.Id));
-        if (!_incidents.TryGetValue(joined.Id, out var incident))
+        LastGroupNumber = Math.Max(LastGroupNumber, ParseIdNumber(joined.Id));
+        if (!_groups.TryGetValue(joined.Id, out var alertGroup))
         {
-            _incidents.Add(
+            _groups.Add(
                 joined.Id,
-                incident = new AlertIncident(new IncidentInfo { Id = joined.Id, Group = joined.Group, OpenedMs = joined.TimeMs }, now));
+                alertGroup = new AlertGroup(new IncidentInfo { Id = joined.Id, Group = joined.Group, OpenedMs = joined.TimeMs }, now));
         }
 
-        incident.Join(joined.Alerts);
-        Index(incident, joined.Alerts);
+        alertGroup.AddAlerts(joined.Alerts);
+        IndexGroup(alertGroup, joined.Alerts);
     }
 
-    /// <summary>Messages that were planned before the first one had an id answer it too.</summary>
-    private void Take(PageTaken taken)
+    /// <summary>Completes a notification and threads already queued follow-ups under its message ID.</summary>
+    private void CompleteNotification(PageTaken completed)
     {
-        if (!_notifications.Remove(taken.Key, out var page) || taken.MessageId.Length == 0)
+        if (!_notifications.Remove(completed.Key, out var notification) || completed.MessageId.Length == 0)
         {
             return;
         }
 
-        _incidents.GetValueOrDefault(page.Incident)?.Taken(page.Receiver, taken.MessageId);
-        foreach (var later in _notifications.Values
-            .Where(p => p.Incident == page.Incident && p.Receiver == page.Receiver && p.FirstMessage.Length == 0)
+        _groups.GetValueOrDefault(notification.Incident)?.RecordMessageId(notification.Receiver, completed.MessageId);
+        foreach (var queued in _notifications.Values
+            .Where(p => p.Incident == notification.Incident && p.Receiver == notification.Receiver && p.FirstMessage.Length == 0)
             .ToList())
         {
-            // The journal may be writing the old object.
-            var answer = later.Clone();
-            answer.FirstMessage = taken.MessageId;
-            _notifications[later.Key] = answer;
+            // Clone because the journal may still be serializing the previous instance.
+            var reply = queued.Clone();
+            reply.FirstMessage = completed.MessageId;
+            _notifications[queued.Key] = reply;
         }
     }
 
-    private void Hold(PageHeld held)
+    private void DeferAlerts(PageHeld deferred)
     {
-        if (held.Alerts.Count == 0)
+        if (deferred.Alerts.Count == 0)
         {
-            _held.Remove(held.Receiver);
+            _deferredAlerts.Remove(deferred.Receiver);
         }
         else
         {
-            _held.TryAdd(held.Receiver, new HashSet<string>(StringComparer.Ordinal));
-            _held[held.Receiver].UnionWith(held.Alerts);
+            _deferredAlerts.TryAdd(deferred.Receiver, new HashSet<string>(StringComparer.Ordinal));
+            _deferredAlerts[deferred.Receiver].UnionWith(deferred.Alerts);
         }
     }
 
-    private void Index(AlertIncident incident, IEnumerable<string> alerts)
+    private void IndexGroup(AlertGroup alertGroup, IEnumerable<string> alerts)
     {
         foreach (var id in alerts)
         {
-            if (!_incidentsOf.TryGetValue(id, out var incidents))
+            if (!_groupsByAlert.TryGetValue(id, out var groups))
             {
-                _incidentsOf.Add(id, incidents = []);
+                _groupsByAlert.Add(id, groups = []);
             }
 
-            if (!incidents.Contains(incident))
+            if (!groups.Contains(alertGroup))
             {
-                incidents.Add(incident);
-            }
-        }
-    }
-
-    private void Remove(AlertIncident incident)
-    {
-        _incidents.Remove(incident.Id);
-        foreach (var id in incident.Alerts)
-        {
-            if (_incidentsOf.TryGetValue(id, out var incidents) && incidents.Remove(incident) && incidents.Count == 0)
-            {
-                _incidentsOf.Remove(id);
+                groups.Add(alertGroup);
             }
         }
     }
 
-    private static bool IsRepair(AlertDeed deed) =>
-        deed.Action is not null && deed.Word.Who.StartsWith(RulePrefix, StringComparison.Ordinal);
-
-    private void Note(AlertWord word, string what, string alertId) => Add(new AlertDeed { Word = word, What = what, AlertId = alertId });
-
-    /// <summary>An action is one deed, from its beginning to its outcome.</summary>
-    private void Note(MachineAction action)
+    private void Remove(AlertGroup alertGroup)
     {
-        var deed = new AlertDeed { Word = action.Word, What = ActionWords.Say(action), AlertId = action.Alert, Action = action };
-        var begun = _deeds.FindLastIndex(d => d.Action?.Id == action.Id);
-        if (begun < 0)
+        _groups.Remove(alertGroup.Id);
+        foreach (var id in alertGroup.Alerts)
         {
-            Add(deed);
-        }
-        else if (_deeds[begun].Action.EndedMs == 0) // several seeds may report the outcome: the first one knew most
-        {
-            _deeds[begun] = deed;
+            if (_groupsByAlert.TryGetValue(id, out var groups) && groups.Remove(alertGroup) && groups.Count == 0)
+            {
+                _groupsByAlert.Remove(id);
+            }
         }
     }
 
-    private void Add(AlertDeed deed)
+    private static bool IsRemediation(AlertDeed entry) =>
+        entry.Action is not null && entry.Word.Who.StartsWith(RulePrefix, StringComparison.Ordinal);
+
+    private void RecordAuditEntry(AlertWord auditInfo, string description, string alertId) => Add(new AlertDeed { Word = auditInfo, What = description, AlertId = alertId });
+
+    /// <summary>Records an action as a single audit entry, which is updated when the action completes.</summary>
+    private void RecordAuditEntry(MachineAction action)
     {
-        _deeds.Add(deed);
-        if (_deeds.Count > MostDeeds)
+        var entry = new AlertDeed { Word = action.Word, What = ActionWords.Say(action), AlertId = action.Alert, Action = action };
+        var existingIndex = _auditLog.FindLastIndex(d => d.Action?.Id == action.Id);
+        if (existingIndex < 0)
         {
-            if (_deeds[0].Action is { } evicted)
+            Add(entry);
+        }
+        else if (_auditLog[existingIndex].Action.EndedMs == 0) // Keep the first reported outcome.
+        {
+            _auditLog[existingIndex] = entry;
+        }
+    }
+
+    private void Add(AlertDeed entry)
+    {
+        _auditLog.Add(entry);
+        if (_auditLog.Count > MaxAuditEntries)
+        {
+            if (_auditLog[0].Action is { } evicted)
             {
-                OlderStops.Apply(evicted);
+                EvictedStops.Apply(evicted);
             }
 
-            _deeds.RemoveAt(0);
+            _auditLog.RemoveAt(0);
         }
     }
 }

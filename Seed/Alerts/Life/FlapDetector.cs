@@ -2,36 +2,36 @@ using ClusterMonitor.Seed.Alerts.Evaluation;
 
 namespace ClusterMonitor.Seed.Alerts.Life;
 
-/// <summary>When each thing last fired, as often as it takes to see that it flaps. Pure.</summary>
+/// <summary>Tracks the recent firing times of each alert key to detect flapping.</summary>
 internal sealed class FlapDetector
 {
-    private const int Kept = 32;
-    private const int MostKeys = 20_000;
+    private const int MaxTimestampsPerKey = 32;
+    private const int MaxKeys = 20_000;
 
-    private readonly Dictionary<AlertKey, List<long>> _times = [];
+    private readonly Dictionary<AlertKey, List<long>> _fireTimes = [];
 
     public void Add(AlertKey key, long wallMs)
     {
-        if (!_times.TryGetValue(key, out var times))
+        if (!_fireTimes.TryGetValue(key, out var times))
         {
-            if (_times.Count >= MostKeys)
+            if (_fireTimes.Count >= MaxKeys)
             {
-                // Those that fired longest ago.
-                foreach (var old in _times.OrderBy(t => t.Value[^1]).Take(MostKeys / 4).Select(t => t.Key).ToList())
+                // Evict the least recently fired quarter of the keys.
+                foreach (var evictedKey in _fireTimes.OrderBy(t => t.Value[^1]).Take(MaxKeys / 4).Select(t => t.Key).ToList())
                 {
-                    _times.Remove(old);
+                    _fireTimes.Remove(evictedKey);
                 }
             }
 
-            _times.Add(key, times = []);
+            _fireTimes.Add(key, times = []);
         }
 
         times.Add(wallMs);
-        if (times.Count > Kept)
+        if (times.Count > MaxTimestampsPerKey)
         {
             times.RemoveAt(0);
         }
     }
 
-    public int Since(AlertKey key, long wallMs) => _times.TryGetValue(key, out var times) ? times.Count(t => t >= wallMs) : 0;
+    public int CountSince(AlertKey key, long wallMs) => _fireTimes.TryGetValue(key, out var times) ? times.Count(t => t >= wallMs) : 0;
 }

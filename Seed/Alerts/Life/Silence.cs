@@ -1,7 +1,8 @@
 namespace ClusterMonitor.Seed.Alerts.Life;
 
 /// <summary>
-/// Mutes alerts that match, for a time. It ends when either clock has reached the end: setting one back makes no silence longer. Pure.
+/// Mutes matching alerts for a limited time. The silence expires by the wall clock or the monotonic clock, whichever comes first, so
+/// setting the clock back cannot extend it.
 /// </summary>
 internal sealed class Silence
 {
@@ -16,36 +17,36 @@ internal sealed class Silence
     public SilenceInfo Info { get; }
 
     /// <summary>
-    /// The same with times that match a wall clock that was set back; null when they match. Without that, a restart, which knows only the
-    /// wall clock, would make it longer.
+    /// Returns a copy with corrected times if the wall clock was set back, or null otherwise. Without the correction, a restart would
+    /// extend the silence because only wall-clock times are persisted.
     /// </summary>
-    public SilenceInfo? Reset(ClockReading now)
+    public SilenceInfo? AdjustForClockChange(ClockReading now)
     {
-        var early = Info.UntilMs - (now.WallMs + _untilMonoMs - now.MonoMs);
-        if (early < 1000)
+        var driftMs = Info.UntilMs - (now.WallMs + _untilMonoMs - now.MonoMs);
+        if (driftMs < 1000)
         {
             return null;
         }
 
-        var reset = Info.Clone();
-        reset.FromMs -= early;
-        reset.UntilMs -= early;
-        return reset;
+        var adjusted = Info.Clone();
+        adjusted.FromMs -= driftMs;
+        adjusted.UntilMs -= driftMs;
+        return adjusted;
     }
 
-    public static string Say(SilenceInfo info) => string.Join(
+    public static string Describe(SilenceInfo info) => string.Join(
         ", ",
         new[] { info.AlertId, info.Rule.Length > 0 ? $"rule {info.Rule}" : "", info.Node.Length > 0 ? $"node {info.Node}" : "" }
             .Where(part => part.Length > 0)
             .Concat(info.Labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => $"{l.Key}={l.Value}")));
 
-    public bool IsOver(ClockReading now) => now.WallMs >= Info.UntilMs || now.MonoMs >= _untilMonoMs;
+    public bool IsExpired(ClockReading now) => now.WallMs >= Info.UntilMs || now.MonoMs >= _untilMonoMs;
 
-    public bool Fits(AlertInfo alert) =>
+    public bool Matches(AlertInfo alert) =>
         (Info.AlertId.Length == 0 || Info.AlertId == alert.Id)
         && (Info.Rule.Length == 0 || NamePattern.Matches(Info.Rule, alert.Rule))
         && (Info.Node.Length == 0 || NamePattern.MatchesHost(Info.Node, alert.Node))
         && Info.Labels.All(l => l.Key == "node"
             ? NamePattern.MatchesHost(l.Value, alert.Node)
-            : NamePattern.Matches(l.Value, AlertFields.Of(alert, l.Key)));
+            : NamePattern.Matches(l.Value, AlertFields.GetValue(alert, l.Key)));
 }

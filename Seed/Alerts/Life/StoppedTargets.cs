@@ -9,24 +9,24 @@ internal sealed class StoppedTargets
 
     public IEnumerable<MachineAction> All => _stops.Values;
 
-    public MachineAction? Find(string nodeId, string target) => _stops.GetValueOrDefault(KeyOf(nodeId, target));
+    public MachineAction? Find(string nodeId, string target) => _stops.GetValueOrDefault(GetKey(nodeId, target));
 
-    /// <summary>Actions must be applied oldest first.</summary>
+    /// <summary>Actions must be applied in chronological order.</summary>
     public void Apply(MachineAction action)
     {
         if (action is { ExitCode: 0, Verb: "stop" })
         {
-            _stops[KeyOf(action.NodeId, action.Target)] = action;
+            _stops[GetKey(action.NodeId, action.Target)] = action;
         }
         else if (action is { ExitCode: 0, Verb: "start" or "restart" })
         {
-            _stops.Remove(KeyOf(action.NodeId, action.Target));
+            _stops.Remove(GetKey(action.NodeId, action.Target));
         }
     }
 
-    /// <summary>Removes the optional suffix of a service.</summary>
+    /// <summary>Removes the optional <c>.service</c> suffix from a unit name.</summary>
     public static string Normalize(string target) =>
         target.EndsWith(ServiceSuffix, StringComparison.Ordinal) ? target[..^ServiceSuffix.Length] : target;
 
-    private static (string, string) KeyOf(string nodeId, string target) => (nodeId, Normalize(target));
+    private static (string, string) GetKey(string nodeId, string target) => (nodeId, Normalize(target));
 }

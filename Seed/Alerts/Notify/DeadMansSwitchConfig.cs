@@ -2,16 +2,16 @@ using ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 namespace ClusterMonitor.Seed.Alerts.Notify;
 
-/// <summary>An address outside that is called again and again; when that stops, its owner tells people that the monitor is dead.</summary>
-internal sealed record DeadMansSwitchConfig(WebAddress Url, TimeSpan Every, TlsTrust Tls, ChannelDependencies Needs)
+/// <summary>Configures the heartbeat sent to an external monitoring service, which raises an alert when the heartbeats stop.</summary>
+internal sealed record DeadMansSwitchConfig(WebAddress Url, TimeSpan Interval, TlsTrust Tls, ChannelDependencies Dependencies)
 {
     public const string Key = "sign-of-life";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Reads <c>sign-of-life { url = …, every = 1m }</c>; null: there is none.</summary>
-    /// <exception cref="HoconException">It is malformed.</exception>
-    public static DeadMansSwitchConfig? Read(HoconValue? block, ChannelDependencies needs)
+    /// <summary>Parses the <c>heartbeat { url = …, every = 1m }</c> block. Returns null if the block is absent.</summary>
+    /// <exception cref="HoconException">The block is malformed.</exception>
+    public static DeadMansSwitchConfig? Read(HoconValue? block, ChannelDependencies dependencies)
     {
         if (block is null or HoconScalar { IsNull: true })
         {
@@ -24,34 +24,34 @@ internal sealed record DeadMansSwitchConfig(WebAddress Url, TimeSpan Every, TlsT
         }
 
         var fields = new ReceiverFields(Key, keys, Key);
-        var plan = new DeadMansSwitchConfig(
+        var config = new DeadMansSwitchConfig(
             fields.Address("url"),
-            fields.Duration("every", TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(5), TimeSpan.FromDays(1)),
+            fields.GetDuration("every", TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(5), TimeSpan.FromDays(1)),
             TlsTrust.Read(fields),
-            needs);
-        fields.NoOthers();
-        return plan;
+            dependencies);
+        fields.RejectUnknownKeys();
+        return config;
     }
 
-    /// <summary>Null: it was taken; else the reason, without secrets.</summary>
+    /// <summary>Sends one heartbeat. Returns null on success, or the error message with secrets redacted.</summary>
     public async Task<string?> SendAsync()
     {
-        var vault = new SecretRedactor(Needs.Environment);
-        using var patience = new CancellationTokenSource(Patience, Needs.Clock);
+        var redactor = new SecretRedactor(Dependencies.GetEnvironmentVariable);
+        using var timeout = new CancellationTokenSource(RequestTimeout, Dependencies.Clock);
         try
         {
-            using var request = new HttpRequestMessage(HttpMethod.Get, Url.Reveal(vault));
+            using var request = new HttpRequestMessage(HttpMethod.Get, Url.Resolve(redactor));
             request.Headers.UserAgent.ParseAdd("ClusterMonitor");
-            var delivery = await HttpPost.SendAsync(request, HttpService.Any, Tls, Needs, vault, patience.Token).ConfigureAwait(false);
-            return delivery.Outcome == DeliveryOutcome.Delivered ? null : Words.TextSanitizer.Line(vault.Scrub(delivery.Why), 300);
+            var delivery = await HttpPost.SendAsync(request, HttpService.Generic, Tls, Dependencies, redactor, timeout.Token).ConfigureAwait(false);
+            return delivery.Outcome == DeliveryOutcome.Delivered ? null : Words.TextSanitizer.ToSingleLine(redactor.Scrub(delivery.Reason), 300);
         }
         catch (OperationCanceledException)
         {
-            return $"no answer within {Patience.TotalSeconds} s";
+            return $"no answer within {RequestTimeout.TotalSeconds} s";
         }
         catch (Exception e) when (e is HttpRequestException or IOException or SecretException)
         {
-            return Words.TextSanitizer.Line(vault.Scrub(e.GetBaseException().Message), 300);
+            return Words.TextSanitizer.ToSingleLine(redactor.Scrub(e.GetBaseException().Message), 300);
         }
     }
 }

@@ -3,41 +3,41 @@ using ClusterMonitor.NodeAgent.Checks;
 namespace ClusterMonitor.Seed.Alerts.Notify;
 
 /// <summary>
-/// A way to reach people. An attempt carries the notification's key to the other side in whatever form that side honours, as a
-/// notification may be sent again when it is not known whether it arrived. A channel may throw: what it throws is a reason to try again.
+/// Delivers notifications to an external service. Delivery is at least once, so implementations should pass the notification key to the
+/// service for deduplication where possible. Exceptions are treated as retryable failures.
 /// </summary>
 internal interface IChannel
 {
-    /// <summary>Where it leads, for people, without secrets: <c>mail to ops@example.org by mx.example.org:587</c>.</summary>
-    string Where { get; }
+    /// <summary>A human-readable description of the destination. Must not contain secrets.</summary>
+    string Destination { get; }
 
-    /// <summary>It limits its steps itself, by <c>timeout</c>, and an attempt as a whole takes as long as they do.</summary>
-    bool KeepsTime => false;
+    /// <summary>Whether the channel applies <c>timeout</c> to each step itself, in which case no overall timeout is enforced.</summary>
+    bool HandlesTimeouts => false;
 
-    /// <summary>The service keeps an alert open, and escalates it, until it gets the resolved notification.</summary>
+    /// <summary>Whether the service keeps an alert open and escalates it until a resolved notification arrives.</summary>
     bool TracksIncidents => false;
 
-    Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token);
+    Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken);
 
-    /// <summary>Nothing more will be sent for now: what was kept open between notifications is closed. Most keep nothing.</summary>
-    Task LeaveAsync() => Task.CompletedTask;
+    /// <summary>Closes any connection that was kept open between notifications.</summary>
+    Task DisconnectAsync() => Task.CompletedTask;
 }
 
-/// <param name="Environment">Looks up <c>env:NAME</c>.</param>
-internal sealed record ChannelDependencies(TimeProvider Clock, Func<string, string?> Environment)
+/// <param name="GetEnvironmentVariable">Resolves <c>env:NAME</c> secret references.</param>
+internal sealed record ChannelDependencies(TimeProvider Clock, Func<string, string?> GetEnvironmentVariable)
 {
-    /// <summary>Where restricted receivers may go: where the checks of this machine may.</summary>
-    public EgressPolicy Reach { get; init; } = EgressPolicy.Any;
+    /// <summary>The egress policy for restricted receivers, which is the same as for this node's checks.</summary>
+    public EgressPolicy RestrictedEgressPolicy { get; init; } = EgressPolicy.AllowAll;
 
-    /// <summary>Limits the receiver that is read or sent to; null: it may go anywhere.</summary>
-    public EgressPolicy? Limit { get; init; }
+    /// <summary>The egress policy for the current receiver, or null if it is unrestricted.</summary>
+    public EgressPolicy? ActiveEgressPolicy { get; init; }
 
     /// <summary>
-    /// Labels of secrets that a user has entered and that are in no file yet. A receiver may use one as a secret reference, and
-    /// <see cref="Environment"/> resolves it.
+    /// The labels of secrets that a user has entered but that are not saved yet. Each label is a valid secret reference and is resolved by
+    /// <see cref="GetEnvironmentVariable"/>.
     /// </summary>
     public IReadOnlyCollection<string> UnsavedSecrets { get; init; } = [];
 
-    /// <exception cref="UserError">They are wrong.</exception>
-    public ChannelDependencies With(MonitorSettings settings) => this with { Reach = CheckRights.From(settings).Reach ?? EgressPolicy.Any };
+    /// <exception cref="UserError">The egress settings are invalid.</exception>
+    public ChannelDependencies WithSettings(MonitorSettings settings) => this with { RestrictedEgressPolicy = CheckPermissions.FromSettings(settings).Egress ?? EgressPolicy.AllowAll };
 }

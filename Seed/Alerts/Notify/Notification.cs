@@ -1,30 +1,30 @@
 namespace ClusterMonitor.Seed.Alerts.Notify;
 
-/// <summary>The reason for a notification. The numbers are journalled.</summary>
+/// <summary>The reason for a notification. The numeric values are persisted and must not change.</summary>
 internal enum NotificationKind
 {
     Firing = 1,
 
-    /// <summary>The alerts of an earlier message are over.</summary>
+    /// <summary>The alerts of an earlier notification have resolved.</summary>
     Resolved = 2,
 
     Reminder = 3,
 
-    /// <summary>It lasts, and none of the first receivers has acknowledged it.</summary>
+    /// <summary>The alerts are still firing and were not acknowledged by the receivers of the previous step.</summary>
     Escalation = 4,
 
     Test = 5,
 
-    /// <summary>About a week or a month, and no alerts.</summary>
+    /// <summary>A weekly or monthly report, which contains no alerts.</summary>
     Report = 6,
 }
 
 /// <summary>
-/// One message to one receiver: a root cause and what belongs to it. Nothing in its alerts is trusted: nodes choose labels and names.
+/// A message about an alert group for one receiver. Alert fields are untrusted because nodes control their own names and labels.
 /// </summary>
-/// <param name="Key">Identifies this message for ever, on both sides: a repeated one counts once.</param>
-/// <param name="Title">One line for a subject; may hold names from outside, so channels encode it.</param>
-/// <param name="Alerts">Its alerts, the cause first; may be thousands, of which a channel names as many as fit.</param>
+/// <param name="Key">The unique key used for deduplication by both sender and receiver.</param>
+/// <param name="Title">The one-line subject. May contain untrusted text, which channels must encode.</param>
+/// <param name="Alerts">The alerts, most important first. Channels list as many as fit.</param>
 internal sealed record Notification(
     string Key,
     string Receiver,
@@ -32,46 +32,50 @@ internal sealed record Notification(
     Severity Severity,
     string Title,
     ImmutableArray<AlertInfo> Alerts,
-    DateTimeOffset At)
+    DateTimeOffset Timestamp)
 {
-    /// <summary>Of a notification with more alerts the first are kept and the others counted: no channel names more.</summary>
-    public const int MostAlerts = 500;
+    /// <summary>
+    /// The maximum number of alerts in a notification. Additional alerts are only counted, because no channel lists more.
+    /// </summary>
+    public const int MaxAlerts = 500;
 
-    public int LeftOut { get; init; }
+    public int TruncatedAlerts { get; init; }
 
-    /// <summary>The id that acknowledges all of its alerts at once.</summary>
-    public string Incident { get; init; } = "";
+    /// <summary>The alert group ID, which can be used to acknowledge all alerts at once.</summary>
+    public string GroupId { get; init; } = "";
 
-    /// <summary>The service's id of the first message about the incident, which this one answers; may be empty.</summary>
-    public string FirstMessage { get; init; } = "";
+    /// <summary>The service's ID for the first message about the alert group, used to thread replies. May be empty.</summary>
+    public string FirstMessageId { get; init; } = "";
 
-    /// <summary>The severities of earlier notifications in this thread: of the first one, and of each one that raised it.</summary>
-    public ImmutableArray<Severity> EarlierSeverities { get; init; } = [];
+    /// <summary>The severity of the first notification in this thread and of each later notification that raised it.</summary>
+    public ImmutableArray<Severity> PreviousSeverities { get; init; } = [];
 
-    /// <summary>Address of the page that shows its alerts; empty: the seed doesn't know how people reach its pages.</summary>
+    /// <summary>The URL of the alerts in the web UI, or an empty string if no external URL is configured.</summary>
     public string Link { get; init; } = "";
 
-    /// <summary>Takes the place of the alerts; only mail has it.</summary>
-    public WrittenReport? Report { get; init; }
+    /// <summary>The report that is sent instead of alerts. Only supported by email receivers.</summary>
+    public RenderedReport? Report { get; init; }
 
-    /// <summary>It was not delivered at once, so that the time of its arrival says nothing.</summary>
+    /// <summary>Whether delivery was delayed, so that the arrival time does not reflect the event time.</summary>
     public bool IsLate { get; init; }
 
-    /// <summary>The same for all messages to this receiver about the incident, and for no others. Safe in an address.</summary>
-    public string Thread => ThreadOf(Key);
+    /// <summary>A URL-safe ID shared by all notifications to this receiver about the same alert group.</summary>
+    public string ThreadId => GetThreadId(Key);
 
-    /// <summary>The id of its alerts in commands and links: the only one's id, or the incident's.</summary>
-    public string Id => Incident.Length > 0 && Alerts.Length != 1 ? Incident : Alerts is [var cause, ..] ? cause.Id : "";
+    /// <summary>The ID used in commands and links: the alert ID for a single alert, otherwise the group ID.</summary>
+    public string Id => GroupId.Length > 0 && Alerts.Length != 1 ? GroupId : Alerts is [var first, ..] ? first.Id : "";
 
-    /// <summary>Of <c>i12-18bcfe56800/ops/3</c>, the third message: <c>i12-18bcfe56800-ops</c>.</summary>
-    public static string ThreadOf(string key) =>
+    /// <summary>
+    /// Derives the thread ID from a notification key, for example <c>i12-18bcfe56800-ops</c> from <c>i12-18bcfe56800/ops/3</c>.
+    /// </summary>
+    public static string GetThreadId(string key) =>
         (key.LastIndexOf('/') is > 0 and var end ? key[..end] : key).Replace('/', '-');
 }
 
-/// <summary>A report as a mail has it.</summary>
-/// <param name="Html">For mail readers: no script, no image from elsewhere.</param>
-internal sealed record WrittenReport(string Subject, string Text, string Html, ImmutableArray<AttachedSheet> Sheets);
+/// <summary>A report rendered for email.</summary>
+/// <param name="Html">The HTML body, without scripts or remote images.</param>
+internal sealed record RenderedReport(string Subject, string Text, string Html, ImmutableArray<CsvAttachment> Attachments);
 
-/// <param name="Name">Of the file.</param>
-/// <param name="Csv">With the mark by which spreadsheets recognise UTF-8.</param>
-internal sealed record AttachedSheet(string Name, byte[] Csv);
+/// <param name="Name">The file name.</param>
+/// <param name="Csv">The UTF-8 content, with a byte order mark so that spreadsheet applications detect the encoding.</param>
+internal sealed record CsvAttachment(string Name, byte[] Csv);

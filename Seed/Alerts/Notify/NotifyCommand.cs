@@ -3,89 +3,88 @@ using System.CommandLine;
 namespace ClusterMonitor.Seed.Alerts.Notify;
 
 /// <summary>
-/// <c>Seed notify test RECEIVER</c>: sends one message to one receiver, at once. It reads the file and connects to the server itself, with
-/// or without a running seed: so a receiver can be tried before anything depends on it, and a fault is printed here and not only in a log.
-/// Secrets in variables are those of this shell.
+/// Implements <c>Seed notify test RECEIVER</c>, which sends a test notification directly, so that a receiver can be verified without a
+/// running seed. Environment secrets are resolved from the calling shell.
 /// </summary>
 internal static class NotifyCommand
 {
-    /// <returns>The command above, for other verbs about receivers.</returns>
+    /// <returns>The <c>notify</c> command, to which further subcommands can be added.</returns>
     public static ProgramCommand AddTo(ProgramCommand root)
     {
-        var notify = root.Verb("notify", "Messages to people");
-        var verb = notify.Verb("test", "Sends a test message to a receiver at once, from this machine");
+        var notify = root.AddCommand("notify", "Messages to people");
+        var testCommand = notify.AddCommand("test", "Sends a test message to a receiver at once, from this machine");
         var name = new Argument<string>("RECEIVER") { Description = "Name of the receiver in the rules file, or sign-of-life" };
-        verb.Command.Add(name);
-        verb.OnRun(async run =>
+        testCommand.Command.Add(name);
+        testCommand.SetHandler(async run =>
         {
-            var needs = new ChannelDependencies(run.Context.Time, run.Context.Environment.GetValueOrDefault).With(run.Settings);
+            var dependencies = new ChannelDependencies(run.Context.Time, run.Context.Environment.GetValueOrDefault).WithSettings(run.Settings);
             if (run.Arguments.GetValue(name) == DeadMansSwitchConfig.Key)
             {
-                return await SendSignAsync(run, needs).ConfigureAwait(false);
+                return await SendHeartbeatAsync(run, dependencies).ConfigureAwait(false);
             }
 
-            await SendAsync(run, Find(run, run.Arguments.GetValue(name)!, needs), needs).ConfigureAwait(false);
-            return ExitCodes.Done;
+            await SendAsync(run, GetReceiver(run, run.Arguments.GetValue(name)!, dependencies), dependencies).ConfigureAwait(false);
+            return ExitCodes.Success;
         });
         return notify;
     }
 
-    /// <summary>Sends a test message and prints where it went.</summary>
-    /// <exception cref="UserError">It was not taken.</exception>
-    public static Task SendAsync(ProgramRun run, Receiver receiver, ChannelDependencies needs) => SendAsync(
+    /// <summary>Sends a test notification and prints its destination.</summary>
+    /// <exception cref="UserError">Delivery failed.</exception>
+    public static Task SendAsync(ProgramRun run, Receiver receiver, ChannelDependencies dependencies) => SendAsync(
         run,
         receiver,
-        needs,
-        TestNotification.For(receiver.Name, run.Context.Time, run.Context.Dice, AlertSettings.PagesOf(run.Settings)));
+        dependencies,
+        TestNotification.Create(receiver.Name, run.Context.Time, run.Context.Random, AlertSettings.GetExternalUrl(run.Settings)));
 
-    /// <summary>Sends any message, once, and prints where it went.</summary>
-    /// <exception cref="UserError">It was not taken.</exception>
-    public static async Task SendAsync(ProgramRun run, Receiver receiver, ChannelDependencies needs, Notification notification)
+    /// <summary>Sends a notification without retries and prints its destination.</summary>
+    /// <exception cref="UserError">Delivery failed.</exception>
+    public static async Task SendAsync(ProgramRun run, Receiver receiver, ChannelDependencies dependencies, Notification notification)
     {
         var context = run.Context;
-        var began = context.Time.GetTimestamp();
-        var delivery = await receiver.TryAsync(notification, needs).ConfigureAwait(false);
-        await receiver.Channel.LeaveAsync().ConfigureAwait(false);
-        var took = context.Time.GetElapsedTime(began).TotalSeconds;
+        var startTimestamp = context.Time.GetTimestamp();
+        var delivery = await receiver.TrySendAsync(notification, dependencies).ConfigureAwait(false);
+        await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
+        var elapsedSeconds = context.Time.GetElapsedTime(startTimestamp).TotalSeconds;
         if (delivery.Outcome != DeliveryOutcome.Delivered)
         {
-            var again = delivery.Outcome == DeliveryOutcome.Retry ? "a seed would try again" : "a seed would not try again";
-            throw new UserError($"{receiver.Name}, {receiver.Channel.Where}: {delivery.Why} ({again})");
+            var retryHint = delivery.Outcome == DeliveryOutcome.Retry ? "a seed would try again" : "a seed would not try again";
+            throw new UserError($"{receiver.Name}, {receiver.Channel.Destination}: {delivery.Reason} ({retryHint})");
         }
 
-        var remark = delivery.Why.Length > 0 ? $", {delivery.Why}" : "";
-        var line = $"delivered: {receiver.Channel.Where}, in {took:0.0} s{remark}";
+        var details = delivery.Reason.Length > 0 ? $", {delivery.Reason}" : "";
+        var line = $"delivered: {receiver.Channel.Destination}, in {elapsedSeconds:0.0} s{details}";
         await context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
     }
 
-    private static async Task<int> SendSignAsync(ProgramRun run, ChannelDependencies needs)
+    private static async Task<int> SendHeartbeatAsync(ProgramRun run, ChannelDependencies dependencies)
     {
-        var file = run.RulesFile();
-        var plan = File.Exists(file)
-            ? DeadMansSwitchConfig.Read(HoconFile.Read(file, run.Context.Environment.GetValueOrDefault).Find([DeadMansSwitchConfig.Key]), needs)
+        var file = run.GetRulesFilePath();
+        var config = File.Exists(file)
+            ? DeadMansSwitchConfig.Read(HoconFile.Read(file, run.Context.Environment.GetValueOrDefault).Find([DeadMansSwitchConfig.Key]), dependencies)
             : null;
-        if (plan is null)
+        if (config is null)
         {
             throw new UserError($"{file} has no {DeadMansSwitchConfig.Key}; docs/ALERTS.md shows how to write one");
         }
 
-        return await plan.SendAsync().ConfigureAwait(false) is { } problem
-            ? throw new UserError($"no sign of life reaches {plan.Url.Shown}: {problem}")
-            : await run.PrintAsync($"delivered: {plan.Url.Shown}").ConfigureAwait(false);
+        return await config.SendAsync().ConfigureAwait(false) is { } error
+            ? throw new UserError($"no sign of life reaches {config.Url.DisplayText}: {error}")
+            : await run.PrintAsync($"delivered: {config.Url.DisplayText}").ConfigureAwait(false);
     }
 
-    /// <exception cref="UserError">The rules file has no such receiver.</exception>
-    public static Receiver Find(ProgramRun run, string name, ChannelDependencies needs)
+    /// <exception cref="UserError">The receiver is not defined in the rules file.</exception>
+    public static Receiver GetReceiver(ProgramRun run, string name, ChannelDependencies dependencies)
     {
-        var path = run.RulesFile();
+        var path = run.GetRulesFilePath();
         if (!File.Exists(path))
         {
             throw new UserError($"{path} does not exist, so there are no receivers; docs/RECEIVERS.md shows how to write one");
         }
 
-        var all = ReceiverSet.Read(HoconFile.Read(path, run.Context.Environment.GetValueOrDefault).Find(["receivers"]), needs).ByName;
-        return all.GetValueOrDefault(name) ?? throw new UserError(all.IsEmpty
+        var receivers = ReceiverSet.Read(HoconFile.Read(path, run.Context.Environment.GetValueOrDefault).Find(["receivers"]), dependencies).ByName;
+        return receivers.GetValueOrDefault(name) ?? throw new UserError(receivers.IsEmpty
             ? $"{path} names no receivers; docs/RECEIVERS.md shows how to write one"
-            : $"{path} has no receiver {name}; it has {string.Join(", ", all.Keys)}{DidYouMean.Hint(name, all.Keys)}");
+            : $"{path} has no receiver {name}; it has {string.Join(", ", receivers.Keys)}{DidYouMean.FormatHint(name, receivers.Keys)}");
     }
 }

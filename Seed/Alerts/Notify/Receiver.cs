@@ -4,62 +4,63 @@ using ClusterMonitor.Seed.Alerts.Notify.Words;
 
 namespace ClusterMonitor.Seed.Alerts.Notify;
 
-/// <summary>A named way to reach somebody, as the operator wrote it.</summary>
-/// <param name="Definition">Its block in plain HOCON, and when its secrets were written; one that reads the same is the same
-/// receiver.</param>
-/// <param name="Patience">For one attempt; infinite when the channel keeps time itself.</param>
-internal sealed record Receiver(string Name, string Definition, IChannel Channel, TimeSpan Patience)
+/// <summary>A named notification destination from the rules file.</summary>
+/// <param name="Definition">The normalized HOCON block and the timestamps of its secret files, used to detect changes.</param>
+/// <param name="SendTimeout">The timeout for one attempt. Infinite if the channel handles timeouts itself.</param>
+internal sealed record Receiver(string Name, string Definition, IChannel Channel, TimeSpan SendTimeout)
 {
-    private const int LongestReason = 300;
-    private static readonly TimeSpan Late = TimeSpan.FromMinutes(5);
+    private const int MaxReasonLength = 300;
+    private static readonly TimeSpan LateThreshold = TimeSpan.FromMinutes(5);
 
     public ImmutableArray<string> SecretFiles { get; init; } = [];
 
-    /// <summary>Whether nobody may read what its server answers.</summary>
+    /// <summary>Whether server responses must be hidden from users.</summary>
     public bool IsRestricted { get; init; }
 
-    /// <summary>One attempt. Whatever goes wrong is an outcome: one line, without secrets, nothing that a terminal would obey.</summary>
-    public async Task<Delivery> TryAsync(Notification notification, ChannelDependencies needs)
+    /// <summary>
+    /// Makes one delivery attempt. Failures are returned as a one-line reason with secrets and control characters removed.
+    /// </summary>
+    public async Task<DeliveryResult> TrySendAsync(Notification notification, ChannelDependencies dependencies)
     {
-        var vault = new SecretRedactor(needs.Environment);
-        using var patience = new CancellationTokenSource(Patience, needs.Clock);
+        var redactor = new SecretRedactor(dependencies.GetEnvironmentVariable);
+        using var timeout = new CancellationTokenSource(SendTimeout, dependencies.Clock);
 
-        // An id means something only where it was given, and the receiver may lead somewhere else by now.
-        var here = $"{Channel.Where}: ";
-        var sent = notification with
+        // A message ID is only valid at the destination that issued it, and the receiver may have been reconfigured since.
+        var destinationPrefix = $"{Channel.Destination}: ";
+        var outgoing = notification with
         {
-            IsLate = needs.Clock.GetUtcNow() - notification.At > Late,
-            FirstMessage = notification.FirstMessage.StartsWith(here, StringComparison.Ordinal)
-                ? notification.FirstMessage[here.Length..]
+            IsLate = dependencies.Clock.GetUtcNow() - notification.Timestamp > LateThreshold,
+            FirstMessageId = notification.FirstMessageId.StartsWith(destinationPrefix, StringComparison.Ordinal)
+                ? notification.FirstMessageId[destinationPrefix.Length..]
                 : "",
         };
-        Delivery delivery;
+        DeliveryResult delivery;
         try
         {
-            delivery = await Channel.SendAsync(sent, vault, patience.Token).ConfigureAwait(false);
+            delivery = await Channel.SendAsync(outgoing, redactor, timeout.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (patience.IsCancellationRequested)
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
-            delivery = Delivery.Retry($"no answer within {Patience.TotalSeconds:0.#} s");
+            delivery = DeliveryResult.Retry($"no answer within {SendTimeout.TotalSeconds:0.#} s");
         }
         catch (Exception e)
         {
-            // All exceptions: a notification must not be lost by an unforeseen error. It is reported as the receiver's fault.
-            delivery = Delivery.Retry(Reason(e));
+            // Catch all exceptions, so that an unexpected error causes a retry instead of a lost notification.
+            delivery = DeliveryResult.Retry(GetErrorMessage(e));
         }
 
-        var why = (IsRestricted ? delivery.Status : null) ?? delivery.Why;
+        var reason = (IsRestricted ? delivery.RestrictedReason : null) ?? delivery.Reason;
         return delivery with
         {
-            Why = TextSanitizer.Line(vault.Scrub(why), LongestReason),
-            MessageId = delivery.MessageId.Length == 0 ? "" : here + delivery.MessageId,
+            Reason = TextSanitizer.ToSingleLine(redactor.Scrub(reason), MaxReasonLength),
+            MessageId = delivery.MessageId.Length == 0 ? "" : destinationPrefix + delivery.MessageId,
         };
     }
 
-    /// <summary>The innermost cause is the clearest: "Connection refused" rather than "an error occurred".</summary>
-    public static string Reason(Exception e) => e switch
+    /// <summary>Returns the message of the innermost network exception, which is more specific than the wrapper's message.</summary>
+    public static string GetErrorMessage(Exception e) => e switch
     {
-        { InnerException: SocketException or AuthenticationException or IOException } => Reason(e.InnerException),
+        { InnerException: SocketException or AuthenticationException or IOException } => GetErrorMessage(e.InnerException),
         SocketException or AuthenticationException or IOException or SecretException or HttpRequestException => e.Message,
         _ => $"{e.GetType().Name}: {e.Message}",
     };

@@ -1,78 +1,80 @@
 namespace ClusterMonitor.Seed.Alerts.Notify;
 
-/// <summary>Reads the block of a receiver or an output: texts are single lines, and secrets are somewhere else.</summary>
-/// <param name="path">Its place in the file, if that is not among the receivers.</param>
+/// <summary>Reads the configuration block of a receiver or output. Strings must be single lines, and secrets must be references.</summary>
+/// <param name="path">The configuration path of the block. Defaults to the path of the named receiver.</param>
 internal sealed class ReceiverFields(string name, HoconObject block, string? path = null) : ConfigBlock(block, path ?? $"receivers.{name}")
 {
     private readonly SortedSet<string> _secretFiles = new(StringComparer.Ordinal);
 
     public string Name => name;
 
-    /// <summary>See <see cref="ChannelDependencies.UnsavedSecrets"/>.</summary>
+    /// <summary>The value of <see cref="ChannelDependencies.UnsavedSecrets"/> for this receiver.</summary>
     public IReadOnlyCollection<string> UnsavedSecrets { get; init; } = [];
 
     public ImmutableArray<string> SecretFiles => [.. _secretFiles];
 
-    /// <param name="check">Returns the fault of a text, to follow "it"; null = none.</param>
-    public string Text(string key, Func<string, string?> check) =>
-        Text(key) is var text && check(text) is { } problem ? throw Problem(key, $"is \"{text}\"; it {problem}") : text;
+    /// <param name="validate">Returns an error fragment such as "must be ...", or null if the value is valid.</param>
+    public string Text(string key, Func<string, string?> validate) =>
+        GetString(key) is var text && validate(text) is { } error ? throw CreateError(key, $"is \"{text}\"; it {error}") : text;
 
-    /// <summary>One text or a list of them, without repetitions; at least one.</summary>
-    public ImmutableArray<string> Texts(string key, Func<string, string?> check)
+    /// <summary>Reads a string or a non-empty list of strings, validates each item and removes duplicates.</summary>
+    public ImmutableArray<string> Texts(string key, Func<string, string?> validate)
     {
-        foreach (var item in Scalars(key))
+        foreach (var item in GetScalars(key))
         {
-            if (check(TextOf(key, item)) is { } problem)
+            if (validate(ReadString(key, item)) is { } error)
             {
-                throw Problem(key, item, $"is \"{item.Text}\"; it {problem}");
+                throw CreateError(key, item, $"is \"{item.Text}\"; it {error}");
             }
         }
 
         return [.. List(key).Distinct(StringComparer.Ordinal)];
     }
 
-    /// <summary>One text or a list of them; at least one.</summary>
-    public ImmutableArray<string> List(string key) => !Has(key) ? throw Missing(key)
-        : Texts(key) is { IsEmpty: false } texts ? texts
-        : throw Wrong(key, "a list of at least one");
+    /// <summary>Reads a string or a non-empty list of strings.</summary>
+    public ImmutableArray<string> List(string key) => !Contains(key) ? throw MissingKeyError(key)
+        : GetStrings(key) is { IsEmpty: false } texts ? texts
+        : throw InvalidValueError(key, "a list of at least one");
 
-    public Secret Secret(string key) => OptionalSecret(key) ?? throw Missing(key, Notify.Secret.Hint);
+    public Secret Secret(string key) => OptionalSecret(key) ?? throw MissingKeyError(key, Notify.Secret.Hint);
 
-    /// <summary>The place of a secret, or null. A secret itself is refused, and not repeated.</summary>
-    public Secret? OptionalSecret(string key) => OptionalText(key) is not { } text ? null
-        : Placed(text) ?? throw Problem(key, $"must be {Notify.Secret.Hint}");
+    /// <summary>
+    /// Reads a secret reference, or returns null if the key is absent. A literal secret is rejected without being echoed in the error.
+    /// </summary>
+    public Secret? OptionalSecret(string key) => GetOptionalString(key) is not { } text ? null
+        : ParseSecretReference(text) ?? throw CreateError(key, $"must be {Notify.Secret.Hint}");
 
-    /// <summary>An address of the web; <c>env:</c> and <c>file:</c> name a place that holds it, as it is often secret.</summary>
-    public WebAddress Address(string key, string? ifAbsent = null)
+    /// <summary>Reads a URL. Because URLs often contain secrets, <c>env:</c> and <c>file:</c> references are also accepted.</summary>
+    public WebAddress Address(string key, string? defaultValue = null)
     {
-        var text = OptionalText(key) ?? ifAbsent ?? throw Missing(key);
-        return Placed(text) is { } secret ? new WebAddress(null, secret)
+        var text = GetOptionalString(key) ?? defaultValue ?? throw MissingKeyError(key);
+        return ParseSecretReference(text) is { } secret ? new WebAddress(null, secret)
             : WebAddress.TryParse(text) is { } uri ? new WebAddress(uri, null)
-            : throw Problem(
-                key, $"is \"{WithoutPath(text)}\"; it must be {WebAddress.Hint}; one that holds a secret: env:NAME or file:/PATH");
+            : throw CreateError(
+                key, $"is \"{RedactPath(text)}\"; it must be {WebAddress.Hint}; one that holds a secret: env:NAME or file:/PATH");
     }
 
-    public string? OptionalPath(string key) => OptionalText(key) is not { } path ? null
+    public string? OptionalPath(string key) => GetOptionalString(key) is not { } path ? null
         : Path.IsPathFullyQualified(path) ? path
-        : throw Wrong(key, "an absolute path");
+        : throw InvalidValueError(key, "an absolute path");
 
-    protected override string TextOf(string key, HoconValue value) =>
+    protected override string ReadString(string key, HoconValue value) =>
         value is HoconScalar { IsNull: false, Text.Length: > 0 } scalar && !scalar.Text.Any(char.IsControl)
             ? scalar.Text
-            : throw Problem(key, value, $"holds {value.Kind}; it must be a text in one line");
+            : throw CreateError(key, value, $"holds {value.Kind}; it must be a text in one line");
 
-    /// <summary>The path and query of a mistyped URL may contain a token.</summary>
-    private static string WithoutPath(string url)
+    /// <summary>Removes the path and query, because a mistyped URL may still contain a token.</summary>
+    private static string RedactPath(string url)
     {
         url = HiddenLogin.In(url);
         var start = url.IndexOfAny(['/', '?'], url.IndexOf("//", StringComparison.Ordinal) is >= 0 and var slashes ? slashes + 2 : 0);
         return start < 0 ? url : url[..(start + 1)] + "…";
     }
 
-    private Secret? Placed(string text)
+    private Secret? ParseSecretReference(string text)
     {
         var secret = UnsavedSecrets.Contains(text) ? new Secret(text) : Notify.Secret.TryParse(text);
-        if (secret?.InFile is { } file)
+        if (secret?.FilePath is { } file)
         {
             _secretFiles.Add(file);
         }
@@ -81,40 +83,40 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
     }
 }
 
-/// <summary>An address of the web, or the place where it is found.</summary>
-internal sealed record WebAddress(Uri? Plain, Secret? Hidden)
+/// <summary>A URL, given either literally or as a secret reference.</summary>
+internal sealed record WebAddress(Uri? PlainUrl, Secret? SecretUrl)
 {
     public const string Hint = "an address such as https://example.org/hook, without user and password";
 
-    /// <summary>Letters in the shortest part of a path that is taken for a key.</summary>
-    private const int LeastKey = 16;
+    /// <summary>The minimum length at which a path or query segment of a literal URL is treated as a secret.</summary>
+    private const int MinSecretLength = 16;
 
-    /// <summary>For people: a secret address shows only its place.</summary>
-    public string Shown => Hidden?.Place ?? Plain!.GetLeftPart(UriPartial.Authority);
+    /// <summary>The scheme and host of a literal URL, or the reference for a secret URL. Safe to display.</summary>
+    public string DisplayText => SecretUrl?.Reference ?? PlainUrl!.GetLeftPart(UriPartial.Authority);
 
-    /// <summary>An absolute http or https address without a user, or null.</summary>
+    /// <summary>Parses an absolute HTTP or HTTPS URL without user info. Returns null if the URL is invalid.</summary>
     public static Uri? TryParse(string text) =>
-        HostNames.TryUrl(text, out var uri) && uri.UserInfo.Length == 0 ? uri : null;
+        HostNames.TryParseUrl(text, out var uri) && uri.UserInfo.Length == 0 ? uri : null;
 
-    /// <exception cref="SecretException">It is not where it should be, or is no address.</exception>
-    public Uri Reveal(SecretRedactor vault)
+    /// <exception cref="SecretException">The secret is missing or is not a valid URL.</exception>
+    public Uri Resolve(SecretRedactor redactor)
     {
-        var uri = Plain
-            ?? TryParse(vault.Reveal(Hidden!))
-            ?? throw new SecretException($"{Hidden!.Place} does not hold {Hint}");
+        var uri = PlainUrl
+            ?? TryParse(redactor.Resolve(SecretUrl!))
+            ?? throw new SecretException($"{SecretUrl!.Reference} does not hold {Hint}");
 
-        // Servers repeat the part that is the key: in errors, and in redirects.
+        // Servers may echo the secret segment in error messages and redirects.
         var parts = uri.PathAndQuery.Split('/', '?', '&').SelectMany(part => new[] { part, part.Split('=', 2)[^1] });
-        foreach (var part in parts.Where(p => p.Length >= (Hidden is null ? LeastKey : 4)))
+        foreach (var part in parts.Where(p => p.Length >= (SecretUrl is null ? MinSecretLength : 4)))
         {
-            vault.Hide(part);
-            vault.Hide(Uri.UnescapeDataString(part));
+            redactor.Register(part);
+            redactor.Register(Uri.UnescapeDataString(part));
         }
 
         return uri;
     }
 
-    /// <summary>The address of a path below this one.</summary>
-    /// <param name="path">Without a slash at its beginning.</param>
-    public Uri Reveal(SecretRedactor vault, string path) => new($"{Reveal(vault).GetLeftPart(UriPartial.Path).TrimEnd('/')}/{path}");
+    /// <summary>Resolves the base URL and appends a path.</summary>
+    /// <param name="path">The relative path, without a leading slash.</param>
+    public Uri Resolve(SecretRedactor redactor, string path) => new($"{Resolve(redactor).GetLeftPart(UriPartial.Path).TrimEnd('/')}/{path}");
 }

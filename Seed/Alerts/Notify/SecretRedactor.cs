@@ -2,15 +2,15 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Seed.Alerts.Notify;
 
-/// <summary>Reads the secrets of one attempt, and redacts them from its error messages.</summary>
+/// <summary>Resolves the secrets for one delivery attempt and redacts them from error messages.</summary>
 internal sealed partial class SecretRedactor(Func<string, string?> environment)
 {
-    private const string Hidden = "***";
+    private const string Mask = "***";
 
     /// <summary>Shorter parts of a secret, such as the scheme <c>Bearer</c>, would match unrelated text.</summary>
     private const int MinPartLength = 8;
 
-    /// <summary>The encodings in which servers echo what they were sent.</summary>
+    /// <summary>Decoders for the encodings in which servers may echo request data.</summary>
     private static readonly Func<string, string>[] Decoders =
     [
         Uri.UnescapeDataString,
@@ -21,16 +21,16 @@ internal sealed partial class SecretRedactor(Func<string, string?> environment)
 
     private readonly HashSet<string> _secrets = new(StringComparer.Ordinal);
 
-    /// <exception cref="SecretException">It is not there.</exception>
-    public string Reveal(Secret secret)
+    /// <exception cref="SecretException">The secret is missing or unreadable.</exception>
+    public string Resolve(Secret secret)
     {
         var value = secret.Read(environment);
-        Hide(value);
+        Register(value);
         return value;
     }
 
-    /// <summary>Redacts a value from now on, and the parts of it that a server may echo alone.</summary>
-    public void Hide(string value)
+    /// <summary>Registers a value for redaction, including the parts that a server may echo separately.</summary>
+    public void Register(string value)
     {
         Add(value);
         foreach (var line in value.Split(['\r', '\n'], StringSplitOptions.TrimEntries))
@@ -41,11 +41,11 @@ internal sealed partial class SecretRedactor(Func<string, string?> environment)
                 Add(credentials.Value);
                 if (scheme.Value.Equals("Basic", StringComparison.OrdinalIgnoreCase))
                 {
-                    HideBasicPassword(credentials.Value);
+                    RegisterBasicPassword(credentials.Value);
                 }
             }
 
-            // WebAddress knows which parts of a URL are secret: its host is not.
+            // URLs are split by WebAddress instead, so that the host name is not redacted.
             if (!line.Contains("://", StringComparison.Ordinal))
             {
                 _secrets.UnionWith(line.Split([' ', '\t', ':', '=', ',', ';', '"']).Where(part => part.Length >= MinPartLength));
@@ -53,17 +53,17 @@ internal sealed partial class SecretRedactor(Func<string, string?> environment)
         }
     }
 
-    /// <summary>The text without secrets, and without the login in a proxy's address.</summary>
+    /// <summary>Removes all registered secrets and any proxy credentials from the text.</summary>
     public string Scrub(string text) => HiddenLogin.In(_secrets.OrderByDescending(s => s.Length).Aggregate(text, Redact));
 
-    /// <summary>The text is decoded only if that uncovers the secret.</summary>
+    /// <summary>The text is only decoded if decoding exposes the secret.</summary>
     private static string Redact(string text, string secret) => Decoders.Aggregate(
-        text.Replace(secret, Hidden, StringComparison.Ordinal),
-        (rest, decode) => decode(rest) is var decoded && decoded.Contains(secret, StringComparison.Ordinal)
-            ? decoded.Replace(secret, Hidden, StringComparison.Ordinal)
-            : rest);
+        text.Replace(secret, Mask, StringComparison.Ordinal),
+        (current, decode) => decode(current) is var decoded && decoded.Contains(secret, StringComparison.Ordinal)
+            ? decoded.Replace(secret, Mask, StringComparison.Ordinal)
+            : current);
 
-    private void HideBasicPassword(string credentials)
+    private void RegisterBasicPassword(string credentials)
     {
         var login = new byte[credentials.Length];
         if (Convert.TryFromBase64String(credentials, login, out var length))
@@ -81,7 +81,7 @@ internal sealed partial class SecretRedactor(Func<string, string?> environment)
         }
     }
 
-    /// <summary>A scheme and its credentials (RFC 9110, 11.4).</summary>
+    /// <summary>Matches an authentication scheme and its credentials (RFC 9110, section 11.4).</summary>
     [GeneratedRegex(@"^([A-Za-z][A-Za-z0-9-]*) +(\S+)$")]
     private static partial Regex Authorization();
 

@@ -2,7 +2,7 @@ namespace ClusterMonitor.Seed.Alerts.Notify;
 
 internal static class TestNotification
 {
-    public static Notification For(string receiver, TimeProvider time, Random dice, string pages = "")
+    public static Notification Create(string receiver, TimeProvider time, Random random, string externalUrl = "")
     {
         var now = time.GetUtcNow();
         var alert = new AlertInfo
@@ -15,10 +15,10 @@ internal static class TestNotification
             Attributes = { ["mountpoint"] = "/example" },
             SinceMs = now.ToUnixTimeMilliseconds(),
         };
-        var key = $"test-{now.ToUnixTimeMilliseconds()}-{dice.Next():x}";
+        var key = $"test-{now.ToUnixTimeMilliseconds()}-{random.Next():x}";
         return new Notification(key, receiver, NotificationKind.Test, Severity.Info, $"a test of receiver {receiver}", [alert], now)
         {
-            Link = pages.Length == 0 ? "" : pages + "alerts",
+            Link = externalUrl.Length == 0 ? "" : externalUrl + "alerts",
         };
     }
 }

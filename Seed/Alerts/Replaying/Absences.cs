@@ -3,14 +3,14 @@ using ClusterMonitor.Seed.Nodes.History;
 namespace ClusterMonitor.Seed.Alerts.Replaying;
 
 /// <summary>
-/// An absence shows only beside other data: a point for each step in which the node reported anything, NaN where
-/// the columns had no value, 0 where they had; where a step has both, the minimum has one and the maximum the other.
+/// Reads history for absence conditions. Produces one point for each step in which the node reported any data, with NaN if the series was
+/// absent and 0 if it was present. If the series was present for only part of a step, the minimum is NaN and the maximum is 0.
 /// </summary>
 internal static class Absences
 {
-    public static SpanReader Of(NodeHistoryReader past, Func<MetricSchema, int[]> columns, CancellationToken cancel)
+    public static SpanReader CreateReader(NodeHistoryReader history, Func<MetricSchema, int[]> columns, CancellationToken cancellationToken)
     {
-        var gauge = past.Schemas.SelectMany(s => s.Descriptors).FirstOrDefault(d => d.Kind == MetricKind.Gauge);
+        var gauge = history.Schemas.SelectMany(s => s.Descriptors).FirstOrDefault(d => d.Kind == MetricKind.Gauge);
         return (from, to, step) =>
         {
             if (gauge is null)
@@ -18,21 +18,21 @@ internal static class Absences
                 return [];
             }
 
-            var any = past.Read(
-                [new SeriesSelection(schema => schema.IndexOf(gauge) is >= 0 and var column ? [column] : [], gauge)], from, to, step, cancel)[0];
-            var there = past.Schemas.FirstOrDefault(s => columns(s).Length > 0) is { } schema
-                ? past.Read([new SeriesSelection(columns, schema.Descriptors[columns(schema)[0]])], from, to, step, cancel)[0].ToDictionary(
+            var referencePoints = history.Read(
+                [new SeriesSelection(schema => schema.IndexOf(gauge) is >= 0 and var column ? [column] : [], gauge)], from, to, step, cancellationToken)[0];
+            var sampleCounts = history.Schemas.FirstOrDefault(s => columns(s).Length > 0) is { } schema
+                ? history.Read([new SeriesSelection(columns, schema.Descriptors[columns(schema)[0]])], from, to, step, cancellationToken)[0].ToDictionary(
                     p => p.TimeMs, p => p.Count)
                 : [];
-            return [.. any.Select(p => Point(p, there.GetValueOrDefault(p.TimeMs)))];
+            return [.. referencePoints.Select(p => CreatePoint(p, sampleCounts.GetValueOrDefault(p.TimeMs)))];
         };
     }
 
-    // Of a counter's first reading there is no rate, and yet it is there.
-    private static HistoryPoint Point(in HistoryPoint any, int there) => any with
+    // Tolerate one missing value, because the first sample of a counter has no rate.
+    private static HistoryPoint CreatePoint(in HistoryPoint reference, int sampleCount) => reference with
     {
-        Min = there >= any.Count - 1 && there > 0 ? 0 : double.NaN,
-        Max = there > 0 ? 0 : double.NaN,
-        Mean = there > 0 ? 0 : double.NaN,
+        Min = sampleCount >= reference.Count - 1 && sampleCount > 0 ? 0 : double.NaN,
+        Max = sampleCount > 0 ? 0 : double.NaN,
+        Mean = sampleCount > 0 ? 0 : double.NaN,
     };
 }

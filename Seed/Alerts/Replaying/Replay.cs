@@ -7,64 +7,64 @@ namespace ClusterMonitor.Seed.Alerts.Replaying;
 internal sealed record Firing(long FromMs, long? ToMs, double Value);
 
 /// <summary>
-/// One rule on one thing of one node, fed with history instead of samples: the same conditions and times, so the same answer. Pure.
+/// Evaluates one rule for one instance on a node against historical data, using the same conditions and timing as live evaluation.
 /// </summary>
 internal sealed class Replay(Rule rule)
 {
     private readonly List<Firing> _firings = [];
-    private readonly ConditionState _progress = new(rule, new AlertKey(rule.Name, "", ""));
-    private readonly Trend? _trend = rule.TrendOverMs is { } overMs ? new Trend(overMs) : null;
+    private readonly ConditionState _state = new(rule, new AlertKey(rule.Name, "", ""));
+    private readonly Trend? _trend = rule.TrendWindowMs is { } windowMs ? new Trend(windowMs) : null;
 
     public IReadOnlyList<Firing> Firings => _firings;
 
-    /// <summary>Whether nothing is so, and nothing is on its way.</summary>
-    public bool IsClear => _progress.Phase == ConditionPhase.Clear;
+    /// <summary>Gets a value indicating whether the condition is neither pending nor firing.</summary>
+    public bool IsClear => _state.Phase == ConditionPhase.Clear;
 
-    /// <summary>Whether a value makes the condition true now; null: unknown.</summary>
-    public bool? Test(double value) =>
-        (rule.Condition as ColumnCondition)?.Test(new ColumnReading(
-            value, IsThere: !double.IsNaN(value), _trend, TrendMoved: true, _progress.IsTrue));
+    /// <summary>Returns whether the value satisfies the condition in the current state, or null if the result is unknown.</summary>
+    public bool? Evaluate(double value) =>
+        (rule.Condition as SeriesCondition)?.Evaluate(new SeriesReading(
+            value, IsPresent: !double.IsNaN(value), _trend, HasTrendChanged: true, _state.IsTrue));
 
-    /// <summary>A value of the history, or the mean of a time in which nothing changed.</summary>
+    /// <summary>Adds a historical value, or the mean of an interval in which the condition result did not change.</summary>
     public void Add(long timeMs, double value)
     {
-        Pass(timeMs);
-        _progress.Value = value;
+        AdvanceTo(timeMs);
+        _state.Value = value;
         _trend?.Add(timeMs, value);
-        Note(timeMs, _progress.Observe(Test(value), timeMs));
+        RecordStep(timeMs, _state.Observe(Evaluate(value), timeMs));
     }
 
     public void Add(long timeMs, AvailabilityState state)
     {
-        Pass(timeMs);
+        AdvanceTo(timeMs);
         if (rule.Condition is StateCondition condition)
         {
-            Note(timeMs, _progress.Observe(condition.Test(state, _progress.IsFiring), timeMs));
+            RecordStep(timeMs, _state.Observe(condition.Evaluate(state, _state.IsFiring), timeMs));
         }
     }
 
-    /// <summary>Nothing was heard from here on, until the next value.</summary>
-    public void Lose(long timeMs)
+    /// <summary>Marks the start of a data gap that lasts until the next value.</summary>
+    public void MarkDataGap(long timeMs)
     {
-        Pass(timeMs);
-        _progress.LoseSight(timeMs);
+        AdvanceTo(timeMs);
+        _state.MarkUnknown(timeMs);
     }
 
-    /// <summary>Time passes: what is due by then is due at its own time.</summary>
-    public void Pass(long timeMs)
+    /// <summary>Advances the clock and applies each pending transition at its due time.</summary>
+    public void AdvanceTo(long timeMs)
     {
-        while (_progress.Waits && _progress.DueMs <= timeMs)
+        while (_state.HasDeadline && _state.DueMs <= timeMs)
         {
-            var due = _progress.DueMs;
-            Note(due, _progress.Due(due));
+            var dueMs = _state.DueMs;
+            RecordStep(dueMs, _state.Advance(dueMs));
         }
     }
 
-    private void Note(long timeMs, ConditionStep step)
+    private void RecordStep(long timeMs, ConditionStep step)
     {
         if (step == ConditionStep.Fired)
         {
-            _firings.Add(new Firing(timeMs, null, _progress.Value));
+            _firings.Add(new Firing(timeMs, null, _state.Value));
         }
         else if (step == ConditionStep.Cleared && _firings.Count > 0)
         {

@@ -6,181 +6,181 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Alerts.Replaying;
 
-/// <summary>Finds out when a rule would have fired, by the history of all nodes or by their ledgers.</summary>
+/// <summary>Determines when a rule would have fired, based on the metric history or availability history of the nodes.</summary>
 internal sealed class RuleReplayReader(INodeHistory history)
 {
-    /// <summary>More are counted, not named.</summary>
-    private const int MostFirings = 10_000;
+    /// <summary>The maximum number of firings returned. Additional firings are only counted.</summary>
+    private const int MaxFirings = 10_000;
 
-    /// <exception cref="QueryRefusedException">It is malformed, or about something of which nothing is kept.</exception>
-    public static Rule RuleOf(ReplayQuery query)
+    /// <exception cref="QueryRefusedException">The rule is invalid, disabled, or depends on data that is not stored.</exception>
+    public static Rule ParseRule(ReplayQuery query)
     {
         try
         {
             var rule = RuleReader.Read(query.Name, HoconReader.Read(query.Rule, query.Name))
-                ?? throw Refused($"{query.Name} is switched off");
+                ?? throw CreateRejection($"{query.Name} is switched off");
             return rule.Metric.StartsWith("monitor.", StringComparison.Ordinal)
-                ? throw Refused($"{rule.Metric} is only measured live: the history does not have it")
-                : rule.Condition is ServiceWarningCondition ? throw Refused("warnings of checks are not stored, so they can't be replayed")
+                ? throw CreateRejection($"{rule.Metric} is only measured live: the history does not have it")
+                : rule.Condition is ServiceWarningCondition ? throw CreateRejection("warnings of checks are not stored, so they can't be replayed")
                 : rule;
         }
         catch (HoconException e)
         {
-            throw Refused(e.Message);
+            throw CreateRejection(e.Message);
         }
     }
 
-    public async Task<ReplayAnswer> ReadSamples(Rule rule, ReplayQuery query, IReadOnlyList<FleetNode> nodes, CancellationToken cancel)
+    public async Task<ReplayAnswer> ReplaySamplesAsync(Rule rule, ReplayQuery query, IReadOnlyList<FleetNode> nodes, CancellationToken cancellationToken)
     {
-        var about = About(rule, nodes);
-        var rules = about.ToDictionary(n => n.NodeId, n => RuleFor(rule, n)!, StringComparer.Ordinal);
+        var matchingNodes = GetMatchingNodes(rule, nodes);
+        var rules = matchingNodes.ToDictionary(n => n.NodeId, n => ResolveRule(rule, n)!, StringComparer.Ordinal);
 
-        // Whole hours are the quickest to read.
+        // Align to the hour because whole hours are the fastest to read.
         var fromMs = ArchiveTimes.Floor(query.FromMs, ArchiveTimes.HourMs);
-        var found = await history.EachAsync(
-            [.. about.Select(n => n.NodeId)],
+        var firingsByNode = await history.ReadManyAsync(
+            [.. matchingNodes.Select(n => n.NodeId)],
             fromMs,
             query.ToMs,
-            past => ReadNode(rules[past.NodeId], past, fromMs, query.ToMs, cancel),
-            cancel).ConfigureAwait(false);
-        return Answer(about, found, fromMs, query.ToMs);
+            nodeHistory => ReplayNode(rules[nodeHistory.NodeId], nodeHistory, fromMs, query.ToMs, cancellationToken),
+            cancellationToken).ConfigureAwait(false);
+        return CreateResponse(matchingNodes, firingsByNode, fromMs, query.ToMs);
     }
 
-    /// <param name="nodes">All nodes that the seed knows, or all services if it is about those; the rule chooses among them.</param>
-    /// <param name="before">Those who were known when it began, as they stood then.</param>
-    public static ReplayAnswer ReadStates(
-        Rule rule, ReplayQuery query, IReadOnlyList<FleetNode> nodes, IReadOnlyList<FleetNode> before, EventsAnswer events)
+    /// <param name="nodes">All known nodes, or all checks for a check rule. The rule's selector is applied to this list.</param>
+    /// <param name="initialNodes">The nodes and their states at the start of the time range.</param>
+    public static ReplayAnswer ReplayStates(
+        Rule rule, ReplayQuery query, IReadOnlyList<FleetNode> nodes, IReadOnlyList<FleetNode> initialNodes, EventsAnswer events)
     {
-        var about = About(rule, nodes);
-        var states = before.ToDictionary(n => n.NodeId, n => n.Standing.State, StringComparer.Ordinal);
+        var matchingNodes = GetMatchingNodes(rule, nodes);
+        var states = initialNodes.ToDictionary(n => n.NodeId, n => n.Standing.State, StringComparer.Ordinal);
         var changes = events.Transitions.Concat(events.Services).ToLookup(t => t.NodeId, StringComparer.Ordinal);
-        var found = new Dictionary<string, List<ReplayedFiring>>(StringComparer.Ordinal);
-        foreach (var node in about)
+        var firingsByNode = new Dictionary<string, List<ReplayedFiring>>(StringComparer.Ordinal);
+        foreach (var node in matchingNodes)
         {
-            var replay = new Replay(RuleFor(rule, node)!);
+            var replay = new Replay(ResolveRule(rule, node)!);
             replay.Add(query.FromMs, states.GetValueOrDefault(node.NodeId, AvailabilityState.AvailabilityUnknown));
             foreach (var change in changes[node.NodeId])
             {
                 replay.Add(change.TimeMs, change.To);
             }
 
-            replay.Pass(query.ToMs);
-            found.Add(node.NodeId, [.. Firings(replay, "", "")]);
+            replay.AdvanceTo(query.ToMs);
+            firingsByNode.Add(node.NodeId, [.. ConvertFirings(replay, "", "")]);
         }
 
-        return Answer(about, found, query.FromMs, query.ToMs);
+        return CreateResponse(matchingNodes, firingsByNode, query.FromMs, query.ToMs);
     }
 
-    private static Rule? RuleFor(Rule rule, FleetNode node) => rule.For(node.Identity.Name, node.Identity.Labels);
+    private static Rule? ResolveRule(Rule rule, FleetNode node) => rule.ResolveFor(node.Identity.Name, node.Identity.Labels);
 
-    private static List<FleetNode> About(Rule rule, IReadOnlyList<FleetNode> nodes) =>
-        [.. nodes.Where(n => RuleFor(rule, n) is not null).OrderBy(n => n.Identity.Name, StringComparer.Ordinal)];
+    private static List<FleetNode> GetMatchingNodes(Rule rule, IReadOnlyList<FleetNode> nodes) =>
+        [.. nodes.Where(n => ResolveRule(rule, n) is not null).OrderBy(n => n.Identity.Name, StringComparer.Ordinal)];
 
-    private static ReplayAnswer Answer(
-        List<FleetNode> about, IReadOnlyDictionary<string, List<ReplayedFiring>> found, long fromMs, long toMs)
+    private static ReplayAnswer CreateResponse(
+        List<FleetNode> matchingNodes, IReadOnlyDictionary<string, List<ReplayedFiring>> firingsByNode, long fromMs, long toMs)
     {
-        var answer = new ReplayAnswer
+        var response = new ReplayAnswer
         {
             FromMs = fromMs,
             ToMs = toMs,
-            Nodes = about.Count,
-            NodesFailed = about.Count(n => !found.ContainsKey(n.NodeId)),
+            Nodes = matchingNodes.Count,
+            NodesFailed = matchingNodes.Count(n => !firingsByNode.ContainsKey(n.NodeId)),
         };
-        foreach (var node in about)
+        foreach (var node in matchingNodes)
         {
-            foreach (var firing in found.GetValueOrDefault(node.NodeId, []))
+            foreach (var firing in firingsByNode.GetValueOrDefault(node.NodeId, []))
             {
                 firing.NodeId = node.NodeId;
                 firing.Node = node.Identity.Name;
-                answer.Total++;
-                if (answer.Firings.Count < MostFirings)
+                response.Total++;
+                if (response.Firings.Count < MaxFirings)
                 {
-                    answer.Firings.Add(firing);
+                    response.Firings.Add(firing);
                 }
             }
         }
 
-        return answer;
+        return response;
     }
 
-    private static List<ReplayedFiring> ReadNode(Rule rule, NodeHistoryReader past, long fromMs, long toMs, CancellationToken cancel)
+    private static List<ReplayedFiring> ReplayNode(Rule rule, NodeHistoryReader nodeHistory, long fromMs, long toMs, CancellationToken cancellationToken)
     {
-        // A node's things come and go with its schemas; each has one life over all of them.
-        var compiled = past.Schemas.ToDictionary(s => s.Hash, s => CompiledSchema.Of(s, [rule], absences: true).Targets);
-        var targets = past.Schemas
+        // Instances can appear and disappear as the schema changes, so each instance is replayed once across all schemas.
+        var compiled = nodeHistory.Schemas.ToDictionary(s => s.Hash, s => CompiledSchema.Compile(s, [rule], includeAbsenceRules: true).Targets);
+        var targets = nodeHistory.Schemas
             .SelectMany(s => compiled[s.Hash].Select(c => (Target: c, Schema: s)))
             .DistinctBy(c => c.Target.Instance)
             .ToList();
-        var open = past.OpenHours(fromMs, toMs);
+        var unarchivedHours = nodeHistory.GetUnarchivedHours(fromMs, toMs);
         var series = targets.ConvertAll(c => new SeriesSelection(
-            ColumnsOf(c.Target), c.Target.Columns is [var first, ..] ? c.Schema.Descriptors[first] : c.Schema.Descriptors[0]));
-        var together = new Dictionary<(long, long, long), IReadOnlyList<IReadOnlyList<HistoryPoint>>>();
+            CreateColumnSelector(c.Target), c.Target.Columns is [var first, ..] ? c.Schema.Descriptors[first] : c.Schema.Descriptors[0]));
+        var batchCache = new Dictionary<(long, long, long), IReadOnlyList<IReadOnlyList<HistoryPoint>>>();
         var firings = new List<ReplayedFiring>();
         for (var i = 0; i < targets.Count; i++)
         {
-            var at = i;
+            var index = i;
             var target = targets[i].Target;
             var replay = new SpanReplay(
                 rule,
-                target.Condition.IsAboutAbsence
-                    ? Absences.Of(past, series[at].Columns, cancel)
-                    : (from, to, step) => Read(at, from, to, step));
-            foreach (var (from, to, isOpen) in Runs(open, fromMs, toMs))
+                target.Condition.DetectsAbsence
+                    ? Absences.CreateReader(nodeHistory, series[index].Columns, cancellationToken)
+                    : (from, to, step) => Read(index, from, to, step));
+            foreach (var (from, to, isUnarchived) in GetHourRanges(unarchivedHours, fromMs, toMs))
             {
-                if (isOpen)
+                if (isUnarchived)
                 {
-                    replay.Look(from, to);
+                    replay.ReplaySeconds(from, to);
                 }
                 else
                 {
-                    replay.Descend(from, to);
+                    replay.ReplayAdaptively(from, to);
                 }
             }
 
-            replay.Replay.Pass(toMs);
-            firings.AddRange(Firings(replay.Replay, target.Instance, target.Unit));
+            replay.Replay.AdvanceTo(toMs);
+            firings.AddRange(ConvertFirings(replay.Replay, target.Instance, target.Unit));
         }
 
         return firings;
 
-        Func<MetricSchema, int[]> ColumnsOf(RuleTarget target) =>
+        Func<MetricSchema, int[]> CreateColumnSelector(RuleTarget target) =>
             schema => compiled.TryGetValue(schema.Hash, out var all)
                 ? all.FirstOrDefault(c => c.Instance == target.Instance)?.Columns ?? []
                 : [];
 
-        // Hours, and what is not archived, all of them look at: that is read once.
-        IReadOnlyList<HistoryPoint> Read(int at, long from, long to, long step)
+        // Every target needs the hourly and unarchived data, so read that data once for all targets.
+        IReadOnlyList<HistoryPoint> Read(int index, long from, long to, long step)
         {
-            if (step != ArchiveTimes.HourMs && !open.Contains(from))
+            if (step != ArchiveTimes.HourMs && !unarchivedHours.Contains(from))
             {
-                return past.Read([series[at]], from, to, step, cancel)[0];
+                return nodeHistory.Read([series[index]], from, to, step, cancellationToken)[0];
             }
 
-            if (!together.TryGetValue((from, to, step), out var all))
+            if (!batchCache.TryGetValue((from, to, step), out var all))
             {
-                together.Add((from, to, step), all = past.Read(series, from, to, step, cancel));
+                batchCache.Add((from, to, step), all = nodeHistory.Read(series, from, to, step, cancellationToken));
             }
 
-            return all[at];
+            return all[index];
         }
     }
 
-    /// <summary>Hours that follow each other and are archived, or are not.</summary>
-    private static IEnumerable<(long FromMs, long ToMs, bool IsOpen)> Runs(IReadOnlySet<long> open, long fromMs, long toMs)
+    /// <summary>Splits a time range into runs of consecutive hours that are either all archived or all unarchived.</summary>
+    private static IEnumerable<(long FromMs, long ToMs, bool IsOpen)> GetHourRanges(IReadOnlySet<long> unarchivedHours, long fromMs, long toMs)
     {
-        var begun = fromMs;
+        var startMs = fromMs;
         for (var hour = fromMs; hour < toMs; hour += ArchiveTimes.HourMs)
         {
             var next = hour + ArchiveTimes.HourMs;
-            if (next >= toMs || open.Contains(next) != open.Contains(hour))
+            if (next >= toMs || unarchivedHours.Contains(next) != unarchivedHours.Contains(hour))
             {
-                yield return (begun, next, open.Contains(hour));
-                begun = next;
+                yield return (startMs, next, unarchivedHours.Contains(hour));
+                startMs = next;
             }
         }
     }
 
-    private static IEnumerable<ReplayedFiring> Firings(Replay replay, string instance, string unit) =>
+    private static IEnumerable<ReplayedFiring> ConvertFirings(Replay replay, string instance, string unit) =>
         replay.Firings.Select(f => new ReplayedFiring
         {
             Instance = instance,
@@ -190,5 +190,5 @@ internal sealed class RuleReplayReader(INodeHistory history)
             Unit = unit,
         });
 
-    private static QueryRefusedException Refused(string text) => QueryRefusedException.Because(QueryRefusal.Unspecified, text);
+    private static QueryRefusedException CreateRejection(string text) => QueryRefusedException.Create(QueryRefusal.Unspecified, text);
 }

@@ -5,32 +5,31 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Alerts.Replaying;
 
-/// <summary>The values of a check in steps of an hour, a minute or a second, in order of time and without empty steps.</summary>
+/// <summary>Reads the values of a series at hour, minute or second resolution, in chronological order and without empty steps.</summary>
 internal delegate IReadOnlyList<HistoryPoint> SpanReader(long fromMs, long toMs, long stepMs);
 
 /// <summary>
-/// Replays a rule over a long time without reading each second. If the minimum and the maximum of an hour give the same result for a
-/// condition, so does everything between them; only where they don't, its minutes are read, and then the seconds of undecided minutes.
-/// Pure.
+/// Replays a rule over a long time range without reading every sample. If the condition gives the same result for the minimum and maximum
+/// of an hour, that result applies to the whole hour. Otherwise the hour is read by minute, and undecided minutes are read by second.
 /// </summary>
-/// <param name="read">Reads a span; finer steps take longer.</param>
+/// <param name="read">Reads a time range. Finer resolutions are slower.</param>
 internal sealed class SpanReplay(Rule rule, SpanReader read)
 {
-    /// <summary>After a longer gap, a condition in progress starts over.</summary>
-    private const long LostAfterMs = 15_000;
+    /// <summary>A data gap longer than this resets a pending condition.</summary>
+    private const long MaxGapMs = 15_000;
 
     private const long SecondMs = 1_000;
 
-    private long _heardMs = long.MinValue;
+    private long _lastDataEndMs = long.MinValue;
 
     public Replay Replay { get; } = new(rule);
 
-    public void Descend(long fromMs, long toMs)
+    public void ReplayAdaptively(long fromMs, long toMs)
     {
-        if (rule.TrendOverMs is not null)
+        if (rule.TrendWindowMs is not null)
         {
-            // A line through hours is none through seconds.
-            Feed(read(fromMs, toMs, ArchiveTimes.MinuteMs), ArchiveTimes.MinuteMs);
+            // Hourly data is too coarse to reproduce the trend.
+            AddPoints(read(fromMs, toMs, ArchiveTimes.MinuteMs), ArchiveTimes.MinuteMs);
             return;
         }
 
@@ -38,32 +37,32 @@ internal sealed class SpanReplay(Rule rule, SpanReader read)
         IReadOnlyList<HistoryPoint>? minutes = null;
         for (var i = 0; i < hours.Count; i++)
         {
-            if (!Passes(hours, i, ArchiveTimes.HourMs))
+            if (!TryReplayAggregate(hours, i, ArchiveTimes.HourMs))
             {
                 minutes ??= read(hours[i].TimeMs, toMs, ArchiveTimes.MinuteMs);
-                Descend(minutes, hours[i].TimeMs);
+                ReplayAdaptively(minutes, hours[i].TimeMs);
             }
         }
     }
 
-    public void Look(long fromMs, long toMs) => Feed(read(fromMs, toMs, SecondMs), SecondMs);
+    public void ReplaySeconds(long fromMs, long toMs) => AddPoints(read(fromMs, toMs, SecondMs), SecondMs);
 
-    private void Descend(IReadOnlyList<HistoryPoint> minutes, long hourMs)
+    private void ReplayAdaptively(IReadOnlyList<HistoryPoint> minutes, long hourMs)
     {
         var hourEndMs = hourMs + ArchiveTimes.HourMs;
         IReadOnlyList<HistoryPoint>? seconds = null;
-        for (var i = FirstAt(minutes, hourMs); i < minutes.Count && minutes[i].TimeMs < hourEndMs; i++)
+        for (var i = LowerBound(minutes, hourMs); i < minutes.Count && minutes[i].TimeMs < hourEndMs; i++)
         {
-            if (!Passes(minutes, i, ArchiveTimes.MinuteMs))
+            if (!TryReplayAggregate(minutes, i, ArchiveTimes.MinuteMs))
             {
                 seconds ??= read(hourMs, hourEndMs, SecondMs);
-                var first = FirstAt(seconds, minutes[i].TimeMs);
-                Feed(seconds.Skip(first).Take(FirstAt(seconds, minutes[i].TimeMs + ArchiveTimes.MinuteMs) - first), SecondMs);
+                var first = LowerBound(seconds, minutes[i].TimeMs);
+                AddPoints(seconds.Skip(first).Take(LowerBound(seconds, minutes[i].TimeMs + ArchiveTimes.MinuteMs) - first), SecondMs);
             }
         }
     }
 
-    private static int FirstAt(IReadOnlyList<HistoryPoint> points, long timeMs)
+    private static int LowerBound(IReadOnlyList<HistoryPoint> points, long timeMs)
     {
         var low = 0;
         var high = points.Count;
@@ -76,40 +75,42 @@ internal sealed class SpanReplay(Rule rule, SpanReader read)
         return low;
     }
 
-    private void Feed(IEnumerable<HistoryPoint> points, long stepMs)
+    private void AddPoints(IEnumerable<HistoryPoint> points, long stepMs)
     {
         foreach (var point in points)
         {
-            Hear(point.TimeMs, stepMs);
+            TrackDataGap(point.TimeMs, stepMs);
             Replay.Add(point.TimeMs, point.Mean);
         }
     }
 
-    /// <summary>Whether a span is decided without finer steps.</summary>
-    private bool Passes(IReadOnlyList<HistoryPoint> spans, int at, long spanMs)
+    /// <summary>Replays a span from its aggregates. Returns false if a finer resolution is required.</summary>
+    private bool TryReplayAggregate(IReadOnlyList<HistoryPoint> spans, int index, long spanMs)
     {
-        var span = spans[at];
-        var least = Replay.Test(span.Min);
-        var most = Replay.Test(span.Max);
-        var isWhole = span.Count >= spanMs / SecondMs;
-        if (least == most && rule.Condition is ColumnCondition && (isWhole || (least is false && Replay.IsClear)))
+        var span = spans[index];
+        var resultAtMin = Replay.Evaluate(span.Min);
+        var resultAtMax = Replay.Evaluate(span.Max);
+        var isComplete = span.Count >= spanMs / SecondMs;
+        if (resultAtMin == resultAtMax && rule.Condition is SeriesCondition && (isComplete || (resultAtMin is false && Replay.IsClear)))
         {
-            Hear(span.TimeMs, spanMs);
+            TrackDataGap(span.TimeMs, spanMs);
             Replay.Add(span.TimeMs, span.Mean);
             return true;
         }
 
-        if (Replay.IsClear && !MayFire(spans, at, spanMs))
+        if (Replay.IsClear && !CanFire(spans, index, spanMs))
         {
-            Hear(span.TimeMs, spanMs);
+            TrackDataGap(span.TimeMs, spanMs);
             return true;
         }
 
         return false;
     }
 
-    /// <summary>Whether the condition, if it becomes true within a span, can stay so for as long as the rule wants.</summary>
-    private bool MayFire(IReadOnlyList<HistoryPoint> spans, int at, long spanMs)
+    /// <summary>
+    /// Determines whether a condition that becomes true within the span can remain true for the duration required by the rule.
+    /// </summary>
+    private bool CanFire(IReadOnlyList<HistoryPoint> spans, int index, long spanMs)
     {
         if (rule.Condition is not ThresholdCondition threshold)
         {
@@ -117,63 +118,63 @@ internal sealed class SpanReplay(Rule rule, SpanReader read)
         }
 
         var trueMs = 0L;
-        for (var i = at; i < spans.Count; i++)
+        for (var i = index; i < spans.Count; i++)
         {
             var span = spans[i];
-            if (i > at && span.TimeMs - spans[i - 1].TimeMs > spanMs + LostAfterMs)
+            if (i > index && span.TimeMs - spans[i - 1].TimeMs > spanMs + MaxGapMs)
             {
                 return false;
             }
 
-            trueMs += LongestMs(threshold, span, spanMs);
+            trueMs += GetMaxTrueDurationMs(threshold, span, spanMs);
             if (trueMs >= rule.ForMs)
             {
                 return true;
             }
 
-            if (i > at && threshold.Test(threshold.Above ? span.Min : span.Max, wasTrue: true) is false)
+            if (i > index && threshold.Evaluate(threshold.Above ? span.Min : span.Max, wasTrue: true) is false)
             {
-                // At some second in here it ended.
+                // The condition cleared at some point in this span.
                 return false;
             }
         }
 
-        // The values after these are not known here.
+        // Later values are not available, so assume that the rule can fire.
         return true;
     }
 
     /// <summary>
-    /// For how long at most a condition is true in a span. If k of n values are past the limit c where it ends and none is below the least,
-    /// their mean is at least (k c + (n - k) least) / n; so k is at most n (mean - least) / (c - least).
+    /// Returns an upper bound on how long the condition is true within a span. If k of n values exceed the clear threshold c, then the mean
+    /// is at least (k * c + (n - k) * min) / n, so k is at most n * (mean - min) / (c - min).
     /// </summary>
-    private static long LongestMs(ThresholdCondition threshold, in HistoryPoint span, long spanMs)
+    private static long GetMaxTrueDurationMs(ThresholdCondition threshold, in HistoryPoint span, long spanMs)
     {
-        var (least, most, mean, end) = threshold.Above
-            ? (span.Min, span.Max, span.Mean, threshold.Clear)
-            : (-span.Max, -span.Min, -span.Mean, -threshold.Clear);
-        if (most <= end)
+        var (min, max, mean, clearThreshold) = threshold.Above
+            ? (span.Min, span.Max, span.Mean, threshold.ClearThreshold)
+            : (-span.Max, -span.Min, -span.Mean, -threshold.ClearThreshold);
+        if (max <= clearThreshold)
         {
             return 0;
         }
 
-        if (least > end || end - least <= 0)
+        if (min > clearThreshold || clearThreshold - min <= 0)
         {
             return spanMs;
         }
 
-        // One more, for what was lost in rounding.
-        var trueValues = Math.Min(span.Count, (span.Count * (mean - least) / (end - least)) + 1);
-        return Math.Clamp(spanMs - ((long)(span.Count - trueValues) * SecondMs), 0, spanMs);
+        // Add one to allow for rounding errors.
+        var maxTrueCount = Math.Min(span.Count, (span.Count * (mean - min) / (clearThreshold - min)) + 1);
+        return Math.Clamp(spanMs - ((long)(span.Count - maxTrueCount) * SecondMs), 0, spanMs);
     }
 
-    /// <summary>Something is known of a span; if nothing was for long before it, that counts as silence.</summary>
-    private void Hear(long timeMs, long spanMs)
+    /// <summary>Records that a span contains data, and reports a gap if the previous data ended too long before the span.</summary>
+    private void TrackDataGap(long timeMs, long spanMs)
     {
-        if (_heardMs != long.MinValue && timeMs - _heardMs > LostAfterMs)
+        if (_lastDataEndMs != long.MinValue && timeMs - _lastDataEndMs > MaxGapMs)
         {
-            Replay.Lose(_heardMs);
+            Replay.MarkDataGap(_lastDataEndMs);
         }
 
-        _heardMs = timeMs + spanMs;
+        _lastDataEndMs = timeMs + spanMs;
     }
 }

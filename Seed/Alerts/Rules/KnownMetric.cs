@@ -3,16 +3,16 @@ using ClusterMonitor.Seed.Alerts.Conditions;
 
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
-/// <summary>Metrics of this version's agents and seed, for rules that are read where no agent reports.</summary>
-/// <param name="Unit">Unit of the value that rules test; a counter's value is a rate.</param>
+/// <summary>Describes a built-in agent or seed metric, so that rules can be validated without a connected agent.</summary>
+/// <param name="Unit">The unit of the value that rules evaluate. Counters are evaluated as rates.</param>
 internal sealed record KnownMetric(string Name, string Unit, params string[] Attributes)
 {
-    public double Least { get; private init; }
-    public double Most { get; private init; } = double.PositiveInfinity;
+    public double MinValue { get; private init; }
+    public double MaxValue { get; private init; } = double.PositiveInfinity;
 
     public static FrozenDictionary<string, KnownMetric> All { get; } = ((KnownMetric[])
     [
-        Share("system.cpu.utilization", "cpu", "state"),
+        Ratio("system.cpu.utilization", "cpu", "state"),
         new("system.cpu.load_average.1m", "{thread}"),
         new("system.cpu.load_average.5m", "{thread}"),
         new("system.cpu.load_average.15m", "{thread}"),
@@ -25,19 +25,19 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new(ProcessCondition.CountMetric, "{process}", ProcessCondition.CommandAttribute),
         new("system.memory.limit", "By"),
         new("system.memory.usage", "By", "state"),
-        Share("system.memory.utilization", "state"),
+        Ratio("system.memory.utilization", "state"),
         new("system.linux.memory.available", "By"),
         new("system.linux.memory.dirty", "By"),
         new("system.linux.memory.shared", "By"),
         new("system.linux.memory.slab.usage", "By", "state"),
         new("system.linux.memory.oom_kills", "{process}/s"),
         new("system.paging.usage", "By", "state"),
-        Share("system.paging.utilization", "state"),
+        Ratio("system.paging.utilization", "state"),
         new("system.paging.operations", "{operation}/s", "direction"),
         new("system.paging.faults", "{fault}/s", "type"),
         new("system.filesystem.usage", "By", "device", "mountpoint", "state", "type"),
         new("system.filesystem.limit", "By", "device", "mountpoint", "type"),
-        Share("system.filesystem.utilization", "device", "mountpoint", "type"),
+        Ratio("system.filesystem.utilization", "device", "mountpoint", "type"),
         new("system.filesystem.inodes.usage", "{inode}", "device", "mountpoint", "state", "type"),
         new("system.disk.io", "By/s", "device", "direction"),
         new("system.disk.operations", "{operation}/s", "device", "direction"),
@@ -47,36 +47,36 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("system.network.packets", "{packet}/s", "device", "direction"),
         new("system.network.errors", "{error}/s", "device", "direction"),
         new("system.network.dropped", "{packet}/s", "device", "direction"),
-        Share("system.linux.psi.time", "resource", "type"),
+        Ratio("system.linux.psi.time", "resource", "type"),
         new("system.uptime", "s"),
-        Share("system.reboot.required"),
+        Ratio("system.reboot.required"),
         new("system.updates.waiting", "{update}"),
         new("system.updates.security", "{update}"),
         new("system.updates.age", "s"),
-        new("hw.temperature", "Cel", "sensor") { Least = -273.15 },
-        .. Workload("container", "container"),
-        Share("container.unhealthy", "container"),
-        .. Workload("systemd.unit", "unit"),
-        Share("hw.status", "device", "serial", "state", "type"),
+        new("hw.temperature", "Cel", "sensor") { MinValue = -273.15 },
+        .. CreateWorkloadMetrics("container", "container"),
+        Ratio("container.unhealthy", "container"),
+        .. CreateWorkloadMetrics("systemd.unit", "unit"),
+        Ratio("hw.status", "device", "serial", "state", "type"),
         new("hw.errors", "{error}/s", "device", "serial", "type"),
-        Share("hw.physical_disk.endurance_utilization", "device", "serial", "state"),
+        Ratio("hw.physical_disk.endurance_utilization", "device", "serial", "state"),
         new("hw.fan.speed", "rpm", "device", "type"),
         new("hw.power", "W", "device", "type"),
-        Share("hw.battery.charge", "device", "type"),
+        Ratio("hw.battery.charge", "device", "type"),
         new("hw.battery.time_left", "s", "device", "type"),
         new("hw.ups.utilization", "1", "device", "type"),
-        Share("hw.gpu.utilization", "device"),
+        Ratio("hw.gpu.utilization", "device"),
         new("hw.gpu.memory.usage", "By", "device"),
         new("hw.gpu.memory.limit", "By", "device"),
         new("systemd.units.failed", "{unit}"),
-        Share("systemd.unit.failed", "unit"),
+        Ratio("systemd.unit.failed", "unit"),
         new("systemd.unit.crashes", "{restart}", "unit"),
-        Share(UnitCondition.ActiveMetric, UnitCondition.UnitAttribute),
+        Ratio(UnitCondition.ActiveMetric, UnitCondition.UnitAttribute),
         new("job.exit_code", "", "job"),
         new("job.duration", "s", "job"),
         new("job.overdue", "s", "job"),
         new("job.share_of_usual", "1", "job"),
-        Share("check.good", "check"),
+        Ratio("check.good", "check"),
         new("check.duration", "s", "check", "phase"),
         new("actor.remote.links", "{link}"),
         new("actor.remote.round_trip", "s", "seed"),
@@ -85,14 +85,14 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("actor.remote.io", "By/s", "direction"),
         new("monitor.clock.skew", "s"),
         new("monitor.collectors.failed", "{collector}"),
-        Share("monitor.seed.disk.utilization"),
+        Ratio("monitor.seed.disk.utilization"),
         new("monitor.seed.lag", "s"),
         new("monitor.seed.database.up", "{database}"),
     ]).ToFrozenDictionary(m => m.Name, StringComparer.Ordinal);
 
-    private static KnownMetric Share(string name, params string[] attributes) => new(name, "1", attributes) { Most = 1 };
+    private static KnownMetric Ratio(string name, params string[] attributes) => new(name, "1", attributes) { MaxValue = 1 };
 
-    private static IEnumerable<KnownMetric> Workload(string prefix, string attribute) =>
+    private static IEnumerable<KnownMetric> CreateWorkloadMetrics(string prefix, string attribute) =>
     [
         new($"{prefix}.cpu.time", "1", attribute),
         new($"{prefix}.cpu.throttled_time", "1", attribute),

@@ -1,34 +1,36 @@
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
-/// <summary>An absence that comes back by the calendar.</summary>
-/// <param name="Nodes">Of nodes and services.</param>
-/// <param name="NodesText">The same as it is written.</param>
-/// <param name="When">Days, hours and time zone as they are written.</param>
-/// <param name="Announcement">For the public page; empty: it is not shown there.</param>
+/// <summary>Defines a recurring maintenance window.</summary>
+/// <param name="Nodes">Selects the affected nodes and checks.</param>
+/// <param name="NodesText">The selector as written in the configuration.</param>
+/// <param name="ScheduleText">The days, hours and time zone as written in the configuration.</param>
+/// <param name="Announcement">The text shown on the status page, or empty to hide the maintenance.</param>
 internal sealed record MaintenanceSchedule(
-    string Name, NodeSelector Nodes, string NodesText, CalendarHours Hours, string When, string Why, string Announcement)
+    string Name, NodeSelector Nodes, string NodesText, CalendarHours Hours, string ScheduleText, string Reason, string Announcement)
 {
-    /// <summary>How early the next window is announced. The calendar is polled each second, later under load.</summary>
+    /// <summary>
+    /// How far in advance the next window is announced. The schedule is polled once per second, but polling can be delayed under load.
+    /// </summary>
     private const long LookaheadMs = 30_000;
 
-    /// <summary>The maintenance to announce now; null: none.</summary>
-    /// <remarks>Windows are announced one at a time, so a plan that is removed mutes nodes only until its current window ends.</remarks>
-    public MaintenanceDue? Due(long wallMs) =>
-        Hours.At(wallMs) is { } hours ? new MaintenanceDue(Name, Nodes.Fit, hours.FromMs, hours.ToMs, Why) : null;
+    /// <summary>Returns the current maintenance window, or null if there is none.</summary>
+    /// <remarks>Windows are announced one at a time, so a removed schedule suppresses alerts only until its current window ends.</remarks>
+    public MaintenanceDue? GetActiveWindow(long nowMs) =>
+        Hours.GetWindowAt(nowMs) is { } hours ? new MaintenanceDue(Name, Nodes.Matches, hours.FromMs, hours.ToMs, Reason) : null;
 
-    /// <summary>The window that is about to start; null: none.</summary>
-    public MaintenanceDue? Upcoming(long wallMs) =>
-        Due(wallMs + LookaheadMs) is { } due && due.FromMs > wallMs ? due with { IsUpcoming = true } : null;
+    /// <summary>Returns the window that is about to start, or null if there is none.</summary>
+    public MaintenanceDue? GetUpcomingWindow(long nowMs) =>
+        GetActiveWindow(nowMs + LookaheadMs) is { } due && due.FromMs > nowMs ? due with { IsUpcoming = true } : null;
 
-    public PlannedMaintenance ToProto(long wallMs)
+    public PlannedMaintenance ToProto(long nowMs)
     {
-        var (fromMs, toMs) = (Hours.At(wallMs) ?? Hours.After(wallMs)) is { } window ? Hours.Merge(window) : default;
+        var (fromMs, toMs) = (Hours.GetWindowAt(nowMs) ?? Hours.GetNextWindow(nowMs)) is { } window ? Hours.Merge(window) : default;
         return new PlannedMaintenance
         {
             Name = Name,
             Nodes = NodesText,
-            When = When,
-            Why = Why,
+            When = ScheduleText,
+            Why = Reason,
             FromMs = fromMs,
             ToMs = toMs,
             Announcement = Announcement,

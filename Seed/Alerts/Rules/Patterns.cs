@@ -1,20 +1,21 @@
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
 /// <summary>
-/// Patterns of one text: <c>*</c> matches any letters, <c>?</c> one; a pattern after <c>!</c> excludes. A text matches when none
-/// excludes it and, if there are others, one of them matches. A missing value is the empty text.
+/// A list of glob patterns, where <c>*</c> matches any sequence, <c>?</c> matches one character, and a leading <c>!</c> excludes. A value
+/// matches if no pattern excludes it and at least one include pattern, if any exist, matches it. A missing value is treated as an empty
+/// string.
 /// </summary>
 internal sealed class Patterns
 {
     private readonly ImmutableArray<string> _excluded;
-    private readonly Func<string, string, bool> _matches;
+    private readonly Func<string, string, bool> _matcher;
 
-    /// <summary>Makes a list of patterns; an empty list fits everything.</summary>
-    /// <param name="patterns">Each as it is written, with its <c>!</c>.</param>
-    /// <param name="ofHosts">They are about names of machines, which have no letter case.</param>
-    public Patterns(IEnumerable<string> patterns, bool ofHosts = false)
+    /// <summary>Creates a pattern list. An empty list matches every value.</summary>
+    /// <param name="patterns">The patterns, including any leading <c>!</c>.</param>
+    /// <param name="isHostName">True to match host names, which are case-insensitive.</param>
+    public Patterns(IEnumerable<string> patterns, bool isHostName = false)
     {
-        _matches = ofHosts ? NamePattern.MatchesHost : NamePattern.Matches;
+        _matcher = isHostName ? NamePattern.MatchesHost : NamePattern.Matches;
         All = [.. patterns];
         _excluded = [.. All.Where(p => p.StartsWith('!')).Select(p => p[1..])];
         Included = [.. All.Where(p => !p.StartsWith('!'))];
@@ -22,17 +23,17 @@ internal sealed class Patterns
 
     public static Patterns Any { get; } = new([]);
 
-    /// <summary>Every pattern as it is written, with its <c>!</c>.</summary>
+    /// <summary>Gets all patterns as written, including any leading <c>!</c>.</summary>
     public ImmutableArray<string> All { get; }
 
-    /// <summary>The patterns without <c>!</c>.</summary>
+    /// <summary>Gets the patterns that do not start with <c>!</c>.</summary>
     public ImmutableArray<string> Included { get; }
 
-    public bool Fit(string text) =>
-        !_excluded.Any(p => _matches(p, text)) && (Included.IsEmpty || Included.Any(p => _matches(p, text)));
+    public bool Matches(string text) =>
+        !_excluded.Any(p => _matcher(p, text)) && (Included.IsEmpty || Included.Any(p => _matcher(p, text)));
 }
 
-/// <summary>Patterns of several texts by their keys; all must fit.</summary>
+/// <summary>A set of pattern lists indexed by key. The values of all keys must match.</summary>
 internal sealed class KeyedPatterns(IEnumerable<KeyValuePair<string, Patterns>> patterns)
 {
     private readonly ImmutableArray<KeyValuePair<string, Patterns>> _patterns = [.. patterns];
@@ -41,31 +42,31 @@ internal sealed class KeyedPatterns(IEnumerable<KeyValuePair<string, Patterns>> 
 
     public IEnumerable<string> Keys => _patterns.Select(p => p.Key);
 
-    public Patterns? Of(string key) => _patterns.FirstOrDefault(p => p.Key == key).Value;
+    public Patterns? Find(string key) => _patterns.FirstOrDefault(p => p.Key == key).Value;
 
-    /// <param name="textOf">The text of a key, null when there is none.</param>
-    public bool Fit(Func<string, string?> textOf) => _patterns.All(p => p.Value.Fit(textOf(p.Key) ?? ""));
+    /// <param name="getValue">Returns the value for a key, or null if the key is missing.</param>
+    public bool Matches(Func<string, string?> getValue) => _patterns.All(p => p.Value.Matches(getValue(p.Key) ?? ""));
 
     public override string ToString() => string.Join(", ", _patterns.Select(p => $"{p.Key}={string.Join('|', p.Value.All)}"));
 }
 
-/// <param name="Labels">The node's labels; a group is the label <c>group</c>.</param>
+/// <param name="Labels">The patterns for node labels. Groups are matched through the <c>group</c> label.</param>
 internal sealed record NodeSelector(Patterns Name, KeyedPatterns Labels)
 {
     public static NodeSelector All { get; } = new(Patterns.Any, KeyedPatterns.Any);
 
-    /// <summary>Whether it selects by naming nodes or labels, not only by excluding some.</summary>
-    public bool IsPositive => !Name.Included.IsEmpty || Labels.Keys.Any(key => !Labels.Of(key)!.Included.IsEmpty);
+    /// <summary>Gets a value indicating whether the selector has at least one include pattern for names or labels.</summary>
+    public bool HasIncludes => !Name.Included.IsEmpty || Labels.Keys.Any(key => !Labels.Find(key)!.Included.IsEmpty);
 
-    /// <summary>The short form: name patterns and <c>LABEL=PATTERN</c>.</summary>
+    /// <summary>Parses the short form, which consists of name patterns and <c>LABEL=PATTERN</c> terms.</summary>
     public static NodeSelector Parse(IReadOnlyCollection<string> terms) => new(
-        new Patterns(terms.Where(term => !term.Contains('=', StringComparison.Ordinal)), ofHosts: true),
+        new Patterns(terms.Where(term => !term.Contains('=', StringComparison.Ordinal)), isHostName: true),
         new KeyedPatterns(terms
             .Select(term => term.Split('=', 2, StringSplitOptions.TrimEntries))
             .Where(parts => parts.Length == 2)
             .GroupBy(parts => parts[0], parts => parts[1], StringComparer.Ordinal)
             .Select(label => KeyValuePair.Create(label.Key, new Patterns(label)))));
 
-    public bool Fit(string name, IReadOnlyDictionary<string, string> labels) =>
-        Name.Fit(name) && Labels.Fit(key => labels.GetValueOrDefault(key));
+    public bool Matches(string name, IReadOnlyDictionary<string, string> labels) =>
+        Name.Matches(name) && Labels.Matches(key => labels.GetValueOrDefault(key));
 }

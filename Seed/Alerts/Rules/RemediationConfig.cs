@@ -1,24 +1,24 @@
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
-/// <summary>The action that a rule tries before people are notified.</summary>
-/// <param name="Verb">As in <see cref="AllowedAction"/>.</param>
-/// <param name="WaitMs">Time for the alert to end after it.</param>
-/// <param name="MostInAnHour">On one node.</param>
-internal sealed record RemediationConfig(string Verb, string Target, long WaitMs, int MostInAnHour)
+/// <summary>Defines the action that a rule attempts before notifications are sent.</summary>
+/// <param name="Command">The command name, as in <see cref="AllowedAction"/>.</param>
+/// <param name="WaitMs">How long to wait for the alert to resolve after the action.</param>
+/// <param name="MaxAttemptsPerHour">The maximum number of attempts per node per hour.</param>
+internal sealed record RemediationConfig(string Command, string Target, long WaitMs, int MaxAttemptsPerHour)
 {
-    private static readonly string[] Verbs = ["restart", "start", "stop", "run"];
+    private static readonly string[] Commands = ["restart", "start", "stop", "run"];
 
-    /// <summary>People may leave out the suffix of a service.</summary>
-    public bool IsAbout(string target) => target == Target || target + ".service" == Target || target == Target + ".service";
+    /// <summary>Compares targets, treating the <c>.service</c> suffix as optional.</summary>
+    public bool MatchesTarget(string target) => target == Target || target + ".service" == Target || target == Target + ".service";
 
-    /// <exception cref="HoconException">It is malformed.</exception>
+    /// <exception cref="HoconException">The remediation settings are invalid.</exception>
     public static RemediationConfig? Read(ConfigBlock fields)
     {
-        var wait = fields.Time("repair-wait", 60_000);
-        var most = fields.Integer("repair-limit", 3, least: 1, most: 60);
-        return fields.OptionalText("repair") is not { } text ? null
-            : text.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var verb, var target] && Verbs.Contains(verb)
-                ? new RemediationConfig(verb, target, wait, most)
-                : throw fields.Wrong("repair", $"{string.Join(", ", Verbs)}, and a target: restart nginx.service");
+        var waitMs = fields.ReadDurationMs("repair-wait", 60_000);
+        var maxAttempts = fields.GetInt32("repair-limit", 3, min: 1, max: 60);
+        return fields.GetOptionalString("repair") is not { } text ? null
+            : text.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var command, var target] && Commands.Contains(command)
+                ? new RemediationConfig(command, target, waitMs, maxAttempts)
+                : throw fields.InvalidValueError("repair", $"{string.Join(", ", Commands)}, and a target: restart nginx.service");
     }
 }

@@ -2,18 +2,18 @@ using ClusterMonitor.Seed.Alerts.Conditions;
 
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
-/// <summary>While an alert of the rule lasts (or is pending), others are its consequences.</summary>
-/// <param name="Rules">The names of the rules whose alerts are consequences.</param>
-/// <param name="Same">What they must have in common: <c>node</c>, a label or an attribute.</param>
-internal sealed record Inhibition(Patterns Rules, ImmutableArray<string> Same);
+/// <summary>Suppresses the alerts of other rules while an alert of this rule is pending or firing.</summary>
+/// <param name="Rules">The name patterns of the inhibited rules.</param>
+/// <param name="EqualKeys">The keys that must be equal in both alerts. Each key is <c>node</c>, a label or an attribute.</param>
+internal sealed record Inhibition(Patterns Rules, ImmutableArray<string> EqualKeys);
 
-/// <summary>A rule: its condition, its nodes, and the text of its alerts.</summary>
+/// <summary>Defines an alert rule, including its condition, node selector and alert text.</summary>
 internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin)
 {
-    /// <summary>The rule of alerts about receivers that do not work; not in any file.</summary>
-    public const string ReceiverBroken = "receiver-broken";
+    /// <summary>The name of the built-in rule for failing receivers. This rule is not defined in any rules file.</summary>
+    public const string ReceiverFailureRuleName = "receiver-broken";
 
-    /// <summary>Its block as plain HOCON: from it, another program reads the same rule.</summary>
+    /// <summary>The rule block as self-contained HOCON, from which another process can parse the same rule.</summary>
     public string Definition { get; init; } = "";
 
     public NodeSelector Nodes { get; init; } = NodeSelector.All;
@@ -21,38 +21,40 @@ internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin
     public long ClearForMs { get; init; }
     public Severity Severity { get; init; } = Severity.Warning;
 
-    /// <summary>Put on its alerts, over the node's labels.</summary>
+    /// <summary>The labels added to alerts. These take precedence over node labels.</summary>
     public ImmutableSortedDictionary<string, string> Labels { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
     public TextTemplate Text { get; init; } = TextTemplate.Empty;
     public TextTemplate ClearText { get; init; } = TextTemplate.Empty;
     public ImmutableArray<Inhibition> Inhibits { get; init; } = [];
-    public RemediationConfig? Repair { get; init; }
+    public RemediationConfig? Remediation { get; init; }
 
-    /// <summary>Where several match a node and set the same key, the later one wins.</summary>
+    /// <summary>The per-node overrides. If several matching overrides set the same key, the last one wins.</summary>
     public ImmutableArray<RuleOverride> Overrides { get; init; } = [];
 
-    /// <summary>A command line whose processes agents have to count; null: none.</summary>
+    /// <summary>The command line of the processes that agents must count, or null if this is not a process rule.</summary>
     public string? Process => (Condition as ProcessCondition)?.Command;
 
-    public string Metric => (Condition as ColumnCondition)?.Metric ?? "";
+    public string Metric => (Condition as SeriesCondition)?.Metric ?? "";
 
-    /// <summary>How far back its condition looks, in milliseconds; null: only at what is.</summary>
-    public long? TrendOverMs => (Condition as ColumnCondition)?.TrendOverMs;
+    /// <summary>The length of the trend window in milliseconds, or null if the condition uses only the current value.</summary>
+    public long? TrendWindowMs => (Condition as SeriesCondition)?.TrendWindowMs;
 
-    public bool WantsTrend => TrendOverMs is not null || Text.WantsTrend;
+    public bool RequiresTrend => TrendWindowMs is not null || Text.RequiresTrend;
 
-    /// <summary>The rule as it applies to one node or service, with its overrides; null: it does not apply there.</summary>
-    public Rule? For(string name, IReadOnlyDictionary<string, string> labels)
+    /// <summary>
+    /// Returns the rule with the overrides for a node or check applied, or null if the rule does not apply to that target.
+    /// </summary>
+    public Rule? ResolveFor(string name, IReadOnlyDictionary<string, string> labels)
     {
-        if (!Nodes.Fit(name, labels))
+        if (!Nodes.Matches(name, labels))
         {
             return null;
         }
 
         var rule = this;
         var isEnabled = true;
-        foreach (var match in Overrides.Where(o => o.Nodes.Fit(name, labels)))
+        foreach (var match in Overrides.Where(o => o.Nodes.Matches(name, labels)))
         {
             isEnabled = match.Enabled ?? isEnabled;
             rule = rule with

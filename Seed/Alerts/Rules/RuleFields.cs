@@ -1,33 +1,33 @@
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
-/// <summary>Reads values that only the files of rules and checks have.</summary>
+/// <summary>Provides readers for value types that are specific to the rules and checks files.</summary>
 internal static class RuleFields
 {
-    private static readonly TimeSpan Longest = TimeSpan.FromDays(366);
+    private static readonly TimeSpan MaxDuration = TimeSpan.FromDays(366);
 
-    public static long Time(this ConfigBlock fields, string key, long ifAbsent) =>
-        (long)fields.Duration(key, TimeSpan.FromMilliseconds(ifAbsent), TimeSpan.Zero, Longest).TotalMilliseconds;
+    public static long ReadDurationMs(this ConfigBlock fields, string key, long defaultMs) =>
+        (long)fields.GetDuration(key, TimeSpan.FromMilliseconds(defaultMs), TimeSpan.Zero, MaxDuration).TotalMilliseconds;
 
-    /// <summary>A value of a metric; null: it is not set.</summary>
-    public static double? Quantity(this ConfigBlock fields, string key) => fields.Read<double>(key, ThresholdParser.TryParse, ThresholdParser.Hint);
+    /// <summary>Reads a metric value, or returns null if the key is not set.</summary>
+    public static double? ReadQuantity(this ConfigBlock fields, string key) => fields.GetValue<double>(key, ThresholdParser.TryParse, ThresholdParser.Hint);
 
-    public static Patterns Patterns(this ConfigBlock fields, string key) => new(fields.Texts(key), ofHosts: key == "node");
+    public static Patterns ReadPatterns(this ConfigBlock fields, string key) => new(fields.GetStrings(key), isHostName: key == "node");
 
-    public static Patterns Hosts(this ConfigBlock fields, string key) => new(fields.Texts(key), ofHosts: true);
+    public static Patterns ReadHostPatterns(this ConfigBlock fields, string key) => new(fields.GetStrings(key), isHostName: true);
 
-    /// <summary>A block of patterns, and those that stand beside it under names of their own.</summary>
-    public static KeyedPatterns Keyed(this ConfigBlock fields, string key, params string[] beside) => new(
+    /// <summary>Reads a block of patterns and adds the patterns from the given sibling keys.</summary>
+    public static KeyedPatterns ReadKeyedPatterns(this ConfigBlock fields, string key, params string[] siblingKeys) => new(
     [
-        .. fields.Inner(key) is { } block ? block.Keys.Select(k => KeyValuePair.Create(k, block.Patterns(k))) : [],
-        .. beside.Where(fields.Has).Select(k => KeyValuePair.Create(k, fields.Patterns(k))),
+        .. fields.GetSection(key) is { } block ? block.Keys.Select(k => KeyValuePair.Create(k, block.ReadPatterns(k))) : [],
+        .. siblingKeys.Where(fields.Contains).Select(k => KeyValuePair.Create(k, fields.ReadPatterns(k))),
     ]);
 
-    /// <summary>Reads a block within this one, or an empty one if it is missing, and refuses the keys that are not read.</summary>
-    public static T Block<T>(this ConfigBlock fields, string key, Func<ConfigBlock, T> read)
+    /// <summary>Reads a nested block and rejects unknown keys. A missing block is treated as empty.</summary>
+    public static T ReadBlock<T>(this ConfigBlock fields, string key, Func<ConfigBlock, T> read)
     {
-        var block = fields.Inner(key) ?? new ConfigBlock(HoconObject.Empty, key);
-        var made = read(block);
-        block.NoOthers();
-        return made;
+        var block = fields.GetSection(key) ?? new ConfigBlock(HoconObject.Empty, key);
+        var result = read(block);
+        block.RejectUnknownKeys();
+        return result;
     }
 }

@@ -3,76 +3,76 @@ using ClusterMonitor.Seed.Alerts.Conditions;
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
 /// <summary>
-/// Finds probable mistakes in a rules file: a limit that no value ever passes, a metric that nobody measures, 60 milliseconds.
-/// The rules are used all the same, since refusing the file would disable the other ones too. Pure.
+/// Finds likely mistakes in a rules file, such as an unreachable threshold, an unknown metric or a duration without a unit. These are only
+/// warnings, because rejecting the file would also disable the valid rules.
 /// </summary>
 internal static class RuleLinter
 {
-    private static readonly string[] Limits = ["above", "below", "clear", "reaches"];
+    private static readonly string[] ThresholdKeys = ["above", "below", "clear", "reaches"];
 
-    /// <summary>Keys whose value is a time, in any block.</summary>
-    private static readonly string[] Times =
+    /// <summary>The keys that hold a duration in any block.</summary>
+    private static readonly string[] DurationKeys =
     [
         "for", "clear-for", "within", "over", "wait", "gather", "interval", "repeat", "calm", "after", "timeout", "stay",
     ];
 
-    /// <summary>Blocks whose keys are the user's own.</summary>
-    private static readonly string[] Free = ["labels", "attributes", "environment"];
+    /// <summary>The blocks whose keys are user-defined and therefore not checked.</summary>
+    private static readonly string[] UserDefinedBlocks = ["labels", "attributes", "environment"];
 
-    /// <summary>One line for each: file, line, column, key, what is odd and what to write.</summary>
-    public static ImmutableArray<string> Of(HoconObject file, IEnumerable<Rule> rules) =>
+    /// <summary>Returns one line per warning, with the source position, key, problem and suggested fix.</summary>
+    public static ImmutableArray<string> Lint(HoconObject file, IEnumerable<Rule> rules) =>
     [
-        .. rules.SelectMany(r => file.Find(["rules", r.Name]) is HoconObject block && r is { Process: null, Condition: ColumnCondition c }
-            ? OfMetric($"rules.{r.Name}", block, c)
+        .. rules.SelectMany(r => file.Find(["rules", r.Name]) is HoconObject block && r is { Process: null, Condition: SeriesCondition c }
+            ? LintMetric($"rules.{r.Name}", block, c)
             : []),
         .. rules.SelectMany(r => file.Find(["rules", r.Name, "process"]) is HoconScalar process
-            ? OfProcess($"rules.{r.Name}.process", process)
+            ? LintProcess($"rules.{r.Name}.process", process)
             : []),
-        .. OfTimes(file, ""),
-        .. OfRuleNames(file),
+        .. LintDurations(file, ""),
+        .. LintRuleNames(file),
     ];
 
-    /// <summary>Patterns in routes and inhibitions that match no rule, not even a disabled one.</summary>
-    private static IEnumerable<string> OfRuleNames(HoconObject file)
+    /// <summary>Finds patterns in routes and inhibitions that do not match any enabled or disabled rule.</summary>
+    private static IEnumerable<string> LintRuleNames(HoconObject file)
     {
         var rules = (file.Find(["rules"]) as HoconObject)?.Fields ?? [];
-        List<string> names = [Rule.ReceiverBroken, .. rules.Select(r => r.Key)];
-        var routes = Items(file.Find(["routes"]))
+        List<string> names = [Rule.ReceiverFailureRuleName, .. rules.Select(r => r.Key)];
+        var routes = GetItems(file.Find(["routes"]))
             .Select((route, i) => (Path: $"routes[{i}].match.rule", Value: (route as HoconObject)?.Find(["match", "rule"])));
-        var inhibitions = rules.SelectMany(rule => Items((rule.Value as HoconObject)?.Find(["inhibits"]))
+        var inhibitions = rules.SelectMany(rule => GetItems((rule.Value as HoconObject)?.Find(["inhibits"]))
             .Select(entry => (Path: $"rules.{rule.Key}.inhibits.rules", Value: (entry as HoconObject)?.Find(["rules"]))));
         return
-            from place in routes.Concat(inhibitions)
-            from pattern in Items(place.Value).OfType<HoconScalar>()
+            from reference in routes.Concat(inhibitions)
+            from pattern in GetItems(reference.Value).OfType<HoconScalar>()
             where !pattern.IsNull && !pattern.Text.StartsWith('!') && !names.Exists(name => NamePattern.Matches(pattern.Text, name))
-            select Say(pattern, $"{place.Path}: no rule matches \"{pattern.Text}\"{DidYouMean.Hint(pattern.Text, names)}");
+            select FormatWarning(pattern, $"{reference.Path}: no rule matches \"{pattern.Text}\"{DidYouMean.FormatHint(pattern.Text, names)}");
 
-        static IReadOnlyList<HoconValue> Items(HoconValue? value) => value is HoconArray list ? list.Items : value is null ? [] : [value];
+        static IReadOnlyList<HoconValue> GetItems(HoconValue? value) => value is HoconArray list ? list.Items : value is null ? [] : [value];
     }
 
-    /// <summary>The name of a process is its program, and no program is called like an option.</summary>
-    private static IEnumerable<string> OfProcess(string path, HoconScalar process)
+    /// <summary>Warns if a process pattern starts with an option, because a command line always starts with the program name.</summary>
+    private static IEnumerable<string> LintProcess(string path, HoconScalar process)
     {
         if (process.Text.StartsWith('-'))
         {
-            yield return Say(
+            yield return FormatWarning(
                 process,
                 $"{path} is \"{process.Text}\", but a program precedes its options: write \"* {process.Text}\" for any program with "
                     + "them");
         }
     }
 
-    private static IEnumerable<string> OfMetric(string path, HoconObject block, ColumnCondition condition)
+    private static IEnumerable<string> LintMetric(string path, HoconObject block, SeriesCondition condition)
     {
         if (!condition.Metric.Contains('.', StringComparison.Ordinal))
         {
-            yield break; // only names of metrics that people add themselves have no dot
+            yield break; // Only custom metric names have no dot.
         }
 
         if (!KnownMetric.All.TryGetValue(condition.Metric, out var metric))
         {
-            var hint = DidYouMean.Hint(condition.Metric, KnownMetric.All.Keys);
-            yield return Say(
+            var hint = DidYouMean.FormatHint(condition.Metric, KnownMetric.All.Keys);
+            yield return FormatWarning(
                 block.Find(["metric"])!,
                 $"{path}.metric is {condition.Metric}, which no agent of this version measures{hint} (NodeAgent sample prints them all)");
             yield break;
@@ -80,78 +80,78 @@ internal static class RuleLinter
 
         foreach (var key in condition.Attributes.Keys.Where(k => !metric.Attributes.Contains(k)))
         {
-            var known = metric.Attributes.Length == 0 ? "no attributes" : "only " + string.Join(", ", metric.Attributes);
-            yield return Say(
+            var validAttributes = metric.Attributes.Length == 0 ? "no attributes" : "only " + string.Join(", ", metric.Attributes);
+            yield return FormatWarning(
                 block.Find(["attributes"])!,
-                $"{path}.attributes has {key}, and {metric.Name} has {known}{DidYouMean.Hint(key, metric.Attributes)}");
+                $"{path}.attributes has {key}, and {metric.Name} has {validAttributes}{DidYouMean.FormatHint(key, metric.Attributes)}");
         }
 
         var overrides = ((block.Find(["overrides"]) as HoconObject)?.Fields ?? [])
             .Select(o => (Path: $"{path}.overrides.{HoconPath.Render([o.Key])}", Block: o.Value as HoconObject));
-        foreach (var (at, limits) in overrides.Prepend((path, block)))
+        foreach (var (blockPath, thresholdBlock) in overrides.Prepend((path, block)))
         {
-            foreach (var key in Limits)
+            foreach (var key in ThresholdKeys)
             {
-                if (limits?.Find([key]) is HoconScalar { IsNull: false } limit
-                    && (OfUnit(limit.Text, metric) ?? OfRange(key, limit.Text, metric, condition)) is { } doubt)
+                if (thresholdBlock?.Find([key]) is HoconScalar { IsNull: false } threshold
+                    && (LintUnit(threshold.Text, metric) ?? LintRange(key, threshold.Text, metric, condition)) is { } warning)
                 {
-                    yield return Say(limit, $"{at}.{key} is {limit.Text}, {doubt}");
+                    yield return FormatWarning(threshold, $"{blockPath}.{key} is {threshold.Text}, {warning}");
                 }
             }
         }
     }
 
-    /// <summary>A share, a size or a time for a metric of another unit.</summary>
-    private static string? OfUnit(string text, KnownMetric metric)
+    /// <summary>Warns if a threshold is a percentage, size or duration but the metric has a different unit.</summary>
+    private static string? LintUnit(string text, KnownMetric metric)
     {
         var unit = metric.Unit.EndsWith("/s", StringComparison.Ordinal) ? metric.Unit[..^2] : metric.Unit;
-        var (name, example) = ThresholdParser.Explain(unit);
-        return ThresholdParser.UnitOf(text) is { } written && written != unit
-            ? $"which is {ThresholdParser.Explain(written).Name}, and {metric.Name} is {name}: write {example}"
+        var (name, example) = ThresholdParser.DescribeUnit(unit);
+        return ThresholdParser.GetUnit(text) is { } specifiedUnit && specifiedUnit != unit
+            ? $"which is {ThresholdParser.DescribeUnit(specifiedUnit).Name}, and {metric.Name} is {name}: write {example}"
             : null;
     }
 
-    /// <summary>A limit that no value passes, or that all do.</summary>
-    private static string? OfRange(string key, string text, KnownMetric metric, ColumnCondition condition)
+    /// <summary>Warns if a threshold is outside the metric's range, which makes the condition always true or always false.</summary>
+    private static string? LintRange(string key, string text, KnownMetric metric, SeriesCondition condition)
     {
-        ThresholdParser.TryParse(text, out var limit);
+        ThresholdParser.TryParse(text, out var threshold);
 
-        // The sum over several cores or mounts may be more than one whole.
-        var most = condition.Sum && condition.Attributes.Of("cpu") is not { All: [""] } ? double.PositiveInfinity : metric.Most;
-        var meant = limit > 1 && metric.Unit == "1" ? $": write {limit:0.##}%" : "";
+        // A sum across cores or mount points can exceed 100%.
+        var maxValue = condition.Sum && condition.Attributes.Find("cpu") is not { All: [""] } ? double.PositiveInfinity : metric.MaxValue;
+        var suggestion = threshold > 1 && metric.Unit == "1" ? $": write {threshold:0.##}%" : "";
         return key switch
         {
-            "above" when limit >= most => $"and {metric.Name} is never more than {Quantity.Say(most, metric.Unit)}{meant}",
-            "reaches" when limit > most => $"and {metric.Name} never reaches more than {Quantity.Say(most, metric.Unit)}{meant}",
-            "below" when limit > most => $"and {metric.Name} is always less, {Quantity.Say(most, metric.Unit)} at most{meant}",
-            "below" when limit <= metric.Least => $"and {metric.Name} is never less than {Quantity.Say(metric.Least, metric.Unit)}",
-            "above" when limit < metric.Least => $"and {metric.Name} is always more",
+            "above" when threshold >= maxValue => $"and {metric.Name} is never more than {Quantity.Say(maxValue, metric.Unit)}{suggestion}",
+            "reaches" when threshold > maxValue => $"and {metric.Name} never reaches more than {Quantity.Say(maxValue, metric.Unit)}{suggestion}",
+            "below" when threshold > maxValue => $"and {metric.Name} is always less, {Quantity.Say(maxValue, metric.Unit)} at most{suggestion}",
+            "below" when threshold <= metric.MinValue => $"and {metric.Name} is never less than {Quantity.Say(metric.MinValue, metric.Unit)}",
+            "above" when threshold < metric.MinValue => $"and {metric.Name} is always more",
             _ => null,
         };
     }
 
-    private static IEnumerable<string> OfTimes(HoconObject block, string path)
+    private static IEnumerable<string> LintDurations(HoconObject block, string path)
     {
         foreach (var (key, value) in block.Fields)
         {
-            var at = path.Length == 0 ? key : $"{path}.{key}";
-            foreach (var doubt in value switch
+            var keyPath = path.Length == 0 ? key : $"{path}.{key}";
+            foreach (var warning in value switch
             {
-                HoconScalar time when Times.Contains(key) && OfTime(time.Text) is { } odd => [Say(time, $"{at} is {time.Text}, {odd}")],
-                HoconObject inner when !Free.Contains(key) => OfTimes(inner, at),
-                HoconArray list => list.Items.SelectMany((item, i) => item is HoconObject inner ? OfTimes(inner, $"{at}[{i}]") : []),
+                HoconScalar duration when DurationKeys.Contains(key) && LintDuration(duration.Text) is { } problem => [FormatWarning(duration, $"{keyPath} is {duration.Text}, {problem}")],
+                HoconObject inner when !UserDefinedBlocks.Contains(key) => LintDurations(inner, keyPath),
+                HoconArray list => list.Items.SelectMany((item, i) => item is HoconObject inner ? LintDurations(inner, $"{keyPath}[{i}]") : []),
                 _ => [],
             })
             {
-                yield return doubt;
+                yield return warning;
             }
         }
     }
 
-    private static string? OfTime(string text) =>
+    private static string? LintDuration(string text) =>
         decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) && number > 0
             ? $"which is {number} milliseconds: write {number}s, or {number}ms if that is meant"
             : null;
 
-    private static string Say(HoconValue at, string doubt) => $"{at.Origin}: {doubt}";
+    private static string FormatWarning(HoconValue value, string warning) => $"{value.Origin}: {warning}";
 }

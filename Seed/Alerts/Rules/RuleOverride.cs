@@ -3,47 +3,51 @@ using ClusterMonitor.Seed.Alerts.Conditions;
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
 /// <summary>
-/// Settings of a rule for some of its nodes, such as <c>overrides.db-1.above = 95%</c>. A property that is null keeps the rule's value.
+/// Overrides rule settings for selected nodes, such as <c>overrides.db-1.above = 95%</c>. A null property inherits the rule's value.
 /// </summary>
-/// <param name="Key">A node name, a name pattern or <c>LABEL=PATTERN</c>, as written.</param>
+/// <param name="Key">The node name, name pattern or <c>LABEL=PATTERN</c> as written in the configuration.</param>
 internal sealed record RuleOverride(string Key, NodeSelector Nodes)
 {
     public bool? Enabled { get; init; }
 
-    /// <summary>In the metric's unit.</summary>
+    /// <summary>The threshold in the unit of the metric.</summary>
     public double? Threshold { get; init; }
 
-    /// <summary>Set only together with <see cref="Threshold"/>; null: it follows that.</summary>
+    /// <summary>
+    /// The clear threshold, or null to derive it from <see cref="Threshold"/>. Can be set only together with <see cref="Threshold"/>.
+    /// </summary>
     public double? Clear { get; init; }
 
     public long? ForMs { get; init; }
     public long? ClearForMs { get; init; }
     public Severity? Severity { get; init; }
 
-    /// <summary>Reads a rule's overrides in the order in which they apply: labels and patterns as written, then single nodes.</summary>
-    /// <exception cref="HoconException">One is malformed.</exception>
+    /// <summary>
+    /// Reads the overrides of a rule in application order. Labels and patterns come first in file order, followed by exact node names.
+    /// </summary>
+    /// <exception cref="HoconException">An override is invalid.</exception>
     public static ImmutableArray<RuleOverride> ReadAll(ConfigBlock rule, Condition condition)
     {
-        if (rule.Inner("overrides") is not { } all)
+        if (rule.GetSection("overrides") is not { } overrides)
         {
             return [];
         }
 
-        return [.. all.Keys.Where(all.Has).Select(ReadOne).OrderBy(o => o.Key.AsSpan().IndexOfAny("*?!=") < 0)];
+        return [.. overrides.Keys.Where(overrides.Contains).Select(ReadOverride).OrderBy(o => o.Key.AsSpan().IndexOfAny("*?!=") < 0)];
 
-        RuleOverride ReadOne(string key)
+        RuleOverride ReadOverride(string key)
         {
-            var block = all.IsBlock(key)
-                ? all.Inner(key)!
-                : throw all.Wrong(key, $"a block for a node or a label, such as db-1 {{ {ExampleFor(condition)} }}");
+            var block = overrides.IsBlock(key)
+                ? overrides.GetSection(key)!
+                : throw overrides.InvalidValueError(key, $"a block for a node or a label, such as db-1 {{ {GetExampleSetting(condition)} }}");
             return block.Keys.FirstOrDefault(block.IsBlock) is { } nested
-                ? throw block.Problem(nested, $"is a block; put a name with dots in quotes: overrides.\"{DottedName(key, block)}\"")
-                : all.Block(key, fields => Read(key, fields, condition));
+                ? throw block.CreateError(nested, $"is a block; put a name with dots in quotes: overrides.\"{JoinNestedKeys(key, block)}\"")
+                : overrides.ReadBlock(key, fields => Read(key, fields, condition));
         }
     }
 
-    /// <summary>The key of a condition's threshold; null: it has none.</summary>
-    public static string? ThresholdKeyOf(Condition condition) => condition switch
+    /// <summary>Returns the configuration key of the condition's threshold, or null if the condition has no threshold.</summary>
+    public static string? GetThresholdKey(Condition condition) => condition switch
     {
         UnitCondition => null,
         ProcessCondition process => process.Above ? "more-than" : "fewer-than",
@@ -52,32 +56,32 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
         _ => null,
     };
 
-    /// <summary>A setting that an override of such a rule may have, for messages.</summary>
-    public static string ExampleFor(Condition condition) => ThresholdKeyOf(condition) is { } key ? $"{key} = …" : "for = …";
+    /// <summary>Returns an example override setting for use in error messages.</summary>
+    public static string GetExampleSetting(Condition condition) => GetThresholdKey(condition) is { } key ? $"{key} = …" : "for = …";
 
     /// <summary>HOCON parses an unquoted <c>db-1.example.org</c> as one nested block for each part.</summary>
-    private static string DottedName(string prefix, ConfigBlock block) =>
-        block.Keys.FirstOrDefault(block.IsBlock) is { } part ? DottedName($"{prefix}.{part}", block.Inner(part)!) : prefix;
+    private static string JoinNestedKeys(string prefix, ConfigBlock block) =>
+        block.Keys.FirstOrDefault(block.IsBlock) is { } part ? JoinNestedKeys($"{prefix}.{part}", block.GetSection(part)!) : prefix;
 
     private static RuleOverride Read(string key, ConfigBlock fields, Condition condition)
     {
-        var thresholdKey = ThresholdKeyOf(condition);
-        var threshold = thresholdKey is null || !fields.Has(thresholdKey) ? null
-            : condition is ProcessCondition process ? fields.Integer(thresholdKey, 1, process.Above ? 0 : 1)
-            : fields.Quantity(thresholdKey);
+        var thresholdKey = GetThresholdKey(condition);
+        var threshold = thresholdKey is null || !fields.Contains(thresholdKey) ? null
+            : condition is ProcessCondition process ? fields.GetInt32(thresholdKey, 1, process.Above ? 0 : 1)
+            : fields.ReadQuantity(thresholdKey);
         return new RuleOverride(key, NodeSelector.Parse([key]))
         {
-            Enabled = fields.Has("enabled") ? fields.Flag("enabled", ifAbsent: true) : null,
+            Enabled = fields.Contains("enabled") ? fields.GetBoolean("enabled", defaultValue: true) : null,
             Threshold = threshold,
             Clear = thresholdKey is "above" or "below" ? ReadClear(fields, thresholdKey, threshold) : null,
-            ForMs = fields.Has("for") ? fields.Time("for", 0) : null,
-            ClearForMs = fields.Has("clear-for") ? fields.Time("clear-for", 0) : null,
-            Severity = fields.Has("severity") ? fields.Word("severity", default, RuleReader.Severities) : null,
+            ForMs = fields.Contains("for") ? fields.ReadDurationMs("for", 0) : null,
+            ClearForMs = fields.Contains("clear-for") ? fields.ReadDurationMs("clear-for", 0) : null,
+            Severity = fields.Contains("severity") ? fields.GetChoice("severity", default, RuleReader.Severities) : null,
         };
     }
 
     private static double? ReadClear(ConfigBlock fields, string thresholdKey, double? threshold) =>
-        !fields.Has("clear") ? null
-        : threshold is { } value ? ThresholdCondition.ReadClear(fields, thresholdKey == "above", value)
-        : throw fields.Problem("clear", $"needs {thresholdKey} in the same override");
+        !fields.Contains("clear") ? null
+        : threshold is { } value ? ThresholdCondition.ReadClearThreshold(fields, thresholdKey == "above", value)
+        : throw fields.CreateError("clear", $"needs {thresholdKey} in the same override");
 }

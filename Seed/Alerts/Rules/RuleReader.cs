@@ -2,40 +2,40 @@ using ClusterMonitor.Seed.Alerts.Conditions;
 
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
-/// <summary>Makes a rule of one block of <c>rules { }</c>. Pure.</summary>
+/// <summary>Parses a rule from an entry in the <c>rules</c> block.</summary>
 internal static class RuleReader
 {
-    private const int LongestName = 64;
+    private const int MaxNameLength = 64;
 
     public static IReadOnlyDictionary<string, Severity> Severities { get; } = new SortedDictionary<string, Severity>(
         new[] { Severity.Info, Severity.Warning, Severity.Critical }.ToDictionary(s => s.Word()), StringComparer.Ordinal);
 
-    /// <param name="ruleNames">All rules of the file, to suggest one for a misspelled name.</param>
-    /// <exception cref="HoconException">It is malformed.</exception>
+    /// <param name="ruleNames">The names of all rules in the file, used to suggest a correction for a misspelled name.</param>
+    /// <exception cref="HoconException">The rule is invalid.</exception>
     public static Rule? Read(string name, HoconObject block, IEnumerable<string>? ruleNames = null)
     {
         var fields = new ConfigBlock(block, $"rules.{HoconPath.Render([name])}");
-        if (!fields.Flag("enabled", ifAbsent: true))
+        if (!fields.GetBoolean("enabled", defaultValue: true))
         {
             return null;
         }
 
-        if (name.Length is 0 or > LongestName || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
+        if (name.Length is 0 or > MaxNameLength || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
         {
-            throw fields.Problem($"a rule's name has up to {LongestName} letters, digits, '-', '_' and '.'");
+            throw fields.CreateError($"a rule's name has up to {MaxNameLength} letters, digits, '-', '_' and '.'");
         }
 
-        if (name == Rule.ReceiverBroken)
+        if (name == Rule.ReceiverFailureRuleName)
         {
-            throw fields.Problem("this name is taken: it is the rule of receivers that do not work");
+            throw fields.CreateError("this name is taken: it is the rule of receivers that do not work");
         }
 
         if (!ConditionCatalog.MayHaveCondition(fields))
         {
-            var hint = DidYouMean.Hint(name, (ruleNames ?? []).Where(other => other != name));
+            var hint = DidYouMean.FormatHint(name, (ruleNames ?? []).Where(other => other != name));
             if (hint.Length > 0 || block.Fields is [{ Key: "overrides" }])
             {
-                throw fields.Problem($"there is no rule with this name to change{hint}");
+                throw fields.CreateError($"there is no rule with this name to change{hint}");
             }
         }
 
@@ -43,38 +43,38 @@ internal static class RuleReader
         var rule = new Rule(name, condition, block.Origin)
         {
             Definition = block.ToHocon(),
-            ForMs = fields.Time("for", 0),
-            ClearForMs = fields.Time("clear-for", 0),
-            Severity = fields.Word("severity", Severity.Warning, Severities),
-            Labels = fields.Map("labels"),
+            ForMs = fields.ReadDurationMs("for", 0),
+            ClearForMs = fields.ReadDurationMs("clear-for", 0),
+            Severity = fields.GetChoice("severity", Severity.Warning, Severities),
+            Labels = fields.GetDictionary("labels"),
             Text = ReadText(fields, "text", condition.DefaultText),
-            ClearText = ReadText(fields, "clear-text", condition.ClearText),
+            ClearText = ReadText(fields, "clear-text", condition.DefaultResolvedText),
             Nodes = ReadNodes(fields),
             Inhibits = ReadInhibitions(fields),
-            Repair = RemediationConfig.Read(fields),
+            Remediation = RemediationConfig.Read(fields),
             Overrides = RuleOverride.ReadAll(fields, condition),
         };
-        fields.NoOthers();
+        fields.RejectUnknownKeys();
         return rule;
     }
 
     public static NodeSelector ReadNodes(ConfigBlock fields) => fields.IsBlock("nodes")
-        ? fields.Block("nodes", nodes => new NodeSelector(nodes.Hosts("name"), nodes.Keyed("labels", "group")))
-        : NodeSelector.Parse(fields.Texts("nodes"));
+        ? fields.ReadBlock("nodes", nodes => new NodeSelector(nodes.ReadHostPatterns("name"), nodes.ReadKeyedPatterns("labels", "group")))
+        : NodeSelector.Parse(fields.GetStrings("nodes"));
 
     private static TextTemplate ReadText(ConfigBlock fields, string key, string fallback)
     {
-        var text = TextTemplate.Parse(fields.OptionalText(key) ?? fallback, out var problem);
-        return problem is null ? text : throw fields.Problem(key, problem);
+        var text = TextTemplate.Parse(fields.GetOptionalString(key) ?? fallback, out var error);
+        return error is null ? text : throw fields.CreateError(key, error);
     }
 
     private static ImmutableArray<Inhibition> ReadInhibitions(ConfigBlock fields) =>
-        fields.IsBlock("inhibits") ? [ReadInhibition(fields.Inner("inhibits")!)] : [.. fields.Blocks("inhibits").Select(ReadInhibition)];
+        fields.IsBlock("inhibits") ? [ReadInhibition(fields.GetSection("inhibits")!)] : [.. fields.GetSections("inhibits").Select(ReadInhibition)];
 
     private static Inhibition ReadInhibition(ConfigBlock fields)
     {
-        var inhibition = new Inhibition(fields.Patterns("rules"), fields.Texts("same") is { IsEmpty: false } same ? same : ["node"]);
-        fields.NoOthers();
+        var inhibition = new Inhibition(fields.ReadPatterns("rules"), fields.GetStrings("same") is { IsEmpty: false } equalKeys ? equalKeys : ["node"]);
+        fields.RejectUnknownKeys();
         return inhibition;
     }
 }

@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Alerts.Notify;
 
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
-/// <summary>The content of a rules file: rules, routes, receivers, and intervals.</summary>
+/// <summary>Represents a parsed rules file, including its rules, routes, receivers and timing settings.</summary>
 internal sealed record RuleSet(
     ImmutableArray<Rule> Rules,
     ImmutableArray<Route> Routes,
@@ -16,31 +16,31 @@ internal sealed record RuleSet(
         [], [], new GroupingConfig(), new FlappingConfig(), ImmutableSortedDictionary<string, HoconObject>.Empty,
         ImmutableSortedDictionary<string, QuietHours>.Empty);
 
-    public ImmutableArray<string> Doubts { get; init; } = [];
+    public ImmutableArray<string> Warnings { get; init; } = [];
 
-    /// <summary>The key is the receiver's name.</summary>
+    /// <summary>The report schedules, keyed by receiver name.</summary>
     public ImmutableSortedDictionary<string, ReportSchedule> Reports { get; init; } = ImmutableSortedDictionary<string, ReportSchedule>.Empty;
 
     public ImmutableArray<MaintenanceSchedule> Maintenance { get; init; } = [];
 
-    /// <summary>For a node the first one counts that fits its name.</summary>
+    /// <summary>The traffic quotas. The first quota that matches a node name applies.</summary>
     public ImmutableArray<TrafficQuota> Quotas { get; init; } = [];
 
     public ReceiverSet Channels { get; init; } = ReceiverSet.Empty;
-    public DeadMansSwitchConfig? SignOfLife { get; init; }
+    public DeadMansSwitchConfig? Heartbeat { get; init; }
 
     public Rule? Find(string name) => Rules.FirstOrDefault(r => r.Name == name);
 
-    /// <summary>The maintenance windows in progress, then those that are about to start and may extend them.</summary>
-    public IEnumerable<MaintenanceDue> DueMaintenance(long wallMs) =>
-        Maintenance.Select(m => m.Due(wallMs)).Concat(Maintenance.Select(m => m.Upcoming(wallMs))).OfType<MaintenanceDue>();
+    /// <summary>Returns the active maintenance windows, followed by upcoming windows that may extend them.</summary>
+    public IEnumerable<MaintenanceDue> GetDueMaintenance(long nowMs) =>
+        Maintenance.Select(m => m.GetActiveWindow(nowMs)).Concat(Maintenance.Select(m => m.GetUpcomingWindow(nowMs))).OfType<MaintenanceDue>();
 
-    public PlannedMaintenances ListMaintenance(long wallMs) => new() { Plans = { Maintenance.Select(m => m.ToProto(wallMs)) } };
+    public PlannedMaintenances ListMaintenance(long nowMs) => new() { Plans = { Maintenance.Select(m => m.ToProto(nowMs)) } };
 
-    /// <summary>The processes and units of a node that rules name.</summary>
-    public WatchProcesses WatchedOn(string name, IReadOnlyDictionary<string, string> labels)
+    /// <summary>Returns the processes and units that the rules require a node to monitor.</summary>
+    public WatchProcesses GetWatchList(string name, IReadOnlyDictionary<string, string> labels)
     {
-        var conditions = Rules.Where(r => r.For(name, labels) is not null).Select(r => r.Condition).ToList();
+        var conditions = Rules.Where(r => r.ResolveFor(name, labels) is not null).Select(r => r.Condition).ToList();
         return new WatchProcesses
         {
             Commands = { conditions.OfType<ProcessCondition>().Select(c => c.Command).Distinct().Order(StringComparer.Ordinal) },
@@ -49,44 +49,42 @@ internal sealed record RuleSet(
     }
 }
 
-/// <summary>How alerts are grouped into messages, and how often these are sent.</summary>
+/// <summary>Controls how alerts are grouped into notifications and how often notifications are sent.</summary>
 internal sealed record GroupingConfig
 {
-    /// <summary>The common properties of alerts in one message: <c>rule</c>, <c>node</c>, a label or an attribute.</summary>
+    /// <summary>The keys by which alerts are grouped. Each key is <c>rule</c>, <c>node</c>, a label or an attribute.</summary>
     public ImmutableArray<string> By { get; init; } = ["rule"];
 
-    /// <summary>How long is waited for others after the first…</summary>
+    /// <summary>How long to wait for additional alerts after the first alert of a group fires.</summary>
     public long WaitMs { get; init; } = 300;
 
-    /// <summary>…and how long at most when others are pending that would fire in this time.</summary>
+    /// <summary>The maximum time to wait for pending alerts that are expected to fire within this period.</summary>
     public long GatherMs { get; init; } = 5_000;
 
-    /// <summary>The shortest time between two messages about the same incident to the same receiver; new alerts wait.</summary>
+    /// <summary>The minimum interval between notifications for the same alert group and receiver.</summary>
     public long IntervalMs { get; init; } = 30_000;
 
-    /// <summary>Interval of reminders while nobody has acknowledged; 0 = never.</summary>
+    /// <summary>The interval between reminders for unacknowledged alerts, or 0 to disable reminders.</summary>
     public long RepeatMs { get; init; } = 4 * 3_600_000;
 }
 
-/// <summary>When an alert counts as flapping: then it is over only after a longer calm.</summary>
+/// <summary>Controls flap detection. A flapping alert resolves only after a longer stable period.</summary>
 internal sealed record FlappingConfig
 {
-    /// <summary>So often it fires…</summary>
-    public int Fires { get; init; } = 4;
+    /// <summary>The number of times an alert must fire within the window to be considered flapping.</summary>
+    public int FireCount { get; init; } = 4;
 
-    /// <summary>…within this time.</summary>
-    public long WithinMs { get; init; } = 30 * 60_000;
+    /// <summary>The length of the window in which firings are counted.</summary>
+    public long WindowMs { get; init; } = 30 * 60_000;
 
-    /// <summary>How long it must be calm to be over.</summary>
-    public long CalmMs { get; init; } = 10 * 60_000;
+    /// <summary>How long the condition must stay clear before a flapping alert resolves.</summary>
+    public long StableForMs { get; init; } = 10 * 60_000;
 }
 
-/// <summary>
-/// The way of alerts to receivers. The first route that matches counts, and the following ones too while it has <c>continue</c>.
-/// </summary>
-/// <param name="Severities">Severities that it takes; empty: all.</param>
-/// <param name="Labels">Labels and attributes of the alert; the owner is the label <c>owner</c>.</param>
-/// <param name="Steps">The first receivers, and the next ones when nobody acknowledges.</param>
+/// <summary>Maps alerts to receivers. Matching stops at the first matching route unless that route sets <c>continue</c>.</summary>
+/// <param name="Severities">The severities to match, or empty to match all.</param>
+/// <param name="Labels">The patterns for alert labels and attributes. The owner is matched through the <c>owner</c> label.</param>
+/// <param name="Steps">The initial receivers, followed by the escalation steps for unacknowledged alerts.</param>
 internal sealed record Route(
     Patterns Rule,
     ImmutableArray<Severity> Severities,
@@ -95,15 +93,15 @@ internal sealed record Route(
     long RepeatMs,
     bool Continue);
 
-/// <param name="AfterMs">0 for the first.</param>
-/// <param name="Receivers">Names; <c>{owner}</c> is replaced by the value of that label.</param>
+/// <param name="AfterMs">The escalation delay, or 0 for the initial step.</param>
+/// <param name="Receivers">The receiver names. <c>{owner}</c> is replaced with the value of the owner label.</param>
 internal sealed record EscalationStep(long AfterMs, ImmutableArray<string> Receivers);
 
-/// <summary>Hours in which a receiver gets only the most severe alerts.</summary>
+/// <summary>Defines the periods during which a receiver is notified only of high-severity alerts.</summary>
 internal sealed record QuietHours(ImmutableArray<QuietTime> Times)
 {
-    public bool Hold(Severity severity, long wallMs) => Times.Any(t => severity < t.Except && t.Hours.At(wallMs) is not null);
+    public bool ShouldHold(Severity severity, long nowMs) => Times.Any(t => severity < t.BypassSeverity && t.Hours.GetWindowAt(nowMs) is not null);
 }
 
-/// <param name="Except">Alerts of this severity or higher are sent all the same.</param>
-internal sealed record QuietTime(CalendarHours Hours, Severity Except);
+/// <param name="BypassSeverity">The minimum severity that is still sent during quiet hours.</param>
+internal sealed record QuietTime(CalendarHours Hours, Severity BypassSeverity);

@@ -2,49 +2,49 @@ using ClusterMonitor.Seed.Alerts.Notify;
 
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
-/// <summary>Makes a <see cref="RuleSet"/> from a rules file. Pure except for the table of time zones.</summary>
+/// <summary>Parses a <see cref="RuleSet"/> from a rules file.</summary>
 internal static class RuleSetReader
 {
     private const string OwnerReceiver = "{owner}";
 
-    private static readonly Dictionary<string, ReportLength> Lengths = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, ReportLength> ReportPeriods = new(StringComparer.Ordinal)
     {
         ["week"] = ReportLength.Week,
         ["month"] = ReportLength.Month,
     };
 
-    /// <exception cref="HoconException">Something is malformed: file, line, column, key, and the allowed values.</exception>
+    /// <exception cref="HoconException">The file is invalid. The message includes the source position, key and allowed values.</exception>
     public static RuleSet Read(HoconObject file)
     {
         var root = new ConfigBlock(file, "");
         var receivers = ReadBlocks(root, file, "receivers", (name, block) => block);
         var fields = receivers.Select(r => (Name: r.Key, Fields: new ConfigBlock(r.Value, $"receivers.{r.Key}"))).ToList();
         var quiet = fields
-            .Where(r => r.Fields.Has("quiet"))
+            .Where(r => r.Fields.Contains("quiet"))
             .ToImmutableSortedDictionary(r => r.Name, r => ReadQuiet(r.Fields), StringComparer.Ordinal);
-        var grouping = root.Block("grouping", ReadGrouping);
+        var grouping = root.ReadBlock("grouping", ReadGrouping);
         var ruleNames = ((file.Find(["rules"]) as HoconObject)?.Fields ?? []).Select(f => f.Key);
         var set = new RuleSet(
             [.. ReadBlocks(root, file, "rules", (name, block) => RuleReader.Read(name, block, ruleNames)).Values],
-            [.. root.Blocks("routes").Select(r => ReadRoute(r, grouping, receivers))],
+            [.. root.GetSections("routes").Select(r => ReadRoute(r, grouping, receivers))],
             grouping,
-            root.Block("flapping", ReadFlapping),
+            root.ReadBlock("flapping", ReadFlapping),
             receivers,
             quiet)
         {
             Reports = fields
-                .Where(r => r.Fields.Has("report"))
+                .Where(r => r.Fields.Contains("report"))
                 .ToImmutableSortedDictionary(r => r.Name, r => ReadReport(r.Fields), StringComparer.Ordinal),
             Maintenance = [.. ReadBlocks(root, file, "maintenance", ReadMaintenance).Values],
-            Quotas = [.. root.Pairs("quota").Select(q => TrafficQuota.TryParse(q.Key, q.Value)
-                ?? throw root.Problem("quota", $"has \"{q.Value}\" for {q.Key}; it must be {TrafficQuota.Hint}"))],
+            Quotas = [.. root.GetPairs("quota").Select(q => TrafficQuota.TryParse(q.Key, q.Value)
+                ?? throw root.CreateError("quota", $"has \"{q.Value}\" for {q.Key}; it must be {TrafficQuota.Hint}"))],
         };
-        _ = root.Has(DeadMansSwitchConfig.Key); // read by RulesFile, as receivers are
-        root.NoOthers();
-        EscalationStep[] everyone = [new(0, [.. receivers.Keys])];
+        _ = root.Contains(DeadMansSwitchConfig.Key); // Parsed by RulesFile.
+        root.RejectUnknownKeys();
+        EscalationStep[] defaultSteps = [new(0, [.. receivers.Keys])];
         return !set.Routes.IsEmpty || receivers.IsEmpty ? set : set with
         {
-            Routes = [new(Patterns.Any, [], KeyedPatterns.Any, [.. everyone], grouping.RepeatMs, Continue: false)],
+            Routes = [new(Patterns.Any, [], KeyedPatterns.Any, [.. defaultSteps], grouping.RepeatMs, Continue: false)],
         };
     }
 
@@ -53,15 +53,15 @@ internal static class RuleSetReader
         where T : class
     {
         var blocks = ImmutableSortedDictionary.CreateBuilder<string, T>(StringComparer.Ordinal);
-        if (root.Inner(key) is not null && file.Find([key]) is HoconObject all)
+        if (root.GetSection(key) is not null && file.Find([key]) is HoconObject all)
         {
             foreach (var (name, value) in all.Fields.Where(f => f.Value is not HoconScalar { IsNull: true }))
             {
                 var block = value as HoconObject
                     ?? throw new HoconException(value.Origin, $"{key}.{name} is {value.Kind}; it must be a block: {{ … }}");
-                if (read(name, block) is { } made)
+                if (read(name, block) is { } item)
                 {
-                    blocks.Add(name, made);
+                    blocks.Add(name, item);
                 }
             }
         }
@@ -71,142 +71,142 @@ internal static class RuleSetReader
 
     private static GroupingConfig ReadGrouping(ConfigBlock fields)
     {
-        var plan = new GroupingConfig();
+        var defaults = new GroupingConfig();
         return new GroupingConfig
         {
-            By = fields.Texts("by") is { IsEmpty: false } by ? by : plan.By,
-            WaitMs = fields.Time("wait", plan.WaitMs),
-            GatherMs = fields.Time("gather", plan.GatherMs),
-            IntervalMs = fields.Time("interval", plan.IntervalMs),
-            RepeatMs = fields.Time("repeat", plan.RepeatMs),
+            By = fields.GetStrings("by") is { IsEmpty: false } by ? by : defaults.By,
+            WaitMs = fields.ReadDurationMs("wait", defaults.WaitMs),
+            GatherMs = fields.ReadDurationMs("gather", defaults.GatherMs),
+            IntervalMs = fields.ReadDurationMs("interval", defaults.IntervalMs),
+            RepeatMs = fields.ReadDurationMs("repeat", defaults.RepeatMs),
         };
     }
 
     private static FlappingConfig ReadFlapping(ConfigBlock fields)
     {
-        var plan = new FlappingConfig();
+        var defaults = new FlappingConfig();
         return new FlappingConfig
         {
-            Fires = fields.Integer("fires", plan.Fires, least: 2),
-            WithinMs = fields.Time("within", plan.WithinMs),
-            CalmMs = fields.Time("calm", plan.CalmMs),
+            FireCount = fields.GetInt32("fires", defaults.FireCount, min: 2),
+            WindowMs = fields.ReadDurationMs("within", defaults.WindowMs),
+            StableForMs = fields.ReadDurationMs("calm", defaults.StableForMs),
         };
     }
 
     private static Route ReadRoute(ConfigBlock fields, GroupingConfig grouping, ImmutableSortedDictionary<string, HoconObject> receivers)
     {
-        var (rule, severities, labels) = fields.Block("match", match => (
-            match.Patterns("rule"), match.Words("severity", RuleReader.Severities), match.Keyed("labels", "owner", "node")));
-        var steps = fields.Blocks("escalate").Select(e =>
+        var (rule, severities, labels) = fields.ReadBlock("match", match => (
+            match.ReadPatterns("rule"), match.GetChoices("severity", RuleReader.Severities), match.ReadKeyedPatterns("labels", "owner", "node")));
+        var steps = fields.GetSections("escalate").Select(e =>
         {
-            var step = new EscalationStep(Math.Max(1, e.Time("after", 15 * 60_000)), Known(e, receivers));
-            e.NoOthers();
+            var step = new EscalationStep(Math.Max(1, e.ReadDurationMs("after", 15 * 60_000)), ReadReceiverNames(e, receivers));
+            e.RejectUnknownKeys();
             return step;
         }).OrderBy(s => s.AfterMs);
         var route = new Route(
             rule,
             severities,
             labels,
-            [new EscalationStep(0, Known(fields, receivers)), .. steps],
-            fields.Time("repeat", grouping.RepeatMs),
-            fields.Flag("continue", ifAbsent: false));
-        fields.NoOthers();
+            [new EscalationStep(0, ReadReceiverNames(fields, receivers)), .. steps],
+            fields.ReadDurationMs("repeat", grouping.RepeatMs),
+            fields.GetBoolean("continue", defaultValue: false));
+        fields.RejectUnknownKeys();
         return route;
     }
 
-    private static ImmutableArray<string> Known(ConfigBlock fields, ImmutableSortedDictionary<string, HoconObject> receivers)
+    private static ImmutableArray<string> ReadReceiverNames(ConfigBlock fields, ImmutableSortedDictionary<string, HoconObject> receivers)
     {
-        var names = fields.Texts("receivers");
+        var names = fields.GetStrings("receivers");
         if (names.FirstOrDefault(n => n != OwnerReceiver && !receivers.ContainsKey(n)) is { } unknown)
         {
-            var there = receivers.Count == 0
+            var hint = receivers.Count == 0
                 ? "there are none: write receivers { NAME { … } }"
                 : "there are " + string.Join(", ", receivers.Keys);
-            throw fields.Problem("receivers", $"names \"{unknown}\", and there is no such receiver; {there}");
+            throw fields.CreateError("receivers", $"names \"{unknown}\", and there is no such receiver; {hint}");
         }
 
         return names;
     }
 
-    /// <param name="receiver">Its time zone is that of its quiet hours and reports, unless they have their own.</param>
+    /// <param name="receiver">The receiver block. Its time zone is the default for quiet hours and reports.</param>
     private static QuietHours ReadQuiet(ConfigBlock receiver)
     {
         var zone = ReadZone(receiver, TimeZoneInfo.Utc);
         return new QuietHours(receiver.IsBlock("quiet")
-            ? [receiver.Block("quiet", quiet => ReadTime(quiet, zone))]
-            : [.. receiver.Blocks("quiet").Select(quiet =>
+            ? [receiver.ReadBlock("quiet", quiet => ReadQuietTime(quiet, zone))]
+            : [.. receiver.GetSections("quiet").Select(quiet =>
             {
-                var time = ReadTime(quiet, zone);
-                quiet.NoOthers();
+                var time = ReadQuietTime(quiet, zone);
+                quiet.RejectUnknownKeys();
                 return time;
             })]);
     }
 
-    private static QuietTime ReadTime(ConfigBlock fields, TimeZoneInfo zone) =>
-        new(ReadHours(fields, zone), fields.Word("except", Severity.Critical, RuleReader.Severities));
+    private static QuietTime ReadQuietTime(ConfigBlock fields, TimeZoneInfo zone) =>
+        new(ReadHours(fields, zone), fields.GetChoice("except", Severity.Critical, RuleReader.Severities));
 
-    public static ReportSchedule ReadReport(ConfigBlock receiver) => receiver.Block(
+    public static ReportSchedule ReadReport(ConfigBlock receiver) => receiver.ReadBlock(
         "report",
         report => new ReportSchedule(
-            report.Word("every", ReportLength.Month, Lengths),
+            report.GetChoice("every", ReportLength.Month, ReportPeriods),
             ReadZone(report, ReadZone(receiver, TimeZoneInfo.Utc)),
-            report.Flag("decimal-comma", ifAbsent: false)));
+            report.GetBoolean("decimal-comma", defaultValue: false)));
 
     private static MaintenanceSchedule ReadMaintenance(string name, HoconObject block)
     {
         var fields = new ConfigBlock(block, $"maintenance.{name}");
         if (!NodeName.IsValid(name))
         {
-            throw fields.Problem($"its name must be {NodeName.Hint}");
+            throw fields.CreateError($"its name must be {NodeName.Hint}");
         }
 
         var hours = ReadHours(fields, TimeZoneInfo.Utc);
-        var days = fields.Texts("days");
-        var end = hours.Length is null ? $"to {hours.To:HH:mm}" : $"for {fields.Text("for")}";
+        var days = fields.GetStrings("days");
+        var endText = hours.Length is null ? $"to {hours.To:HH:mm}" : $"for {fields.GetString("for")}";
         var nodes = RuleReader.ReadNodes(fields);
-        var labels = nodes.Labels.Keys.SelectMany(key => nodes.Labels.Of(key)!.All.Select(pattern => $"{key}={pattern}"));
-        var plan = new MaintenanceSchedule(
+        var labels = nodes.Labels.Keys.SelectMany(key => nodes.Labels.Find(key)!.All.Select(pattern => $"{key}={pattern}"));
+        var schedule = new MaintenanceSchedule(
             name,
             nodes,
             string.Join(' ', nodes.Name.All.Concat(labels).DefaultIfEmpty("all")),
             hours,
-            $"{(days.IsEmpty ? "every day" : string.Join(", ", days))} {hours.From:HH:mm} {end}, {hours.Zone.Id}",
-            fields.OptionalText("why") ?? "",
-            fields.OptionalText("public") ?? "");
-        fields.NoOthers();
-        return plan;
+            $"{(days.IsEmpty ? "every day" : string.Join(", ", days))} {hours.From:HH:mm} {endText}, {hours.Zone.Id}",
+            fields.GetOptionalString("why") ?? "",
+            fields.GetOptionalString("public") ?? "");
+        fields.RejectUnknownKeys();
+        return schedule;
     }
 
     private static CalendarHours ReadHours(ConfigBlock fields, TimeZoneInfo zone)
     {
-        var days = CalendarDays.TryParse(fields.Texts("days"), out var unknown)
-            ?? throw fields.Problem("days", $"has \"{unknown}\"; it must be {CalendarDays.Hint}");
+        var days = CalendarDays.TryParse(fields.GetStrings("days"), out var unknown)
+            ?? throw fields.CreateError("days", $"has \"{unknown}\"; it must be {CalendarDays.Hint}");
 
-        if (fields.Has("for"))
+        if (fields.Contains("for"))
         {
-            var length = fields.Duration("for", default, TimeSpan.FromMinutes(1), MaintenanceDraft.MaxLength);
-            var from = fields.Has("from") ? Clock(fields, "from") : TimeOnly.MinValue;
-            return fields.Has("to")
-                ? throw fields.Problem("for", "and to both set the end; remove one of them")
+            var length = fields.GetDuration("for", default, TimeSpan.FromMinutes(1), MaintenanceDraft.MaxDuration);
+            var from = fields.Contains("from") ? ReadTimeOfDay(fields, "from") : TimeOnly.MinValue;
+            return fields.Contains("to")
+                ? throw fields.CreateError("for", "and to both set the end; remove one of them")
                 : new CalendarHours(days, from, from.Add(length), ReadZone(fields, zone)) { Length = length };
         }
 
-        // Days without hours are whole days.
-        var isWhole = fields.Has("days") && !fields.Has("from") && !fields.Has("to");
+        // If only days are specified, the window covers the entire day.
+        var isAllDay = fields.Contains("days") && !fields.Contains("from") && !fields.Contains("to");
         return new CalendarHours(
             days,
-            isWhole ? TimeOnly.MinValue : Clock(fields, "from"),
-            isWhole ? TimeOnly.MinValue : Clock(fields, "to"),
+            isAllDay ? TimeOnly.MinValue : ReadTimeOfDay(fields, "from"),
+            isAllDay ? TimeOnly.MinValue : ReadTimeOfDay(fields, "to"),
             ReadZone(fields, zone));
     }
 
-    private static TimeZoneInfo ReadZone(ConfigBlock fields, TimeZoneInfo ifAbsent) =>
-        fields.OptionalText("zone") is not { } name ? ifAbsent
+    private static TimeZoneInfo ReadZone(ConfigBlock fields, TimeZoneInfo defaultZone) =>
+        fields.GetOptionalString("zone") is not { } name ? defaultZone
         : TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) ? zone
-        : throw fields.Problem("zone", $"is \"{name}\"; it must be a time zone such as Europe/Berlin");
+        : throw fields.CreateError("zone", $"is \"{name}\"; it must be a time zone such as Europe/Berlin");
 
-    private static TimeOnly Clock(ConfigBlock fields, string key) =>
-        TimeOnly.TryParseExact(fields.OptionalText(key) ?? "", "HH:mm", CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)
+    private static TimeOnly ReadTimeOfDay(ConfigBlock fields, string key) =>
+        TimeOnly.TryParseExact(fields.GetOptionalString(key) ?? "", "HH:mm", CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)
             ? time
-            : throw fields.Problem(key, "must be a time of the day in quotes such as \"22:00\"");
+            : throw fields.CreateError(key, "must be a time of the day in quotes such as \"22:00\"");
 }

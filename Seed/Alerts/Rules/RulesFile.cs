@@ -4,54 +4,56 @@ namespace ClusterMonitor.Seed.Alerts.Rules;
 
 internal interface IRulesFile
 {
-    /// <summary>The rules if they are other ones than at the last look; null: nothing has changed.</summary>
-    /// <exception cref="HoconException">The file is broken: file, line, column, key. Said once for each change.</exception>
-    RuleSet? Changed();
+    /// <summary>Returns the reloaded rules, or null if nothing has changed since the last call.</summary>
+    /// <exception cref="HoconException">The file is invalid. Thrown once per change.</exception>
+    RuleSet? ReloadIfChanged();
 
-    /// <summary>The reader starts over and has no rules: the next check finds them changed.</summary>
-    void Anew()
+    /// <summary>Resets change detection so that the next call reloads the rules.</summary>
+    void Reset()
     {
     }
 
     RuleSet Default { get; }
 }
 
-/// <summary>The operator's file, laid over the default rules. It need not exist, and may come and go.</summary>
-/// <param name="environment">Looks up <c>${?…}</c>, for secrets.</param>
+/// <summary>
+/// Loads the user's rules file and merges it over the default rules. The file is optional and can be created or deleted at runtime.
+/// </summary>
+/// <param name="environment">Resolves <c>${?…}</c> substitutions, which are used for secrets.</param>
 internal sealed class RulesFile(string path, Func<string, string?> environment, ChannelDependencies channels) : IRulesFile
 {
-    private readonly FileChangeDetector _file = new(path);
-    private IReadOnlyDictionary<string, FileStamp> _secrets = new Dictionary<string, FileStamp>();
+    private readonly FileChangeDetector _changeDetector = new(path);
+    private IReadOnlyDictionary<string, FileStamp> _secretFileStamps = new Dictionary<string, FileStamp>();
 
     public RuleSet Default => DefaultRules.Set;
 
-    public RuleSet? Changed()
+    public RuleSet? ReloadIfChanged()
     {
-        var isAnother = _file.HasChanged();
-        if (_file.IsBeingWritten || (!isAnother && _secrets.All(s => FileStamp.Of(s.Key) == s.Value)))
+        var hasChanged = _changeDetector.HasChanged();
+        if (_changeDetector.IsBeingWritten || (!hasChanged && _secretFileStamps.All(s => FileStamp.FromPath(s.Key) == s.Value)))
         {
             return null;
         }
 
-        _secrets = _secrets.Keys.ToDictionary(f => f, FileStamp.Of, StringComparer.Ordinal);
-        if (!_file.Exists)
+        _secretFileStamps = _secretFileStamps.Keys.ToDictionary(f => f, FileStamp.FromPath, StringComparer.Ordinal);
+        if (!_changeDetector.Exists)
         {
             return Default;
         }
 
-        // A receiver that failed for its password is tried with the new one at once.
+        // Track secret files so that a receiver with invalid credentials is retried as soon as they change.
         var rules = Read();
-        _secrets = rules.Channels.ByName.Values
+        _secretFileStamps = rules.Channels.ByName.Values
             .SelectMany(r => r.SecretFiles)
             .Distinct(StringComparer.Ordinal)
-            .ToDictionary(f => f, FileStamp.Of, StringComparer.Ordinal);
+            .ToDictionary(f => f, FileStamp.FromPath, StringComparer.Ordinal);
         return rules;
     }
 
-    public void Anew() => _file.Anew();
+    public void Reset() => _changeDetector.Reset();
 
-    /// <summary>Reads the operator's file over the default rules.</summary>
-    /// <exception cref="HoconException">It is broken.</exception>
+    /// <summary>Reads the user's file and merges it over the default rules.</summary>
+    /// <exception cref="HoconException">The file is invalid.</exception>
     public RuleSet Read()
     {
         var file = DefaultRules.AdjustInheritedClear(HoconFile.Read(path, environment, DefaultRules.File));
@@ -59,8 +61,8 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
         return rules with
         {
             Channels = ReceiverSet.Read(file.Find(["receivers"]), channels),
-            SignOfLife = DeadMansSwitchConfig.Read(file.Find([DeadMansSwitchConfig.Key]), channels),
-            Doubts = [.. DefaultRules.Warnings(file, rules), .. RuleLinter.Of(file, rules.Rules)],
+            Heartbeat = DeadMansSwitchConfig.Read(file.Find([DeadMansSwitchConfig.Key]), channels),
+            Warnings = [.. DefaultRules.Warnings(file, rules), .. RuleLinter.Lint(file, rules.Rules)],
         };
     }
 }

@@ -1,13 +1,13 @@
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
 /// <summary>
-/// A rule's own words with values in braces: <c>{node}</c>, <c>{value}</c>, <c>{limit}</c>, <c>{trend}</c>, <c>{state}</c>,
-/// <c>{reason}</c>,
-/// <c>{rule}</c>, <c>{severity}</c>, and the name of any attribute or label; what is not there becomes <c>?</c>. <c>{{</c> is a brace.
+/// An alert text template. Supported placeholders are <c>{node}</c>, <c>{value}</c>, <c>{limit}</c>, <c>{trend}</c>, <c>{state}</c>,
+/// <c>{reason}</c>, <c>{rule}</c>, <c>{severity}</c> and any attribute or label name. Unknown placeholders render as <c>?</c>, and
+/// <c>{{</c> produces a literal brace.
 /// </summary>
 internal sealed class TextTemplate
 {
-    public const int Longest = 500;
+    public const int MaxLength = 500;
 
     private readonly ImmutableArray<(string Text, bool IsName)> _parts;
 
@@ -15,25 +15,25 @@ internal sealed class TextTemplate
 
     public static TextTemplate Empty { get; } = new([]);
 
-    public bool WantsTrend => _parts.Any(p => p is { IsName: true, Text: "trend" });
+    public bool RequiresTrend => _parts.Any(p => p is { IsName: true, Text: "trend" });
 
-    public static TextTemplate Parse(string text, out string? problem)
+    public static TextTemplate Parse(string text, out string? error)
     {
         var parts = ImmutableArray.CreateBuilder<(string, bool)>();
-        var plain = new StringBuilder();
-        problem = null;
+        var literal = new StringBuilder();
+        error = null;
         for (var i = 0; i < text.Length; i++)
         {
             if (text[i] is '{' or '}' && i + 1 < text.Length && text[i + 1] == text[i])
             {
-                plain.Append(text[i++]);
+                literal.Append(text[i++]);
             }
             else if (text[i] == '{')
             {
                 var end = text.IndexOf('}', i);
                 if (end <= i + 1)
                 {
-                    problem = "has a { without its name and }; write {{ for a brace";
+                    error = "has a { without its name and }; write {{ for a brace";
                     return Empty;
                 }
 
@@ -43,7 +43,7 @@ internal sealed class TextTemplate
             }
             else
             {
-                plain.Append(text[i]);
+                literal.Append(text[i]);
             }
         }
 
@@ -52,27 +52,27 @@ internal sealed class TextTemplate
 
         void Flush()
         {
-            if (plain.Length > 0)
+            if (literal.Length > 0)
             {
-                parts.Add((plain.ToString(), false));
-                plain.Clear();
+                parts.Add((literal.ToString(), false));
+                literal.Clear();
             }
         }
     }
 
-    public string Fill(Func<string, string?> valueOf)
+    public string Render(Func<string, string?> getValue)
     {
         var text = new StringBuilder();
         var followsEmptyValue = false;
         foreach (var (part, isName) in _parts)
         {
-            var value = isName ? valueOf(part) ?? "?" : part;
-            var doublesSpace = followsEmptyValue && value.StartsWith(' ') && (text.Length == 0 || text[^1] == ' ');
-            text.Append(value.AsSpan(doublesSpace ? 1 : 0));
+            var value = isName ? getValue(part) ?? "?" : part;
+            var hasDuplicateSpace = followsEmptyValue && value.StartsWith(' ') && (text.Length == 0 || text[^1] == ' ');
+            text.Append(value.AsSpan(hasDuplicateSpace ? 1 : 0));
             followsEmptyValue = value.Length == 0;
         }
 
-        // Names and labels come from outside; a line is a line.
+        // Names and labels are untrusted, so replace control characters to keep the text on one line.
         for (var i = 0; i < text.Length; i++)
         {
             if (char.IsControl(text[i]))
@@ -81,6 +81,6 @@ internal sealed class TextTemplate
             }
         }
 
-        return text.Length <= Longest ? text.ToString() : text.ToString(0, Longest - 1) + "…";
+        return text.Length <= MaxLength ? text.ToString() : text.ToString(0, MaxLength - 1) + "…";
     }
 }

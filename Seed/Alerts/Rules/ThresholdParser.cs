@@ -1,21 +1,21 @@
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
-/// <summary>Numbers as people write them in rules.</summary>
+/// <summary>Parses rule thresholds written as numbers, percentages, sizes or durations.</summary>
 internal static class ThresholdParser
 {
     public const string Hint = "a number, a share such as 90%, a size such as 10GiB, or a time such as 500ms";
 
-    /// <summary>A number in the metric's own unit: shares of 1, bytes, seconds.</summary>
+    /// <summary>Parses a threshold into its base unit, which is a ratio, bytes or seconds.</summary>
     public static bool TryParse(string text, out double value)
     {
         text = text.Trim();
-        if (text.EndsWith('%') && TryNumber(text[..^1].TrimEnd(), out value))
+        if (text.EndsWith('%') && TryParseNumber(text[..^1].TrimEnd(), out value))
         {
             value /= 100;
             return true;
         }
 
-        if (TryNumber(text, out value))
+        if (TryParseNumber(text, out value))
         {
             return true;
         }
@@ -26,9 +26,9 @@ internal static class ThresholdParser
             return true;
         }
 
-        if (HoconUnits.TryDuration(text, out var time) && time >= TimeSpan.Zero)
+        if (HoconUnits.TryDuration(text, out var duration) && duration >= TimeSpan.Zero)
         {
-            value = time.TotalSeconds;
+            value = duration.TotalSeconds;
             return true;
         }
 
@@ -36,21 +36,22 @@ internal static class ThresholdParser
     }
 
     /// <summary>
-    /// The unit that a limit is written in: <c>1</c> for a share, <c>By</c> or <c>s</c>; null for a plain number, which fits any.
+    /// Returns the unit of a threshold (<c>1</c> for a ratio, <c>By</c> or <c>s</c>), or null for a plain number, which is valid for any
+    /// unit.
     /// </summary>
-    public static string? UnitOf(string text)
+    public static string? GetUnit(string text)
     {
         text = text.Trim();
         return text switch
         {
-            _ when TryNumber(text, out _) => null,
+            _ when TryParseNumber(text, out _) => null,
             [.., '%'] => "1",
             [.., 'B'] => "By",
             _ => "s",
         };
     }
 
-    public static (string Name, string Example) Explain(string unit) => unit switch
+    public static (string Name, string Example) DescribeUnit(string unit) => unit switch
     {
         "1" => ("a share", "90%"),
         "By" => ("a size", "500MiB"),
@@ -59,6 +60,6 @@ internal static class ThresholdParser
         _ => ("a count", "a plain number"),
     };
 
-    private static bool TryNumber(string text, out double value) =>
+    private static bool TryParseNumber(string text, out double value) =>
         double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out value) && double.IsFinite(value);
 }

@@ -4,33 +4,32 @@ using ClusterMonitor.Seed.Membership;
 namespace ClusterMonitor.Seed.Checks.Judging;
 
 /// <summary>
-/// The state of checks from the journal: the ledgers of services, maintenance, and when a seed was watching. The same events make the
-/// same book.
+/// Holds the event-sourced state of checks, including availability history, maintenance windows and seed liveness. Replaying the same
+/// events produces the same state.
 /// </summary>
 internal sealed class ChecksState : IEventSourcedState
 {
     private readonly Dictionary<string, AvailabilityHistory> _services = new(StringComparer.Ordinal);
 
-    /// <summary>Every service that was watched within the last 100 days, by name.</summary>
+    /// <summary>The history of every check that was active in the last 100 days, keyed by name.</summary>
     public IReadOnlyDictionary<string, AvailabilityHistory> Services => _services;
 
-    /// <summary>The last time at which a seed is known to have watched; 0 = never.</summary>
-    public long LastWatchedMs { get; private set; }
+    /// <summary>The last time that a seed is known to have been running, or 0 if never.</summary>
+    public long LastActiveMs { get; private set; }
 
-    /// <summary>The ledger of a service; made if there is none.</summary>
-    public AvailabilityHistory Of(string name)
+    public AvailabilityHistory GetOrCreateHistory(string name)
     {
         _services.TryAdd(name, new AvailabilityHistory());
         return _services[name];
     }
 
-    /// <summary>The states of every service in a range.</summary>
-    public StateTimelines Lives(StateTimelinesQuery query)
+    /// <summary>Returns the state timeline of every check for the requested time range.</summary>
+    public StateTimelines GetTimelines(StateTimelinesQuery query)
     {
         return new StateTimelines([.. _services.Select(s => new StateTimeline(
-            s.Key, query.AsThen ? NewestName(s.Key) : s.Key, [.. s.Value.KnownSpans(0, query.FromMs, query.ToMs)]))]);
+            s.Key, query.UseHistoricalIdentity ? ResolveCurrentName(s.Key) : s.Key, [.. s.Value.GetReportIntervals(0, query.FromMs, query.ToMs)]))]);
 
-        string NewestName(string name)
+        string ResolveCurrentName(string name)
         {
             while (_services.GetValueOrDefault(name)?.Transitions is [.., { RenamedTo.Length: > 0 } last])
             {
@@ -46,14 +45,14 @@ internal sealed class ChecksState : IEventSourcedState
         switch (e)
         {
             case StateChanged change:
-                LastWatchedMs = Math.Max(LastWatchedMs, change.TimeMs);
-                Of(change.NodeId).Add(change);
+                LastActiveMs = Math.Max(LastActiveMs, change.TimeMs);
+                GetOrCreateHistory(change.NodeId).Add(change);
                 break;
-            case MaintenanceSet set:
-                Of(set.NodeId).Maintenance.Add(set);
+            case MaintenanceSet maintenance:
+                GetOrCreateHistory(maintenance.NodeId).Maintenance.Add(maintenance);
                 break;
             case SeedWatched watched:
-                LastWatchedMs = Math.Max(LastWatchedMs, watched.TimeMs);
+                LastActiveMs = Math.Max(LastActiveMs, watched.TimeMs);
                 break;
             default:
                 throw new InvalidDataException(
@@ -64,28 +63,28 @@ internal sealed class ChecksState : IEventSourcedState
     public void Load(IMessage snapshot, ClockReading now)
     {
         var saved = (ChecksSnapshot)snapshot;
-        LastWatchedMs = saved.LastWatchedMs;
+        LastActiveMs = saved.LastWatchedMs;
         foreach (var service in saved.Services)
         {
-            var ledger = Of(service.Name);
+            var history = GetOrCreateHistory(service.Name);
             foreach (var change in service.Transitions)
             {
-                ledger.Add(change);
+                history.Add(change);
             }
 
-            ledger.Maintenance.AddRange(service.Maintenance);
+            history.Maintenance.AddRange(service.Maintenance);
         }
     }
 
     public IMessage ToSnapshot(ClockReading now)
     {
-        var snapshot = new ChecksSnapshot { LastWatchedMs = LastWatchedMs };
-        foreach (var (name, ledger) in _services.ToList())
+        var snapshot = new ChecksSnapshot { LastWatchedMs = LastActiveMs };
+        foreach (var (name, history) in _services.ToList())
         {
-            ledger.Compact(now.WallMs);
-            if (ledger.Transitions is [{ To: AvailabilityState.AvailabilityLeft, TimeMs: var left }] && left < now.WallMs - AvailabilityHistory.KeptMs)
+            history.Compact(now.WallMs);
+            if (history.Transitions is [{ To: AvailabilityState.AvailabilityLeft, TimeMs: var removedAtMs }] && removedAtMs < now.WallMs - AvailabilityHistory.RetentionMs)
             {
-                // Its check was taken out of the file longer ago than any window reaches.
+                // The check was removed before the start of the retention period.
                 _services.Remove(name);
                 continue;
             }
@@ -93,8 +92,8 @@ internal sealed class ChecksState : IEventSourcedState
             snapshot.Services.Add(new ServiceLedger
             {
                 Name = name,
-                Transitions = { ledger.Transitions },
-                Maintenance = { ledger.Maintenance },
+                Transitions = { history.Transitions },
+                Maintenance = { history.Maintenance },
             });
         }
 

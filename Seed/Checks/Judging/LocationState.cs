@@ -4,68 +4,71 @@ using ClusterMonitor.Seed.Checks.Reading;
 namespace ClusterMonitor.Seed.Checks.Judging;
 
 /// <summary>
-/// A service as one place sees it. A bad result counts when the next one confirms it; a good one at once. Pure.
+/// Tracks the results of a check at one location. A failure must be confirmed by the next result, while a success takes effect immediately.
 /// </summary>
-/// <param name="now">Time at which the place got the check.</param>
-internal sealed class LocationState(ProbeLocation place, ClockReading now)
+/// <param name="now">The time at which the check was assigned to the location.</param>
+internal sealed class LocationState(ProbeLocation location, ClockReading now)
 {
-    private const int BelievedInARow = 2;
+    private const int FailureThreshold = 2;
 
-    private int _notWellInARow;
-    private long _heardMonoMs = now.MonoMs;
+    private int _consecutiveFailures;
+    private long _lastReportMonoMs = now.MonoMs;
 
-    public ProbeLocation Place { get; set; } = place;
+    public ProbeLocation Location { get; set; } = location;
 
-    public PlaceSays Says { get; private set; } = PlaceSays.Nothing;
+    public PlaceSays Status { get; private set; } = PlaceSays.Nothing;
 
-    /// <summary>Start of that verdict, Unix milliseconds.</summary>
+    /// <summary>The time of the last status change, in Unix milliseconds.</summary>
     public long SinceMs { get; private set; } = now.WallMs;
 
-    /// <summary>The newest look; null: there was none.</summary>
-    public CheckResult? Last { get; private set; }
+    /// <summary>The latest probe result, or null if there is none.</summary>
+    public CheckResult? LastResult { get; private set; }
 
-    public bool IsAgainst => Says is PlaceSays.Bad or PlaceSays.Slow;
+    public bool IsFailing => Status is PlaceSays.Bad or PlaceSays.Slow;
 
-    /// <summary>Whether its next look may count against the service.</summary>
-    public bool IsOpen => Says is PlaceSays.Nothing or PlaceSays.Doubtful;
+    /// <summary>Gets a value indicating whether the location has no result yet or has an unconfirmed failure.</summary>
+    public bool IsUndecided => Status is PlaceSays.Nothing or PlaceSays.Doubtful;
 
-    /// <summary>Takes a result. False: it is known already.</summary>
-    public bool Take(CheckResult result, Check check, ClockReading at)
+    /// <summary>Records a probe result. Returns false if the result is a duplicate.</summary>
+    public bool RecordResult(CheckResult result, Check check, ClockReading time)
     {
-        _heardMonoMs = at.MonoMs;
-        if (Last is { } last && last.TimeMs == result.TimeMs && last.Outcome == result.Outcome)
+        _lastReportMonoMs = time.MonoMs;
+        if (LastResult is { } last && last.TimeMs == result.TimeMs && last.Outcome == result.Outcome)
         {
             return false;
         }
 
-        Last = result;
-        var slow = result.Outcome == CheckOutcome.Good && check.SlowerThanMs > 0 && TookMs(result) > check.SlowerThanMs;
-        _notWellInARow = slow ? _notWellInARow + 1 : result.Outcome == CheckOutcome.Bad ? Math.Max(_notWellInARow + 1, result.InARow) : 0;
-        var says = result.Outcome switch
+        LastResult = result;
+        var isSlow = result.Outcome == CheckOutcome.Good && check.SlowerThanMs > 0 && GetDurationMs(result) > check.SlowerThanMs;
+        _consecutiveFailures = isSlow ? _consecutiveFailures + 1 : result.Outcome == CheckOutcome.Bad ? Math.Max(_consecutiveFailures + 1, result.InARow) : 0;
+        var status = result.Outcome switch
         {
-            CheckOutcome.Good when !slow => PlaceSays.Good,
-            CheckOutcome.Good or CheckOutcome.Bad when _notWellInARow < BelievedInARow => PlaceSays.Doubtful,
+            CheckOutcome.Good when !isSlow => PlaceSays.Good,
+            CheckOutcome.Good or CheckOutcome.Bad when _consecutiveFailures < FailureThreshold => PlaceSays.Doubtful,
             CheckOutcome.Good => PlaceSays.Slow,
             CheckOutcome.Bad => PlaceSays.Bad,
             _ => PlaceSays.NotDone,
         };
-        if (says != Says)
+        if (status != Status)
         {
-            Says = says;
-            SinceMs = at.WallMs;
+            Status = status;
+            SinceMs = time.WallMs;
         }
 
         return true;
     }
 
-    /// <summary>Whether it has been silent for longer than two looks take, so that somebody else should look.</summary>
-    public bool IsSilent(Check check, ClockReading at) => at.MonoMs - _heardMonoMs > (2L * check.Task.IntervalMs) + check.Task.TimeoutMs + 10_000;
+    /// <summary>
+    /// Returns true if the location has not reported for more than two probe intervals plus the timeout and a grace period, so the check
+    /// should be reassigned.
+    /// </summary>
+    public bool IsStale(Check check, ClockReading time) => time.MonoMs - _lastReportMonoMs > (2L * check.Task.IntervalMs) + check.Task.TimeoutMs + 10_000;
 
-    public string Why(Check check) => Says == PlaceSays.Slow
-        ? $"answers only after {Quantity.Say(TookMs(Last!) / 1000.0, "s")} (limit {Quantity.Say(check.SlowerThanMs / 1000.0, "s")})"
-        : Last is { Reason.Length: > 0 } last ? last.Reason : "no reason given";
+    public string GetFailureReason(Check check) => Status == PlaceSays.Slow
+        ? $"answers only after {Quantity.Say(GetDurationMs(LastResult!) / 1000.0, "s")} (limit {Quantity.Say(check.SlowerThanMs / 1000.0, "s")})"
+        : LastResult is { Reason.Length: > 0 } last ? last.Reason : "no reason given";
 
-    public PlaceSeen ToSeen() => new() { NodeId = Place.NodeId, Node = Place.Name, Says = Says, SinceMs = SinceMs, Last = Last };
+    public PlaceSeen ToProto() => new() { NodeId = Location.NodeId, Node = Location.Name, Says = Status, SinceMs = SinceMs, Last = LastResult };
 
-    private static long TookMs(CheckResult result) => (result.Phases?.AllUs ?? 0) / 1_000;
+    private static long GetDurationMs(CheckResult result) => (result.Phases?.AllUs ?? 0) / 1_000;
 }

@@ -6,107 +6,107 @@ namespace ClusterMonitor.Seed.Checks.Judging;
 
 internal readonly record struct QuorumResult(AvailabilityState State, string Reason)
 {
-    private const int MostNamed = 3;
+    private const int MaxListedItems = 3;
 
     private static readonly CheckWarning NoWarning = new();
 
     /// <summary>
-    /// Down when enough places agree; up when they no longer could, whatever the undecided ones find; else unchanged.
-    /// So a place that comes or goes neither ends nor starts an outage. Pure.
+    /// Returns down if a quorum of locations is failing, and up if a quorum cannot be reached even with the undecided locations. Otherwise
+    /// the state is unchanged, so adding or removing a location does not start or end an outage.
     /// </summary>
-    /// <param name="places">All nodes: whether any could look, and whether the seed hears others.</param>
-    public static QuorumResult Of(Service service, ProbeLocations places, long nowMs)
+    /// <param name="locations">All nodes, used to explain missing locations and to detect that the seed is isolated.</param>
+    public static QuorumResult Evaluate(MonitoredService service, ProbeLocations locations, long nowMs)
     {
-        List<LocationState> telling = [.. service.Views
-            .Where(v => v.Says != PlaceSays.NotDone)
-            .OrderBy(v => v.Place.Name, StringComparer.Ordinal)];
-        if (telling.Count == 0)
+        List<LocationState> reporting = [.. service.LocationStates
+            .Where(v => v.Status != PlaceSays.NotDone)
+            .OrderBy(v => v.Location.Name, StringComparer.Ordinal)];
+        if (reporting.Count == 0)
         {
-            return new(AvailabilityUnknown, service.Views.Count == 0 ? places.WhyNobodyLooks(service.Check) : "");
+            return new(AvailabilityUnknown, service.LocationStates.Count == 0 ? locations.GetNoLocationReason(service.Check) : "");
         }
 
-        List<LocationState> against = [.. telling.Where(v => v.IsAgainst)];
-        var agree = Math.Min(service.Check.Agree, telling.Count);
-        if (against.Count >= agree)
+        List<LocationState> failing = [.. reporting.Where(v => v.IsFailing)];
+        var quorum = Math.Min(service.Check.Quorum, reporting.Count);
+        if (failing.Count >= quorum)
         {
-            return places.AllLost > 0 && !telling.Any(v => v.Says == PlaceSays.Good)
+            return locations.TotalOutageAgentCount > 0 && !reporting.Any(v => v.Status == PlaceSays.Good)
                 ? new(
                     AvailabilityUnknown,
-                    $"the seed's own line is cut: none of {places.AllLost} agents on other machines answers, and nothing can be reached "
+                    $"the seed's own line is cut: none of {locations.TotalOutageAgentCount} agents on other machines answers, and nothing can be reached "
                         + "from here")
-                : Down(service, against, nowMs);
+                : CreateDownResult(service, failing, nowMs);
         }
 
-        if (against.Count + telling.Count(v => v.IsOpen) < agree)
+        if (failing.Count + reporting.Count(v => v.IsUndecided) < quorum)
         {
-            return new(AvailabilityUp, Fact(service.Check, against, telling));
+            return new(AvailabilityUp, FormatUpReason(service.Check, failing, reporting));
         }
 
-        return service.Ledger.State switch
+        return service.History.State switch
         {
-            AvailabilityUp => new(AvailabilityUp, Fact(service.Check, against, telling)),
-            AvailabilityDown or AvailabilityExpectedOff when against.Count > 0 => Down(service, against, nowMs),
-            AvailabilityDown or AvailabilityExpectedOff => new(service.Ledger.State, service.Reason),
+            AvailabilityUp => new(AvailabilityUp, FormatUpReason(service.Check, failing, reporting)),
+            AvailabilityDown or AvailabilityExpectedOff when failing.Count > 0 => CreateDownResult(service, failing, nowMs),
+            AvailabilityDown or AvailabilityExpectedOff => new(service.History.State, service.Reason),
             AvailabilityUnknown => new(AvailabilityUnknown, "the first looks are under way"),
             _ => new(AvailabilityJoining, "the first looks are under way"),
         };
     }
 
     /// <summary>
-    /// Returns the value for <see cref="Service.Warning"/>. One location is enough to raise a warning, because each may reach another
-    /// backend. A failed check may not have got far enough to find one, so it clears none.
+    /// Returns the value for <see cref="MonitoredService.Warning"/>. One location is enough to raise a warning because each location may reach a
+    /// different backend. A failed probe does not clear a warning because it may have stopped before the warning was detected.
     /// </summary>
-    public static CheckWarning? WarningOf(Service service) => FirstWarning(service.Views)
-        ?? (service.Views.TrueForAll(v => v.Last is not null) && service.Views.Exists(v => v.Last!.Outcome == CheckOutcome.Good)
+    public static CheckWarning? GetWarning(MonitoredService service) => FindFirstWarning(service.LocationStates)
+        ?? (service.LocationStates.TrueForAll(v => v.LastResult is not null) && service.LocationStates.Exists(v => v.LastResult!.Outcome == CheckOutcome.Good)
             ? NoWarning
             : null);
 
-    private static CheckWarning? FirstWarning(List<LocationState> views) => views.Find(v => v.Last?.Warning is not null)?.Last!.Warning;
+    private static CheckWarning? FindFirstWarning(List<LocationState> states) => states.Find(v => v.LastResult?.Warning is not null)?.LastResult!.Warning;
 
-    private static QuorumResult Down(Service service, List<LocationState> against, long nowMs)
+    private static QuorumResult CreateDownResult(MonitoredService service, List<LocationState> failing, long nowMs)
     {
-        var why = Reasons(service.Check, against);
-        if (service.Ledger.MaintenanceAt(nowMs) is { } maintenance)
+        var reason = FormatFailureReasons(service.Check, failing);
+        if (service.History.GetMaintenanceAt(nowMs) is { } maintenance)
         {
-            return new(AvailabilityExpectedOff, $"maintenance{(maintenance.Why.Length == 0 ? "" : $" ({maintenance.Why})")}; {why}");
+            return new(AvailabilityExpectedOff, $"maintenance{(maintenance.Why.Length == 0 ? "" : $" ({maintenance.Why})")}; {reason}");
         }
 
-        return service.Machine switch
+        return service.HostNode switch
         {
-            { Standing.MaintenanceUntilMs: > 0 } resting => new(AvailabilityExpectedOff, $"maintenance of {resting.Name}; {why}"),
-            { IsLost: true } lost => new(AvailabilityDown, $"its machine {lost.Name} is {lost.Standing.State.Word()}; {why}"),
-            _ => new(AvailabilityDown, why),
+            { Status.MaintenanceUntilMs: > 0 } nodeInMaintenance => new(AvailabilityExpectedOff, $"maintenance of {nodeInMaintenance.Name}; {reason}"),
+            { IsUnavailable: true } unavailableNode => new(AvailabilityDown, $"its machine {unavailableNode.Name} is {unavailableNode.Status.State.Word()}; {reason}"),
+            _ => new(AvailabilityDown, reason),
         };
     }
 
-    /// <summary>The findings of a few places, while others see the service well.</summary>
-    private static string Fact(Check check, List<LocationState> against, List<LocationState> telling)
+    /// <summary>Describes a check that is up, including any failures below the quorum.</summary>
+    private static string FormatUpReason(Check check, List<LocationState> failing, List<LocationState> reporting)
     {
-        var well = telling.Count(v => v.Says == PlaceSays.Good);
-        if (against.Count == 0)
+        var healthyCount = reporting.Count(v => v.Status == PlaceSays.Good);
+        if (failing.Count == 0)
         {
-            return well == 0 ? "" : $"fine from {Places(well)}{(FirstWarning(telling) is { } warning ? $"; {warning.Text}" : "")}";
+            return healthyCount == 0 ? "" : $"fine from {FormatLocationCount(healthyCount)}{(FindFirstWarning(reporting) is { } warning ? $"; {warning.Text}" : "")}";
         }
 
-        var verb = against.Exists(v => v.Says == PlaceSays.Slow) ? "slow"
-            : against.TrueForAll(v => v.Last is { Status: 0 }) ? "not reachable"
+        var summary = failing.Exists(v => v.Status == PlaceSays.Slow) ? "slow"
+            : failing.TrueForAll(v => v.LastResult is { Status: 0 }) ? "not reachable"
             : "not well";
-        var others = well == 0 ? "" : $"; fine from {well} other{(well == 1 ? "" : "s")}";
-        return $"{verb} from {Names(against)}: {against[0].Why(check)}{others}";
+        var healthySuffix = healthyCount == 0 ? "" : $"; fine from {healthyCount} other{(healthyCount == 1 ? "" : "s")}";
+        return $"{summary} from {FormatLocationNames(failing)}: {failing[0].GetFailureReason(check)}{healthySuffix}";
     }
 
-    /// <summary>Each reason once, with its places.</summary>
-    private static string Reasons(Check check, List<LocationState> against)
+    /// <summary>Lists each distinct failure reason with the locations that reported it.</summary>
+    private static string FormatFailureReasons(Check check, List<LocationState> failing)
     {
-        var reasons = against.GroupBy(v => v.Why(check), StringComparer.Ordinal).OrderByDescending(g => g.Count()).ToList();
-        return string.Join("; ", reasons.Take(MostNamed).Select(g => $"{g.Key} (from {Names([.. g])})"));
+        var reasons = failing.GroupBy(v => v.GetFailureReason(check), StringComparer.Ordinal).OrderByDescending(g => g.Count()).ToList();
+        return string.Join("; ", reasons.Take(MaxListedItems).Select(g => $"{g.Key} (from {FormatLocationNames([.. g])})"));
     }
 
-    private static string Names(List<LocationState> views)
+    private static string FormatLocationNames(List<LocationState> states)
     {
-        var names = string.Join(", ", views.Take(MostNamed).Select(v => v.Place.Name));
-        return views.Count > MostNamed ? $"{names} and {views.Count - MostNamed} more" : names;
+        var names = string.Join(", ", states.Take(MaxListedItems).Select(v => v.Location.Name));
+        return states.Count > MaxListedItems ? $"{names} and {states.Count - MaxListedItems} more" : names;
     }
 
-    private static string Places(int count) => count == 1 ? "1 place" : $"{count} places";
+    private static string FormatLocationCount(int count) => count == 1 ? "1 place" : $"{count} places";
 }

@@ -2,66 +2,68 @@ using ClusterMonitor.Seed.Checks.Places;
 
 namespace ClusterMonitor.Seed.Checks.Mesh;
 
-/// <summary>How far agents are from each other and from the seed: who is to ping whom, and what came of it. Pure.</summary>
+/// <summary>Assigns peer pings to agents and tracks the latency between agents and to the seed.</summary>
 internal sealed class AgentMesh(string seedName)
 {
-    /// <summary>A pair that is no longer measured is remembered for this long; a place that never answered is then tried again.</summary>
-    private const long KeptMs = 3_600_000;
+    /// <summary>How long a pair is retained after its last result. After this period, a peer that never responded is tried again.</summary>
+    private const long RetentionMs = 3_600_000;
 
     private readonly Dictionary<(string From, string To), Ping> _pings = [];
-    private readonly Dictionary<string, RoundTripStats> _links = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, RoundTripStats> _seedRoundTrips = new(StringComparer.Ordinal);
     private ImmutableDictionary<string, ProbeLocation> _agents = ImmutableDictionary<string, ProbeLocation>.Empty;
-    private ILookup<string, Ping> _asked = Array.Empty<Ping>().ToLookup(_ => "");
+    private ILookup<string, Ping> _assignedPings = Array.Empty<Ping>().ToLookup(_ => "");
 
-    /// <summary>Other agents can look than before, or one of them is to ping others.</summary>
-    public void Plan(IEnumerable<ProbeLocation> agents, ClockReading now)
+    /// <summary>Recomputes the ping assignments after the set of agents changes or a peer turns out to be unreachable.</summary>
+    public void UpdateAssignments(IEnumerable<ProbeLocation> agents, ClockReading now)
     {
-        foreach (var old in _pings.Where(p => now.MonoMs - p.Value.HeardMonoMs > KeptMs).Select(p => p.Key).ToList())
+        foreach (var expiredKey in _pings.Where(p => now.MonoMs - p.Value.LastReportMonoMs > RetentionMs).Select(p => p.Key).ToList())
         {
-            _pings.Remove(old);
+            _pings.Remove(expiredKey);
         }
 
         _agents = agents.ToImmutableDictionary(a => a.NodeId, StringComparer.Ordinal);
-        var plan = MeshPlan.Make(_agents.Values, (from, to) => _pings.GetValueOrDefault((from.NodeId, to.NodeId)) is { IsDeaf: true });
-        _asked = plan
-            .SelectMany(p => p.Value.Select(to => PingOf(_agents[p.Key], to, now)))
+        var assignments = MeshPlan.Create(_agents.Values, (from, to) => _pings.GetValueOrDefault((from.NodeId, to.NodeId)) is { IsUnreachable: true });
+        _assignedPings = assignments
+            .SelectMany(p => p.Value.Select(to => GetOrCreatePing(_agents[p.Key], to, now)))
             .ToLookup(p => p.From.NodeId, StringComparer.Ordinal);
     }
 
-    public IEnumerable<CheckTask> TasksOf(string nodeId) => _asked[nodeId].Select(p => p.Task);
+    public IEnumerable<CheckTask> GetTasks(string nodeId) => _assignedPings[nodeId].Select(p => p.Task);
 
-    /// <summary>Takes an agent's measurements. True when its list of places to ping has changed.</summary>
-    public bool Take(ChecksSeen seen, ClockReading now)
+    /// <summary>Records an agent's measurements. Returns true if the ping assignments must be recomputed.</summary>
+    public bool RecordResults(ChecksSeen report, ClockReading now)
     {
-        if (seen.RoundTripUs > 0)
+        if (report.RoundTripUs > 0)
         {
-            _links.TryAdd(seen.NodeId, new RoundTripStats());
-            _links[seen.NodeId].Take(seen.RoundTripUs, now.WallMs);
+            _seedRoundTrips.TryAdd(report.NodeId, new RoundTripStats());
+            _seedRoundTrips[report.NodeId].Record(report.RoundTripUs, now.WallMs);
         }
 
-        var isDeaf = false;
-        foreach (var result in seen.Results)
+        var hasUnreachablePeer = false;
+        foreach (var result in report.Results)
         {
-            if (Ping.PeerOf(result) is { } peer && _pings.GetValueOrDefault((seen.NodeId, peer)) is { } ping
+            if (Ping.GetPeerId(result) is { } peer && _pings.GetValueOrDefault((report.NodeId, peer)) is { } ping
                 && ping.Task.Revision == result.Revision)
             {
-                ping.Take(result, now);
-                isDeaf |= ping.IsDeaf;
+                ping.RecordResult(result, now);
+                hasUnreachablePeer |= ping.IsUnreachable;
             }
         }
 
-        return isDeaf;
+        return hasUnreachablePeer;
     }
 
-    public void Forget(string nodeId) => _links.Remove(nodeId);
+    public void RemoveNode(string nodeId) => _seedRoundTrips.Remove(nodeId);
 
-    /// <summary>All pairs, worst first: without an answer, then by distance, then unknown ones.</summary>
-    public MeshFrame Show(ClockReading now)
+    /// <summary>
+    /// Returns all pairs, with lost connections first, then reachable pairs by descending latency, then pairs without data.
+    /// </summary>
+    public MeshFrame CreateFrame(ClockReading now)
     {
         var links = _agents.Values
-            .Where(a => _links.ContainsKey(a.NodeId))
-            .Select(a => PairOf(a.Name, seedName, _links[a.NodeId], "", isSeed: true));
-        var pings = _asked.SelectMany(p => p).Select(p => PairOf(p.From.Name, p.To.Name, p.Distance, p.Reason(now), isSeed: false));
+            .Where(a => _seedRoundTrips.ContainsKey(a.NodeId))
+            .Select(a => CreatePair(a.Name, seedName, _seedRoundTrips[a.NodeId], "", isSeed: true));
+        var pings = _assignedPings.SelectMany(p => p).Select(p => CreatePair(p.From.Name, p.To.Name, p.Latency, p.GetReason(now), isSeed: false));
         var pairs = links.Concat(pings)
             .OrderBy(p => p.RoundTripUs > 0 ? 1 : p.BeforeUs > 0 ? 0 : 2)
             .ThenByDescending(p => p.RoundTripUs)
@@ -70,23 +72,23 @@ internal sealed class AgentMesh(string seedName)
         return new MeshFrame { TimeMs = now.WallMs, Pairs = { pairs } };
     }
 
-    private static MeshPair PairOf(string from, string to, RoundTripStats distance, string reason, bool isSeed) =>
+    private static MeshPair CreatePair(string from, string to, RoundTripStats stats, string reason, bool isSeed) =>
         new()
         {
             From = from,
             To = to,
-            RoundTripUs = distance.RoundTripUs,
-            SinceMs = distance.SinceMs,
-            BeforeUs = distance.BeforeUs,
+            RoundTripUs = stats.RoundTripUs,
+            SinceMs = stats.SinceMs,
+            BeforeUs = stats.PreviousRoundTripUs,
             Reason = reason,
             IsSeed = isSeed,
         };
 
-    private Ping PingOf(ProbeLocation from, ProbeLocation to, ClockReading now)
+    private Ping GetOrCreatePing(ProbeLocation from, ProbeLocation to, ClockReading now)
     {
         _pings.TryAdd((from.NodeId, to.NodeId), new Ping(now));
         var ping = _pings[(from.NodeId, to.NodeId)];
-        ping.Between(from, to);
+        ping.UpdateEndpoints(from, to);
         return ping;
     }
 }

@@ -3,37 +3,37 @@ using ClusterMonitor.Seed.Checks.Places;
 namespace ClusterMonitor.Seed.Checks.Mesh;
 
 /// <summary>
-/// Decides which agents ping each other. They form a ring, in the order of a hash of their ids, and each pings the next ones: so however
-/// many there are, each pings a few and is pinged by a few, and a newcomer changes something for its neighbours only. Pure.
+/// Assigns ping targets to agents. Agents are arranged in a ring ordered by the hash of their IDs, and each agent pings its successors.
+/// This keeps the load per agent constant, and a joining agent affects only its neighbors.
 /// </summary>
 internal static class MeshPlan
 {
-    /// <summary>So many others each agent pings.</summary>
-    public const int Peers = 3;
+    /// <summary>The number of peers that each agent pings.</summary>
+    public const int PeersPerAgent = 3;
 
-    /// <summary>So many are tried to find them: others may be behind a firewall, or in a network of their own.</summary>
-    public const int MostTried = 8;
+    /// <summary>The maximum number of candidates to try, since some peers may be behind a firewall or on a separate network.</summary>
+    public const int MaxCandidates = 8;
 
-    /// <param name="agents">Those that can look now.</param>
-    /// <param name="isDeaf">Whether the second one never answered the first.</param>
-    /// <returns>Whom each agent pings, by the id of its node.</returns>
-    public static Dictionary<string, ImmutableArray<ProbeLocation>> Make(IEnumerable<ProbeLocation> agents, Func<ProbeLocation, ProbeLocation, bool> isDeaf)
+    /// <param name="agents">The agents that are available to run probes.</param>
+    /// <param name="isUnreachable">Returns true if the second agent has never responded to the first.</param>
+    /// <returns>The ping targets of each agent, keyed by node ID.</returns>
+    public static Dictionary<string, ImmutableArray<ProbeLocation>> Create(IEnumerable<ProbeLocation> agents, Func<ProbeLocation, ProbeLocation, bool> isUnreachable)
     {
-        ProbeLocation[] ring = [.. agents.OrderBy(p => StableHash.Of(p.NodeId)).ThenBy(p => p.NodeId, StringComparer.Ordinal)];
+        ProbeLocation[] ring = [.. agents.OrderBy(p => StableHash.Compute(p.NodeId)).ThenBy(p => p.NodeId, StringComparer.Ordinal)];
         return ring.Index().ToDictionary(
-            at => at.Item.NodeId,
-            at => ring.Skip(at.Index + 1).Concat(ring.Take(at.Index))
-                .Where(to => CanReach(at.Item, to))
-                .Take(MostTried)
-                .Where(to => !isDeaf(at.Item, to))
-                .Take(Peers)
+            entry => entry.Item.NodeId,
+            entry => ring.Skip(entry.Index + 1).Concat(ring.Take(entry.Index))
+                .Where(to => CanReach(entry.Item, to))
+                .Take(MaxCandidates)
+                .Where(to => !isUnreachable(entry.Item, to))
+                .Take(PeersPerAgent)
                 .ToImmutableArray(),
             StringComparer.Ordinal);
     }
 
-    /// <summary>An agent on its seed's machine has a loopback address, which on any other machine is that machine itself.</summary>
+    /// <summary>An agent on the seed's host has a loopback address, which is not reachable from other hosts.</summary>
     private static bool CanReach(ProbeLocation from, ProbeLocation to) => to.Host.Length > 0 && (IsLoopback(from) || !IsLoopback(to));
 
-    private static bool IsLoopback(ProbeLocation place) =>
-        place.Host == "localhost" || (IPAddress.TryParse(place.Host, out var address) && IPAddress.IsLoopback(address));
+    private static bool IsLoopback(ProbeLocation location) =>
+        location.Host == "localhost" || (IPAddress.TryParse(location.Host, out var address) && IPAddress.IsLoopback(address));
 }

@@ -2,22 +2,22 @@ using ClusterMonitor.Seed.Checks.Places;
 
 namespace ClusterMonitor.Seed.Checks.Mesh;
 
-/// <summary>The pings from one agent to another. Pure.</summary>
-internal sealed class Ping(ClockReading asked)
+/// <summary>Tracks the pings from one agent to another.</summary>
+internal sealed class Ping(ClockReading createdAt)
 {
-    private const int EveryMs = 10_000;
+    private const int IntervalMs = 10_000;
     private const int TimeoutMs = 3_000;
 
-    /// <summary>After this many pings without any answer, the other agent can't be reached from there.</summary>
-    private const int DeafAfter = 3;
+    /// <summary>The number of consecutive failures after which a peer that has never responded is considered unreachable.</summary>
+    private const int UnreachableThreshold = 3;
 
-    /// <summary>An agent that sends no result for this long can't ping.</summary>
-    private const long SilentMs = 40_000;
+    /// <summary>An agent that reports no result within this time is assumed not to support pings.</summary>
+    private const long ReportTimeoutMs = 40_000;
 
-    /// <summary>Before the id of the node in the name of the task: no check can be called so.</summary>
-    private const char Mark = '@';
+    /// <summary>The prefix of ping task names. The character is invalid in check names, so the names cannot collide.</summary>
+    private const char TaskNamePrefix = '@';
 
-    private CheckResult? _last;
+    private CheckResult? _lastResult;
 
     public ProbeLocation From { get; private set; } = null!;
 
@@ -25,54 +25,54 @@ internal sealed class Ping(ClockReading asked)
 
     public CheckTask Task { get; private set; } = new();
 
-    public RoundTripStats Distance { get; } = new();
+    public RoundTripStats Latency { get; } = new();
 
-    public long HeardMonoMs { get; private set; } = asked.MonoMs;
+    public long LastReportMonoMs { get; private set; } = createdAt.MonoMs;
 
-    /// <summary>Whether another one should be pinged instead.</summary>
-    public bool IsDeaf => _last is { Outcome: CheckOutcome.Bad, InARow: >= DeafAfter } && !Distance.WasReached;
+    /// <summary>Gets a value indicating whether the peer has never responded and should be replaced.</summary>
+    public bool IsUnreachable => _lastResult is { Outcome: CheckOutcome.Bad, InARow: >= UnreachableThreshold } && !Latency.HasResponded;
 
-    /// <summary>The node that a result is about; null: it is about a service.</summary>
-    public static string? PeerOf(CheckResult result) => result.Check.StartsWith(Mark) ? result.Check[1..] : null;
+    /// <summary>Returns the peer's node ID, or null if the result belongs to a regular check.</summary>
+    public static string? GetPeerId(CheckResult result) => result.Check.StartsWith(TaskNamePrefix) ? result.Check[1..] : null;
 
-    /// <summary>Updates both ends: names and addresses change.</summary>
-    public void Between(ProbeLocation from, ProbeLocation to)
+    /// <summary>Updates both endpoints, because node names and addresses can change.</summary>
+    public void UpdateEndpoints(ProbeLocation from, ProbeLocation to)
     {
         From = from;
         To = to;
         Task = new CheckTask
         {
-            Check = Mark + to.NodeId,
-            Revision = StableHash.Of(to.Host),
+            Check = TaskNamePrefix + to.NodeId,
+            Revision = StableHash.Compute(to.Host),
             Kind = CheckKind.Ping,
             Target = to.Host,
             Peer = to.Name,
-            IntervalMs = EveryMs,
+            IntervalMs = IntervalMs,
             TimeoutMs = TimeoutMs,
-            OffsetMs = (int)(StableHash.Of(from.NodeId) % EveryMs), // the same for all pings of an agent: it wakes up once
+            OffsetMs = (int)(StableHash.Compute(from.NodeId) % IntervalMs), // Shared offset avoids extra wakeups.
         };
     }
 
-    /// <summary>Takes its agent's result. After each hello the agent repeats it.</summary>
-    public void Take(CheckResult result, ClockReading now)
+    /// <summary>Records a ping result. Duplicates are ignored because the agent resends its results after each reconnect.</summary>
+    public void RecordResult(CheckResult result, ClockReading now)
     {
-        HeardMonoMs = now.MonoMs;
-        if (_last?.TimeMs == result.TimeMs)
+        LastReportMonoMs = now.MonoMs;
+        if (_lastResult?.TimeMs == result.TimeMs)
         {
             return;
         }
 
-        _last = result;
+        _lastResult = result;
         if (result.Outcome is CheckOutcome.Good or CheckOutcome.Bad)
         {
-            Distance.Take(result.Outcome == CheckOutcome.Good ? result.Phases?.AllUs ?? 0 : 0, now.WallMs);
+            Latency.Record(result.Outcome == CheckOutcome.Good ? result.Phases?.AllUs ?? 0 : 0, now.WallMs);
         }
     }
 
-    /// <summary>Why there is no round trip; empty: there is one.</summary>
-    public string Reason(ClockReading now) =>
-        Distance.RoundTripUs > 0 ? ""
-        : _last is not null ? _last.Reason
-        : now.MonoMs - HeardMonoMs < SilentMs ? "not measured yet"
+    /// <summary>Returns the reason why no round-trip time is available, or an empty string if one is available.</summary>
+    public string GetReason(ClockReading now) =>
+        Latency.RoundTripUs > 0 ? ""
+        : _lastResult is not null ? _lastResult.Reason
+        : now.MonoMs - LastReportMonoMs < ReportTimeoutMs ? "not measured yet"
         : "its agent does not answer: does it run an older release?";
 }

@@ -1,50 +1,52 @@
 namespace ClusterMonitor.Seed.Checks.Mesh;
 
 /// <summary>
-/// A round trip that is measured again and again, and the time since when it is about as long as now. It has changed when two measurements
-/// in a row agree: one alone may have met a busy machine. Pure.
+/// Tracks a round-trip time and when it last changed significantly. A change requires two consecutive similar samples, because a single
+/// outlier may be caused by a busy host.
 /// </summary>
 internal sealed class RoundTripStats
 {
-    /// <summary>Twice as far, or half, is another distance; but not within this, where a busy processor makes as much.</summary>
-    private const long NoiseUs = 1_000;
+    /// <summary>
+    /// A change by a factor of two is significant only beyond this tolerance, since CPU load alone can cause smaller differences.
+    /// </summary>
+    private const long NoiseToleranceUs = 1_000;
 
-    private long? _levelUs;
-    private (long Us, long TimeMs)? _doubted;
+    private long? _baselineUs;
+    private (long Us, long TimeMs)? _candidate;
 
-    /// <summary>Microseconds; 0 = no answer, or nothing was measured.</summary>
+    /// <summary>The round-trip time in microseconds, or 0 if there was no response or no measurement.</summary>
     public long RoundTripUs { get; private set; }
 
-    /// <summary>Since when it is about so far, Unix milliseconds.</summary>
+    /// <summary>The time of the last significant change, in Unix milliseconds.</summary>
     public long SinceMs { get; private set; }
 
-    /// <summary>How far it was before that; 0 = there was no answer, or nothing is known.</summary>
-    public long BeforeUs { get; private set; }
+    /// <summary>The round-trip time before the last significant change, or 0 if there was no response or no measurement.</summary>
+    public long PreviousRoundTripUs { get; private set; }
 
-    /// <summary>Whether there ever was an answer.</summary>
-    public bool WasReached => RoundTripUs > 0 || BeforeUs > 0;
+    /// <summary>Gets a value indicating whether the peer has ever responded.</summary>
+    public bool HasResponded => RoundTripUs > 0 || PreviousRoundTripUs > 0;
 
-    /// <summary>Takes a measurement; 0 = no answer.</summary>
-    public void Take(long us, long nowMs)
+    /// <summary>Records a round-trip time in microseconds. A value of 0 means that there was no response.</summary>
+    public void Record(long sampleUs, long nowMs)
     {
-        if (_levelUs is { } level && IsLike(us, level))
+        if (_baselineUs is { } baselineUs && IsSimilar(sampleUs, baselineUs))
         {
-            _doubted = null;
-            RoundTripUs = us;
+            _candidate = null;
+            RoundTripUs = sampleUs;
         }
-        else if (_levelUs is null || (_doubted is { } doubted && IsLike(us, doubted.Us)))
+        else if (_baselineUs is null || (_candidate is { } candidate && IsSimilar(sampleUs, candidate.Us)))
         {
-            BeforeUs = _levelUs ?? 0;
-            RoundTripUs = us;
-            SinceMs = _doubted?.TimeMs ?? nowMs;
-            _levelUs = us;
-            _doubted = null;
+            PreviousRoundTripUs = _baselineUs ?? 0;
+            RoundTripUs = sampleUs;
+            SinceMs = _candidate?.TimeMs ?? nowMs;
+            _baselineUs = sampleUs;
+            _candidate = null;
         }
         else
         {
-            _doubted = (us, nowMs);
+            _candidate = (sampleUs, nowMs);
         }
     }
 
-    private static bool IsLike(long us, long level) => us > 0 == level > 0 && Math.Max(us, level) <= (2 * Math.Min(us, level)) + NoiseUs;
+    private static bool IsSimilar(long sampleUs, long baselineUs) => sampleUs > 0 == baselineUs > 0 && Math.Max(sampleUs, baselineUs) <= (2 * Math.Min(sampleUs, baselineUs)) + NoiseToleranceUs;
 }

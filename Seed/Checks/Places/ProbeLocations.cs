@@ -2,147 +2,153 @@ using ClusterMonitor.Seed.Checks.Reading;
 
 namespace ClusterMonitor.Seed.Checks.Places;
 
-/// <summary>All nodes from membership, and the checks that each of them can't run. Pure.</summary>
-/// <param name="ownNode">Name of the node on the seed's own machine; empty: it has none.</param>
-internal sealed class ProbeLocations(string ownNode)
+/// <summary>Tracks the known nodes and the checks that each node cannot run.</summary>
+/// <param name="localNodeName">The name of the node on the seed's host, or empty if there is none.</param>
+internal sealed class ProbeLocations(string localNodeName)
 {
-    /// <summary>An agent that could not run a check is asked again after this: its owner may allow it now.</summary>
-    private const long AskAgainMs = 3_600_000;
+    /// <summary>The delay before a rejected check is offered to the agent again, since the agent's policy may have changed.</summary>
+    private const long RetryAfterMs = 3_600_000;
 
-    private readonly Dictionary<string, ProbeLocation> _places = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ProbeLocation> _locations = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ProbeLocation> _byName = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, ProbeLocation> _byHost = new(StringComparer.Ordinal);
-    private readonly Dictionary<(string Check, string NodeId), Refusal> _refusals = [];
-    private bool _isLookedThrough;
+    private readonly Dictionary<(string Check, string NodeId), Rejection> _rejections = [];
+    private bool _areIndexesCurrent;
 
-    public IReadOnlyCollection<ProbeLocation> All => _places.Values;
+    public IReadOnlyCollection<ProbeLocation> All => _locations.Values;
 
-    /// <summary>How many agents on other machines are lost, if all are and there are several; else 0. A single one may have died.</summary>
-    public int AllLost { get; private set; }
+    /// <summary>
+    /// The number of remote agents if there are at least two and all are unavailable; otherwise, 0. The loss of a single agent does not
+    /// indicate that the seed is isolated.
+    /// </summary>
+    public int TotalOutageAgentCount { get; private set; }
 
-    public ProbeLocation? Find(string nodeId) => _places.GetValueOrDefault(nodeId);
+    public ProbeLocation? Find(string nodeId) => _locations.GetValueOrDefault(nodeId);
 
-    /// <summary>A node's name or state has changed. True when that may change the plan or a verdict.</summary>
-    public bool Take(NodeStatusChanged changed)
+    /// <summary>
+    /// Applies a change to a node's identity or state. Returns true if the change can affect assignments or check states.
+    /// </summary>
+    public bool Apply(NodeStatusChanged changed)
     {
-        var known = Find(changed.NodeId);
-        var place = known ?? new ProbeLocation(changed.NodeId, "", ImmutableSortedDictionary<string, string>.Empty, 0, "");
+        var existing = Find(changed.NodeId);
+        var location = existing ?? new ProbeLocation(changed.NodeId, "", ImmutableSortedDictionary<string, string>.Empty, 0, "");
         if (changed.Identity is { } identity)
         {
-            place = place with
+            location = location with
             {
                 Name = identity.Name,
                 Labels = identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal),
                 Incarnation = identity.Incarnation,
-                Host = HostOf(identity.Address),
+                Host = ParseHost(identity.Address),
             };
         }
 
-        place = changed.Standing is { } standing ? place with { Standing = standing } : place;
-        _places[changed.NodeId] = place;
-        var news = known is null || changed.Identity is not null || known.Standing.State != place.Standing.State
-            || known.Standing.MaintenanceUntilMs != place.Standing.MaintenanceUntilMs;
-        _isLookedThrough &= !news;
-        return news;
+        location = changed.Status is { } status ? location with { Status = status } : location;
+        _locations[changed.NodeId] = location;
+        var hasChanged = existing is null || changed.Identity is not null || existing.Status.State != location.Status.State
+            || existing.Status.MaintenanceUntilMs != location.Status.MaintenanceUntilMs;
+        _areIndexesCurrent &= !hasChanged;
+        return hasChanged;
     }
 
-    public bool Forget(string nodeId)
+    public bool Remove(string nodeId)
     {
-        _isLookedThrough = false;
-        return _places.Remove(nodeId);
+        _areIndexesCurrent = false;
+        return _locations.Remove(nodeId);
     }
 
-    /// <summary>To be called before the others are asked, after anything has changed.</summary>
-    public void LookThrough()
+    /// <summary>Rebuilds the lookup indexes. Must be called after any change and before the indexes are queried.</summary>
+    public void RefreshIndexes()
     {
-        if (_isLookedThrough)
+        if (_areIndexesCurrent)
         {
             return;
         }
 
-        _isLookedThrough = true;
+        _areIndexesCurrent = true;
         _byName.Clear();
         _byHost.Clear();
-        foreach (var place in _places.Values)
+        foreach (var location in _locations.Values)
         {
-            _byName[place.Name] = place;
+            _byName[location.Name] = location;
         }
 
-        // An address that several have, such as 127.0.0.1, identifies nothing.
-        foreach (var sharing in _places.Values.Where(p => p.Standing.State != AvailabilityState.AvailabilityLeft).GroupBy(p => p.Host))
+        // An address shared by several nodes, such as 127.0.0.1, cannot identify a node.
+        foreach (var hostGroup in _locations.Values.Where(p => p.Status.State != AvailabilityState.AvailabilityLeft).GroupBy(p => p.Host))
         {
-            if (sharing.Take(2).ToList() is [var only])
+            if (hostGroup.Take(2).ToList() is [var singleNode])
             {
-                _byHost[sharing.Key] = only;
+                _byHost[hostGroup.Key] = singleNode;
             }
         }
 
-        var others = _places.Values
-            .Where(p => p.Name != ownNode
-                && p.Standing.State is not (AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityExpectedOff))
+        var remoteNodes = _locations.Values
+            .Where(p => p.Name != localNodeName
+                && p.Status.State is not (AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityExpectedOff))
             .ToList();
-        AllLost = others.Count > 1 && others.TrueForAll(p => p.IsLost) ? others.Count : 0;
+        TotalOutageAgentCount = remoteNodes.Count > 1 && remoteNodes.TrueForAll(p => p.IsUnavailable) ? remoteNodes.Count : 0;
     }
 
     /// <summary>
-    /// The node that a service runs on: the one that its check names, or whose name or address its target has. Null: none is known.
+    /// Returns the node that hosts the check's target, based on <c>runs-on</c> or the target's host name or address, or null if there is no
+    /// match.
     /// </summary>
-    public ProbeLocation? MachineOf(Check check)
+    public ProbeLocation? FindHostNode(Check check)
     {
         if (check.RunsOn.Length > 0)
         {
             return _byName.GetValueOrDefault(check.RunsOn);
         }
 
-        // Nodes are called as their machines, with or without the domain.
+        // Node names may omit the domain, so try each prefix of the host name.
         for (var end = check.Host.Length; end > 0; end = check.Host.LastIndexOf('.', end - 1))
         {
-            if (_byName.TryGetValue(check.Host[..end], out var place))
+            if (_byName.TryGetValue(check.Host[..end], out var location))
             {
-                return place;
+                return location;
             }
         }
 
         return _byHost.GetValueOrDefault(check.Host);
     }
 
-    /// <summary>An agent may not, or can't, look at this: somebody else is asked.</summary>
-    public void Refuse(Check check, ProbeLocation place, PlaceSeen seen, ClockReading now) =>
-        _refusals[(check.Name, place.NodeId)] = new Refusal(check.Task.Revision, place.Incarnation, now.MonoMs + AskAgainMs, seen);
+    /// <summary>Records that an agent cannot or is not permitted to run a check, so that the check is reassigned.</summary>
+    public void RecordRejection(Check check, ProbeLocation location, PlaceSeen result, ClockReading now) =>
+        _rejections[(check.Name, location.NodeId)] = new Rejection(check.Task.Revision, location.Incarnation, now.MonoMs + RetryAfterMs, result);
 
-    /// <summary>The agent has run the check after all. Returns whether it had refused it.</summary>
-    public bool ClearRefusal(Check check, string nodeId) => _refusals.Remove((check.Name, nodeId));
+    /// <summary>Clears the rejection after the agent has run the check. Returns true if a rejection was recorded.</summary>
+    public bool ClearRejection(Check check, string nodeId) => _rejections.Remove((check.Name, nodeId));
 
-    /// <summary>The agents that are up and selected for a check, but could not run it.</summary>
-    public IEnumerable<ProbeLocation> Refusing(Check check) => _places.Values
-        .Where(p => p.CanLook && RefusalOf(check, p) is not null && check.From.Fit(p.Name, p.Labels))
+    /// <summary>Returns the available agents that match the check's selector but could not run the check.</summary>
+    public IEnumerable<ProbeLocation> GetRejectingLocations(Check check) => _locations.Values
+        .Where(p => p.CanProbe && FindRejection(check, p) is not null && check.From.Matches(p.Name, p.Labels))
         .OrderBy(p => p.NodeId, StringComparer.Ordinal);
 
-    public bool MayLook(Check check, ProbeLocation place, ClockReading now) =>
-        RefusalOf(check, place) is not { } refusal || now.MonoMs >= refusal.UntilMonoMs;
+    public bool CanRun(Check check, ProbeLocation location, ClockReading now) =>
+        FindRejection(check, location) is not { } rejection || now.MonoMs >= rejection.RetryAtMonoMs;
 
-    public IEnumerable<PlaceSeen> Refused(Check check) => _refusals
-        .Where(r => r.Key.Check == check.Name && Find(r.Key.NodeId) is { } place && RefusalOf(check, place) is not null)
-        .Select(r => r.Value.Seen);
+    public IEnumerable<PlaceSeen> GetRejectedResults(Check check) => _rejections
+        .Where(r => r.Key.Check == check.Name && Find(r.Key.NodeId) is { } location && FindRejection(check, location) is not null)
+        .Select(r => r.Value.Result);
 
-    public string WhyNobodyLooks(Check check) =>
+    public string GetNoLocationReason(Check check) =>
         All.Count == 0 ? "no agent has reported yet"
-        : Refused(check).FirstOrDefault() is { } refused ? $"no agent can look: {refused.Node}: {refused.Last?.Reason}"
-        : All.Any(p => check.From.Fit(p.Name, p.Labels)) ? "none of the agents that should look is up"
+        : GetRejectedResults(check).FirstOrDefault() is { } rejected ? $"no agent can look: {rejected.Node}: {rejected.Last?.Reason}"
+        : All.Any(p => check.From.Matches(p.Name, p.Labels)) ? "none of the agents that should look is up"
         : "no agent fits the check's from";
 
-    private Refusal? RefusalOf(Check check, ProbeLocation place) =>
-        _refusals.TryGetValue((check.Name, place.NodeId), out var refusal) && refusal.Revision == check.Task.Revision
-            && refusal.Incarnation == place.Incarnation
-            ? refusal
+    private Rejection? FindRejection(Check check, ProbeLocation location) =>
+        _rejections.TryGetValue((check.Name, location.NodeId), out var rejection) && rejection.Revision == check.Task.Revision
+            && rejection.Incarnation == location.Incarnation
+            ? rejection
             : null;
 
-    private static string HostOf(string address)
+    private static string ParseHost(string address)
     {
-        var from = address.LastIndexOf('@') + 1;
-        var to = address.LastIndexOf(':');
-        return to > from ? address[from..to].Trim('[', ']') : "";
+        var start = address.LastIndexOf('@') + 1;
+        var end = address.LastIndexOf(':');
+        return end > start ? address[start..end].Trim('[', ']') : "";
     }
 
-    private sealed record Refusal(ulong Revision, ulong Incarnation, long UntilMonoMs, PlaceSeen Seen);
+    private sealed record Rejection(ulong Revision, ulong Incarnation, long RetryAtMonoMs, PlaceSeen Result);
 }

@@ -1,12 +1,12 @@
 namespace ClusterMonitor.Seed.Checks.Places;
 
 /// <summary>
-/// A number made of bytes, the same in every process and release: FNV-1a with the finalizer of MurmurHash3, which spreads what differs
-/// little.
+/// Computes a hash that is stable across processes and releases. Uses FNV-1a followed by the MurmurHash3 finalizer, which improves the
+/// distribution for similar inputs.
 /// </summary>
 internal static class StableHash
 {
-    public static ulong Of(ReadOnlySpan<byte> bytes)
+    public static ulong Compute(ReadOnlySpan<byte> bytes)
     {
         var hash = 14695981039346656037UL;
         foreach (var b in bytes)
@@ -19,5 +19,5 @@ internal static class StableHash
         return hash ^ (hash >> 33);
     }
 
-    public static ulong Of(string text) => Of(Encoding.UTF8.GetBytes(text));
+    public static ulong Compute(string text) => Compute(Encoding.UTF8.GetBytes(text));
 }

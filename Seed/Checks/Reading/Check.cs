@@ -2,21 +2,23 @@ using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Checks.Reading;
 
-/// <param name="Task">The task for agents; each gets its own offset.</param>
+/// <param name="Task">The task template. Each agent receives a copy with its own start offset.</param>
 internal sealed record Check(string Name, CheckTask Task)
 {
     public NodeSelector From { get; init; } = NodeSelector.All;
 
-    /// <summary>How many of them look.</summary>
-    public int Places { get; init; } = 3;
+    /// <summary>The number of locations that run the check.</summary>
+    public int LocationCount { get; init; } = 3;
 
-    /// <summary>Number of places that must find it down; all of them where fewer check it.</summary>
-    public int Agree { get; init; } = 2;
+    /// <summary>
+    /// The number of locations that must fail for the check to be down. If fewer locations run the check, all of them must fail.
+    /// </summary>
+    public int Quorum { get; init; } = 2;
 
-    /// <summary>An answer that takes longer counts as none; 0 = it may take as long as it likes.</summary>
+    /// <summary>The response time above which a probe counts as failed, or 0 for no limit.</summary>
     public int SlowerThanMs { get; init; }
 
-    /// <summary>The node it runs on, as written; empty: the one that the target names.</summary>
+    /// <summary>The configured name of the node that hosts the target, or empty to infer the node from the target address.</summary>
     public string RunsOn { get; init; } = "";
 
     public ImmutableSortedDictionary<string, string> Labels { get; init; } = ImmutableSortedDictionary<string, string>.Empty;

@@ -2,62 +2,62 @@ using ClusterMonitor.Seed.Alerts;
 
 namespace ClusterMonitor.Seed.Checks.Reading;
 
-/// <summary>The operator's file of checks. It need not exist, and may come and go.</summary>
-/// <param name="environment">For <c>${?…}</c>, where secrets come from.</param>
+/// <summary>Loads the user's checks file. The file is optional and can be created or deleted at runtime.</summary>
+/// <param name="environment">Resolves <c>${?…}</c> substitutions, which are used for secrets.</param>
 internal sealed class ChecksFile(string path, Func<string, string?> environment)
 {
-    private const int MostLinesOfCheck = 100;
+    private const int MaxLinesPerCheck = 100;
 
-    private readonly FileChangeDetector _file = new(path);
+    private readonly FileChangeDetector _changeDetector = new(path);
 
-    /// <summary>The checks if they are other ones than at the last look; null: nothing has changed.</summary>
-    /// <exception cref="HoconException">The file is broken: file, line, column, key. Said once for each change.</exception>
-    public IReadOnlyList<Check>? Changed()
+    /// <summary>Returns the reloaded checks, or null if the file has not changed since the last call.</summary>
+    /// <exception cref="HoconException">The file is invalid. Thrown once per change.</exception>
+    public IReadOnlyList<Check>? ReloadIfChanged()
     {
-        return !_file.HasChanged() ? null
-            : _file.Exists ? Read()
+        return !_changeDetector.HasChanged() ? null
+            : _changeDetector.Exists ? Read()
             : [];
     }
 
-    /// <summary>The reader starts over and has no checks: the next look finds them changed.</summary>
-    public void Anew() => _file.Anew();
+    /// <summary>Resets change detection so that the next call reloads the checks.</summary>
+    public void Reset() => _changeDetector.Reset();
 
     /// <summary>
-    /// Removes a check. Its lines are cut out if the rest then means what it meant before; a check that shares a line with others, or comes
-    /// from an included file, is set to null at the end.
+    /// Removes a check by deleting its lines, provided that no other check is affected. A check that shares a line with another check or
+    /// comes from an included file is set to null at the end of the file instead.
     /// </summary>
-    /// <returns>False: the file has only the <paramref name="others"/>.</returns>
-    public static bool Remove(string path, string name, Func<string, string?> environment, out IReadOnlyList<string> others)
+    /// <returns>False if the check was not found. <paramref name="otherNames"/> contains the names of the other checks.</returns>
+    public static bool Remove(string path, string name, Func<string, string?> environment, out IReadOnlyList<string> otherNames)
     {
-        IEnumerable<KeyValuePair<string, HoconValue>> FieldsOf(string file) =>
+        IEnumerable<KeyValuePair<string, HoconValue>> ReadFields(string file) =>
             HoconFile.Read(file, environment).Fields.Where(f => f.Value is not HoconScalar { IsNull: true });
 
-        static HashSet<string> Texts(IEnumerable<KeyValuePair<string, HoconValue>> fields) =>
+        static HashSet<string> Serialize(IEnumerable<KeyValuePair<string, HoconValue>> fields) =>
             [.. fields.Select(f => $"{f.Key} = {f.Value.ToHocon()}")];
 
-        var fields = FieldsOf(path).ToList();
-        others = [.. fields.Select(f => f.Key).Where(k => k != name)];
+        var fields = ReadFields(path).ToList();
+        otherNames = [.. fields.Select(f => f.Key).Where(k => k != name)];
         if (fields.Find(f => f.Key == name).Value is not { } removed)
         {
             return false;
         }
 
-        var rest = Texts(fields.Where(f => f.Key != name));
-        for (var lines = 1; lines <= MostLinesOfCheck; lines++)
+        var remaining = Serialize(fields.Where(f => f.Key != name));
+        for (var lineCount = 1; lineCount <= MaxLinesPerCheck; lineCount++)
         {
             try
             {
-                return ConfigFileEditor.Remove(path, removed.Origin.Line, lines, file => Texts(FieldsOf(file)).SetEquals(rest)
+                return ConfigFileEditor.RemoveLines(path, removed.Origin.Line, lineCount, file => Serialize(ReadFields(file)).SetEquals(remaining)
                     ? true
                     : throw new HoconException(removed.Origin, "something else would change"));
             }
             catch (HoconException)
             {
-                // The check has more lines.
+                // The check spans more lines, so retry with a larger range.
             }
         }
 
-        return ConfigFileEditor.Add(path, "", $"{HoconPath.Render([name])} = null\n", file => Texts(FieldsOf(file)).SetEquals(rest));
+        return ConfigFileEditor.Append(path, "", $"{HoconPath.Render([name])} = null\n", file => Serialize(ReadFields(file)).SetEquals(remaining));
     }
 
     public IReadOnlyList<Check> Read() => CheckReader.Read(HoconFile.Read(path, environment));

@@ -6,15 +6,14 @@ using ClusterMonitor.Seed.Nodes.History;
 namespace ClusterMonitor.Seed.Fleet.Past;
 
 /// <summary>
-/// Answers the requests of past.proto for the door. It reads in the background, a little at a time, and cancels a read when its asker
-/// has gone.
+/// Handles the requests defined in past.proto. Reads run incrementally in the background and are canceled when the client disconnects.
 /// </summary>
 internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
 {
-    /// <summary>Bytes that the history adds to a node of the fleet: its summary, and a minute of CPU.</summary>
-    private const int HistoryBytes = 200;
+    /// <summary>The estimated size of the summary and one-minute CPU trail that are added to each node.</summary>
+    private const int HistoryBytesPerNode = 200;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ICanTell _membership;
     private readonly ICanTell _checks;
@@ -22,9 +21,8 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     private readonly SeedIdentity _seed;
     private readonly TimeProvider _clock;
     private readonly HistoryStreams _streams = new();
-    private readonly Dictionary<Address, Running> _running = [];
+    private readonly Dictionary<Address, RunningQuery> _runningQueries = [];
 
-    /// <summary>Makes the desk.</summary>
     public HistoryQueryHandler(ICanTell membership, ICanTell checks, INodeHistory history, SeedIdentity seed, TimeProvider clock)
     {
         _membership = membership;
@@ -32,35 +30,35 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         _history = history;
         _seed = seed;
         _clock = clock;
-        Receive<FleetAtQuery>(At);
-        Receive<TopQuery>(query => Run(query.FromMs, query.ToMs, cancel => TopAsync(query, cancel)));
-        Receive<ReplayQuery>(query => Run(query.FromMs, query.ToMs, cancel => ReplayAsync(query, cancel)));
-        Receive<HistoryOpen>(Open);
-        Receive<HistoryNext>(next => Next(_streams.Find(next.Stream, Sender.Path.Address), next.Stream));
+        Receive<FleetAtQuery>(HandleFleetAtQuery);
+        Receive<TopQuery>(query => StartQuery(query.FromMs, query.ToMs, cancellationToken => GetTopAsync(query, cancellationToken)));
+        Receive<ReplayQuery>(query => StartQuery(query.FromMs, query.ToMs, cancellationToken => ReplayAsync(query, cancellationToken)));
+        Receive<HistoryOpen>(OpenStream);
+        Receive<HistoryNext>(next => ReadNextPart(_streams.Find(next.Stream, Sender.Path.Address), next.Stream));
         Receive<HistoryStop>(stop =>
         {
             if (_streams.Find(stop.Stream, Sender.Path.Address) is { } stream)
             {
-                _streams.End(stream);
+                _streams.Close(stream);
             }
         });
-        Receive<PartMade>(Made);
-        Receive<Ended>(Done);
+        Receive<PartRead>(HandlePartRead);
+        Receive<QueryCompleted>(HandleQueryCompleted);
         Receive<DisassociatedEvent>(e =>
         {
-            _streams.Gone(e.RemoteAddress);
-            if (_running.TryGetValue(e.RemoteAddress, out var running))
+            _streams.CloseByOwner(e.RemoteAddress);
+            if (_runningQueries.TryGetValue(e.RemoteAddress, out var running))
             {
-                running.Cancel.Cancel();
+                running.Cancellation.Cancel();
             }
         });
-        Receive<Sweep>(_ => _streams.Sweep(MonoMs));
+        Receive<Sweep>(_ => _streams.CloseIdle(MonoMs));
     }
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private long MonoMs => ClockReading.Of(_clock).MonoMs;
+    private long MonoMs => ClockReading.From(_clock).MonoMs;
 
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -75,43 +73,43 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         Context.System.EventStream.Unsubscribe(Self);
-        _streams.EndAll();
-        foreach (var running in _running.Values)
+        _streams.CloseAll();
+        foreach (var running in _runningQueries.Values)
         {
-            running.Cancel.Cancel();
+            running.Cancellation.Cancel();
         }
     }
 
-    private void At(FleetAtQuery query)
+    private void HandleFleetAtQuery(FleetAtQuery query)
     {
         if (query.TimeMs > NowMs)
         {
-            Sender.Tell(Refusal(QueryRefusal.BadRange, "that time is in the future"), Self);
+            Sender.Tell(CreateRejection(QueryRefusal.BadRange, "that time is in the future"), Self);
             return;
         }
 
-        FleetAsync(query, FleetParts.MostBytes(Context.System.Settings.Config)).PipeTo(
-            Sender, Self, failure: e => Refusal(QueryRefusal.Unspecified, $"the seed could not read the fleet's past: {e.Message}"));
+        GetFleetAtAsync(query, FleetParts.GetMaxPageBytes(Context.System.Settings.Config)).PipeTo(
+            Sender, Self, failure: e => CreateRejection(QueryRefusal.Unspecified, $"the seed could not read the fleet's past: {e.Message}"));
     }
 
-    /// <param name="most">Bytes of nodes in a part, for those who take parts.</param>
-    private async Task<IMessage> FleetAsync(FleetAtQuery query, int most)
+    /// <param name="maxPageBytes">The maximum size of the nodes in one page, for clients that support paging.</param>
+    private async Task<IMessage> GetFleetAtAsync(FleetAtQuery query, int maxPageBytes)
     {
         var now = NowMs;
-        if (await Standings(_membership, query.TimeMs).ConfigureAwait(false) is not FleetStatus standings)
+        if (await GetStatusAsync(_membership, query.TimeMs).ConfigureAwait(false) is not FleetStatus fleet)
         {
-            return Refusal(QueryRefusal.Unspecified, "the ledger of availability can't be read: the reason is in the seed's log");
+            return CreateRejection(QueryRefusal.Unspecified, "the ledger of availability can't be read: the reason is in the seed's log");
         }
 
-        var (nodes, more) = query.Parts ? FleetParts.Cut(standings.Nodes, query.After, most, HistoryBytes) : (standings.Nodes, "");
-        var measured = nodes.Where(n => n.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect);
-        var found = await _history.AtAsync([.. measured.Select(n => n.NodeId)], query.TimeMs).ConfigureAwait(false);
+        var (nodes, nextCursor) = query.Parts ? FleetParts.Paginate(fleet.Nodes, query.After, maxPageBytes, HistoryBytesPerNode) : (fleet.Nodes, "");
+        var availableNodes = nodes.Where(n => n.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect);
+        var snapshots = await _history.ReadAtAsync([.. availableNodes.Select(n => n.NodeId)], query.TimeMs).ConfigureAwait(false);
         foreach (var node in nodes)
         {
-            if (found.TryGetValue(node.NodeId, out var then))
+            if (snapshots.TryGetValue(node.NodeId, out var snapshot))
             {
-                node.Vitals = then.Vitals;
-                node.CpuTrail = UnsafeByteOperations.UnsafeWrap(then.Trail);
+                node.Vitals = snapshot.Vitals;
+                node.CpuTrail = UnsafeByteOperations.UnsafeWrap(snapshot.CpuHistory);
             }
         }
 
@@ -119,157 +117,157 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         {
             TimeMs = query.TimeMs,
             NowMs = now,
-            More = more,
+            More = nextCursor,
             Seed = new SeedInfo { Name = _seed.Name, Address = _seed.Address, Version = _seed.Version, StartedMs = _seed.StartedMs },
             Nodes = { nodes },
         };
     }
 
-    /// <param name="judge">Who judges: membership of nodes, checks of services.</param>
-    private static Task<object> Standings(ICanTell judge, long timeMs) => judge.Ask<object>(new FleetStatusQuery(timeMs), Patience);
+    /// <param name="statusSource">The membership actor for nodes, or the checks actor for checks.</param>
+    private static Task<object> GetStatusAsync(ICanTell statusSource, long timeMs) => statusSource.Ask<object>(new FleetStatusQuery(timeMs), RequestTimeout);
 
-    /// <summary>Runs a longer read in the background, one for each asker.</summary>
-    private void Run(long fromMs, long toMs, Func<CancellationToken, Task<IMessage>> read)
+    /// <summary>Starts a long-running query in the background. Each client can run one query at a time.</summary>
+    private void StartQuery(long fromMs, long toMs, Func<CancellationToken, Task<IMessage>> read)
     {
-        if (RangeProblem(fromMs, toMs) is { } problem)
+        if (ValidateRange(fromMs, toMs) is { } error)
         {
-            Sender.Tell(Refusal(QueryRefusal.BadRange, problem), Self);
+            Sender.Tell(CreateRejection(QueryRefusal.BadRange, error), Self);
             return;
         }
 
-        // An asker that sends another request does not wait for the one before.
+        // A new request supersedes the client's previous one.
         var owner = Sender.Path.Address;
-        if (_running.Remove(owner, out var before))
+        if (_runningQueries.Remove(owner, out var previous))
         {
-            before.Cancel.Cancel();
+            previous.Cancellation.Cancel();
         }
 
-        var running = new Running(new CancellationTokenSource(), Sender);
-        _running[owner] = running;
-        read(running.Cancel.Token).PipeTo(
+        var running = new RunningQuery(new CancellationTokenSource(), Sender);
+        _runningQueries[owner] = running;
+        read(running.Cancellation.Token).PipeTo(
             Self,
             Self,
-            answer => new Ended(running, answer),
-            e => new Ended(
+            response => new QueryCompleted(running, response),
+            e => new QueryCompleted(
                 running,
                 e is QueryRefusedException refused
                     ? refused.Refusal
-                    : Refusal(
+                    : CreateRejection(
                         QueryRefusal.Unspecified,
                         e is OperationCanceledException ? "another question came" : $"the seed could not find out: {e.Message}")));
     }
 
-    private string? RangeProblem(long fromMs, long toMs) =>
+    private string? ValidateRange(long fromMs, long toMs) =>
         fromMs >= toMs ? "the range ends before it starts"
         : fromMs > NowMs ? "the range starts in the future"
         : null;
 
-    private async Task<IMessage> TopAsync(TopQuery query, CancellationToken cancel)
+    private async Task<IMessage> GetTopAsync(TopQuery query, CancellationToken cancellationToken)
     {
         var reader = new TopReader(_history);
-        return await Standings(_membership, NowMs).ConfigureAwait(false) is FleetStatus everybody
-            ? await reader.Read(query, everybody.Nodes, cancel).ConfigureAwait(false)
-            : Refusal(QueryRefusal.Unspecified, "the list of nodes can't be read: the reason is in the seed's log");
+        return await GetStatusAsync(_membership, NowMs).ConfigureAwait(false) is FleetStatus fleet
+            ? await reader.ReadAsync(query, fleet.Nodes, cancellationToken).ConfigureAwait(false)
+            : CreateRejection(QueryRefusal.Unspecified, "the list of nodes can't be read: the reason is in the seed's log");
     }
 
-    private async Task<IMessage> ReplayAsync(ReplayQuery query, CancellationToken cancel)
+    private async Task<IMessage> ReplayAsync(ReplayQuery query, CancellationToken cancellationToken)
     {
-        var rule = RuleReplayReader.RuleOf(query);
-        var judge = rule.Condition is StateCondition { IsAboutServices: true } ? _checks : _membership;
-        if (await Standings(judge, NowMs).ConfigureAwait(false) is not FleetStatus everybody)
+        var rule = RuleReplayReader.ParseRule(query);
+        var statusSource = rule.Condition is StateCondition { AppliesToChecks: true } ? _checks : _membership;
+        if (await GetStatusAsync(statusSource, NowMs).ConfigureAwait(false) is not FleetStatus fleet)
         {
-            return Refusal(QueryRefusal.Unspecified, "the ledger of availability can't be read: the reason is in the seed's log");
+            return CreateRejection(QueryRefusal.Unspecified, "the ledger of availability can't be read: the reason is in the seed's log");
         }
 
         if (rule.Condition is not StateCondition)
         {
-            return await new RuleReplayReader(_history).ReadSamples(rule, query, everybody.Nodes, cancel).ConfigureAwait(false);
+            return await new RuleReplayReader(_history).ReplaySamplesAsync(rule, query, fleet.Nodes, cancellationToken).ConfigureAwait(false);
         }
 
-        var wanted = new EventsQuery { FromMs = query.FromMs, ToMs = query.ToMs, Limit = int.MaxValue };
-        return await Standings(judge, query.FromMs).ConfigureAwait(false) is FleetStatus before
-            && await judge.Ask<object>(wanted, Patience, cancel).ConfigureAwait(false) is EventsAnswer events
-            ? RuleReplayReader.ReadStates(rule, query, everybody.Nodes, before.Nodes, events)
-            : Refusal(QueryRefusal.Unspecified, "the ledger of availability can't be read: the reason is in the seed's log");
+        var eventsQuery = new EventsQuery { FromMs = query.FromMs, ToMs = query.ToMs, Limit = int.MaxValue };
+        return await GetStatusAsync(statusSource, query.FromMs).ConfigureAwait(false) is FleetStatus initialFleet
+            && await statusSource.Ask<object>(eventsQuery, RequestTimeout, cancellationToken).ConfigureAwait(false) is EventsAnswer events
+            ? RuleReplayReader.ReplayStates(rule, query, fleet.Nodes, initialFleet.Nodes, events)
+            : CreateRejection(QueryRefusal.Unspecified, "the ledger of availability can't be read: the reason is in the seed's log");
     }
 
-    private void Done(Ended done)
+    private void HandleQueryCompleted(QueryCompleted completed)
     {
-        foreach (var (owner, running) in _running)
+        foreach (var (owner, running) in _runningQueries)
         {
-            if (running == done.Of)
+            if (running == completed.Query)
             {
-                _running.Remove(owner);
+                _runningQueries.Remove(owner);
                 break;
             }
         }
 
-        done.Of.Cancel.Dispose();
-        done.Of.Asker.Tell(done.Answer, Self);
+        completed.Query.Cancellation.Dispose();
+        completed.Query.ReplyTo.Tell(completed.Response, Self);
     }
 
-    private void Open(HistoryOpen open)
+    private void OpenStream(HistoryOpen open)
     {
         var query = open.Query ?? new HistoryQuery();
         if (_streams.Open(Sender.Path.Address, _history.ReadAsync(query), MonoMs) is { } stream)
         {
-            Next(stream, stream.Id);
+            ReadNextPart(stream, stream.Id);
         }
         else
         {
             Sender.Tell(
-                Refusal(QueryRefusal.TooLarge, $"{HistoryStreams.Most} histories are being read already: try again when one is done"),
+                CreateRejection(QueryRefusal.TooLarge, $"{HistoryStreams.MaxStreams} histories are being read already: try again when one is done"),
                 Self);
         }
     }
 
-    private void Next(HistoryStream? stream, ulong id)
+    private void ReadNextPart(HistoryStream? stream, ulong id)
     {
         if (stream is null)
         {
             Sender.Tell(
-                Refusal(QueryRefusal.BadRange, $"there is no stream {id}: it ended, or nobody asked for its next part for a minute"), Self);
+                CreateRejection(QueryRefusal.BadRange, $"there is no stream {id}: it ended, or nobody asked for its next part for a minute"), Self);
             return;
         }
 
-        if (stream.Busy)
+        if (stream.IsReading)
         {
             return;
         }
 
-        stream.Busy = true;
-        stream.HeardMono = MonoMs;
-        var asker = Sender;
-        stream.NextAsync().PipeTo(
+        stream.IsReading = true;
+        stream.LastRequestMonoMs = MonoMs;
+        var replyTo = Sender;
+        stream.ReadNextAsync().PipeTo(
             Self,
             Self,
-            part => new PartMade(stream, asker, part),
-            e => new PartMade(stream, asker, Refusal(QueryRefusal.Unspecified, $"the history can't be read: {e.Message}")));
+            part => new PartRead(stream, replyTo, part),
+            e => new PartRead(stream, replyTo, CreateRejection(QueryRefusal.Unspecified, $"the history can't be read: {e.Message}")));
     }
 
-    private void Made(PartMade made)
+    private void HandlePartRead(PartRead result)
     {
-        var stream = made.Stream;
-        stream.Busy = false;
-        made.Asker.Tell(made.Part, Self);
-        if (stream.Ended)
+        var stream = result.Stream;
+        stream.IsReading = false;
+        result.ReplyTo.Tell(result.Part, Self);
+        if (stream.IsClosed)
         {
-            // While this part was made.
-            stream.End();
+            // The stream was closed while this part was being read.
+            stream.Close();
         }
-        else if (made.Part is not HistoryPart { Last: false })
+        else if (result.Part is not HistoryPart { Last: false })
         {
-            _streams.End(stream);
+            _streams.Close(stream);
         }
     }
 
-    private static QueryRefused Refusal(QueryRefusal reason, string text) => new() { Reason = reason, Text = text };
+    private static QueryRefused CreateRejection(QueryRefusal reason, string text) => new() { Reason = reason, Text = text };
 
-    private sealed record Running(CancellationTokenSource Cancel, IActorRef Asker);
+    private sealed record RunningQuery(CancellationTokenSource Cancellation, IActorRef ReplyTo);
 
-    private sealed record Ended(Running Of, object Answer);
+    private sealed record QueryCompleted(RunningQuery Query, object Response);
 
-    private sealed record PartMade(HistoryStream Stream, IActorRef Asker, object Part);
+    private sealed record PartRead(HistoryStream Stream, IActorRef ReplyTo, object Part);
 
     private sealed record Sweep;
 }

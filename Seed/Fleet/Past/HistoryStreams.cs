@@ -2,35 +2,35 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Fleet.Past;
 
-/// <summary>A history that somebody takes part by part.</summary>
+/// <summary>A history query result that the client reads one part at a time.</summary>
 internal sealed class HistoryStream(ulong id, Address owner, IAsyncEnumerable<HistoryAnswer> parts)
 {
-    private readonly CancellationTokenSource _cancel = new();
-    private IAsyncEnumerator<HistoryAnswer>? _parts;
+    private readonly CancellationTokenSource _cts = new();
+    private IAsyncEnumerator<HistoryAnswer>? _enumerator;
 
     public ulong Id { get; } = id;
 
     public Address Owner { get; } = owner;
 
-    /// <summary>A part is being made.</summary>
-    public bool Busy { get; set; }
+    /// <summary>Gets or sets a value indicating whether a read is in progress.</summary>
+    public bool IsReading { get; set; }
 
-    /// <summary>Nothing more is wanted of it.</summary>
-    public bool Ended { get; private set; }
+    public bool IsClosed { get; private set; }
 
-    /// <summary>Time of the last request for a part.</summary>
-    public long HeardMono { get; set; }
+    /// <summary>The monotonic time of the client's last request, in milliseconds.</summary>
+    public long LastRequestMonoMs { get; set; }
 
     /// <summary>
-    /// Makes the next part: <see cref="HistoryPart"/> or <see cref="QueryRefused"/>, after either of which with nothing more it is over.
+    /// Reads the next part. Returns a <see cref="HistoryPart"/>, or a <see cref="QueryRefused"/> on failure. The stream is finished after
+    /// the last part or a failure.
     /// </summary>
-    public async Task<object> NextAsync()
+    public async Task<object> ReadNextAsync()
     {
         try
         {
-            _parts ??= parts.GetAsyncEnumerator(_cancel.Token);
-            return await _parts.MoveNextAsync().ConfigureAwait(false)
-                ? new HistoryPart { Stream = Id, Answer = _parts.Current }
+            _enumerator ??= parts.GetAsyncEnumerator(_cts.Token);
+            return await _enumerator.MoveNextAsync().ConfigureAwait(false)
+                ? new HistoryPart { Stream = Id, Answer = _enumerator.Current }
                 : new HistoryPart { Stream = Id, Last = true };
         }
         catch (QueryRefusedException e)
@@ -40,78 +40,77 @@ internal sealed class HistoryStream(ulong id, Address owner, IAsyncEnumerable<Hi
     }
 
     /// <summary>
-    /// The stream is over. If a part is being made, that ends at its next block and calls <see cref="End"/> again.
+    /// Closes the stream. A read in progress is canceled at its next block, after which <see cref="Close"/> must be called again to release
+    /// resources.
     /// </summary>
-    public void End()
+    public void Close()
     {
-        if (!Ended)
+        if (!IsClosed)
         {
-            Ended = true;
-            _cancel.Cancel();
+            IsClosed = true;
+            _cts.Cancel();
         }
 
-        if (!Busy)
+        if (!IsReading)
         {
-            _cancel.Dispose();
-            _ = _parts?.DisposeAsync().AsTask();
+            _cts.Dispose();
+            _ = _enumerator?.DisposeAsync().AsTask();
         }
     }
 }
 
-/// <summary>All streams, bounded in number and in patience.</summary>
+/// <summary>Tracks open history streams and enforces the concurrency limit and idle timeout.</summary>
 internal sealed class HistoryStreams
 {
-    /// <summary>The most at a time.</summary>
-    public const int Most = 64;
+    /// <summary>The maximum number of concurrent streams.</summary>
+    public const int MaxStreams = 64;
 
-    /// <summary>Nobody who wants the next part waits longer than this to ask for it.</summary>
-    public const long IdleMs = 60_000;
+    /// <summary>A stream is closed if the client does not request the next part within this time.</summary>
+    public const long IdleTimeoutMs = 60_000;
 
     private readonly Dictionary<ulong, HistoryStream> _streams = [];
-    private ulong _last;
+    private ulong _lastStreamId;
 
-    /// <summary>How many there are.</summary>
     public int Count => _streams.Count;
 
-    /// <summary>Begins one; null when there are too many.</summary>
+    /// <summary>Opens a stream, or returns null if the concurrency limit has been reached.</summary>
     public HistoryStream? Open(Address owner, IAsyncEnumerable<HistoryAnswer> parts, long monoMs)
     {
-        if (_streams.Count >= Most)
+        if (_streams.Count >= MaxStreams)
         {
             return null;
         }
 
-        var stream = new HistoryStream(++_last, owner, parts) { HeardMono = monoMs };
+        var stream = new HistoryStream(++_lastStreamId, owner, parts) { LastRequestMonoMs = monoMs };
         _streams.Add(stream.Id, stream);
         return stream;
     }
 
-    /// <summary>The stream of this number, if it is this owner's.</summary>
+    /// <summary>Returns the stream with the given ID, or null if the stream does not exist or belongs to another client.</summary>
     public HistoryStream? Find(ulong id, Address owner) =>
         _streams.TryGetValue(id, out var stream) && stream.Owner.Equals(owner) ? stream : null;
 
-    /// <summary>Ends a stream that was read to its end, or whose reader is gone.</summary>
-    public void End(HistoryStream stream)
+    /// <summary>Closes and removes a stream that has completed or whose client has disconnected.</summary>
+    public void Close(HistoryStream stream)
     {
         if (_streams.Remove(stream.Id))
         {
-            stream.End();
+            stream.Close();
         }
     }
 
-    public void Gone(Address owner) => EndAll(s => s.Owner.Equals(owner));
+    public void CloseByOwner(Address owner) => CloseAll(s => s.Owner.Equals(owner));
 
-    /// <summary>Ends streams that nobody has asked for in a while.</summary>
-    public void Sweep(long monoMs) => EndAll(s => !s.Busy && monoMs - s.HeardMono > IdleMs);
+    /// <summary>Closes the streams that have exceeded the idle timeout.</summary>
+    public void CloseIdle(long monoMs) => CloseAll(s => !s.IsReading && monoMs - s.LastRequestMonoMs > IdleTimeoutMs);
 
-    /// <summary>Ends every stream.</summary>
-    public void EndAll() => EndAll(_ => true);
+    public void CloseAll() => CloseAll(_ => true);
 
-    private void EndAll(Func<HistoryStream, bool> which)
+    private void CloseAll(Func<HistoryStream, bool> predicate)
     {
-        foreach (var stream in _streams.Values.Where(which).ToList())
+        foreach (var stream in _streams.Values.Where(predicate).ToList())
         {
-            End(stream);
+            Close(stream);
         }
     }
 }

@@ -2,98 +2,93 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Fleet.Past;
 
-/// <summary>
-/// Finds the nodes that had the most of a metric in a range. Where a node has several of a kind, such as containers, each has a place of
-/// its own.
-/// </summary>
+/// <summary>Ranks nodes by a metric over a time range. Multiple instances on a node, such as containers, are ranked separately.</summary>
 internal sealed class TopReader(INodeHistory history)
 {
     private const int DefaultCount = 10;
-    private const int MostCount = 1000;
-    private const int SideBySide = 2;
-    private const long FinestMs = 1_000;
+    private const int MaxCount = 1000;
+    private const int MaxParallelism = 2;
+    private const long MinStepMs = 1_000;
 
-    /// <summary>Reads the range of every node, and ranks.</summary>
-    /// <param name="nodes">Everybody, with identity.</param>
-    /// <param name="cancel">Ends the reading early.</param>
-    /// <returns>The answer, or <see cref="QueryRefused"/>.</returns>
-    public async Task<IMessage> Read(TopQuery query, IReadOnlyList<FleetNode> nodes, CancellationToken cancel)
+    /// <summary>Reads the time range for every node and ranks the results.</summary>
+    /// <param name="nodes">All nodes, including their identities.</param>
+    /// <returns>The ranking, or a <see cref="QueryRefused"/> on failure.</returns>
+    public async Task<IMessage> ReadAsync(TopQuery query, IReadOnlyList<FleetNode> nodes, CancellationToken cancellationToken)
     {
         if (query.Selector is null || query.Selector.Metric.Length == 0)
         {
             return new QueryRefused { Reason = QueryRefusal.UnknownMetric, Text = "name a metric, such as system.cpu.utilization" };
         }
 
-        var step = StepFor(query.ToMs - query.FromMs);
-        var answer = new TopAnswer { FromMs = query.FromMs, ToMs = query.ToMs, StepMs = step, Nodes = nodes.Count };
-        var found = new List<TopEntry>();
-        QueryRefused? wrong = null;
-        QueryRefused? unknown = null;
-        var limits = new ParallelOptions { MaxDegreeOfParallelism = SideBySide, CancellationToken = cancel };
-        await Parallel.ForEachAsync(nodes, limits, async (node, token) =>
+        var step = GetStepMs(query.ToMs - query.FromMs);
+        var response = new TopAnswer { FromMs = query.FromMs, ToMs = query.ToMs, StepMs = step, Nodes = nodes.Count };
+        var allEntries = new List<TopEntry>();
+        QueryRefused? invalidQueryError = null;
+        QueryRefused? unknownMetricError = null;
+        var parallelOptions = new ParallelOptions { MaxDegreeOfParallelism = MaxParallelism, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync(nodes, parallelOptions, async (node, token) =>
         {
-            var (entries, unit, refused) = await Several(query, node.NodeId, step, token).ConfigureAwait(false);
-            lock (found)
+            var (entries, unit, rejection) = await ReadNodeAsync(query, node.NodeId, step, token).ConfigureAwait(false);
+            lock (allEntries)
             {
-                switch (refused?.Reason)
+                switch (rejection?.Reason)
                 {
                     case null when entries.Count == 0:
-                        answer.NodesWithout++;
+                        response.NodesWithout++;
                         break;
                     case null:
                         entries.ForEach(e => e.Node = node.Identity?.Name ?? node.NodeId);
-                        found.AddRange(entries);
-                        answer.Unit = unit;
+                        allEntries.AddRange(entries);
+                        response.Unit = unit;
                         break;
                     case QueryRefusal.UnknownMetric:
-                        unknown = refused;
-                        answer.NodesWithout++;
+                        unknownMetricError = rejection;
+                        response.NodesWithout++;
                         break;
                     case QueryRefusal.Ambiguous or QueryRefusal.BadRange or QueryRefusal.TooLarge:
-                        wrong = refused;
+                        invalidQueryError = rejection;
                         break;
                     default:
-                        answer.NodesFailed++;
+                        response.NodesFailed++;
                         break;
                 }
             }
         }).ConfigureAwait(false);
-        if (wrong is not null)
+        if (invalidQueryError is not null)
         {
-            return wrong;
+            return invalidQueryError;
         }
 
-        if (found.Count == 0 && unknown is not null)
+        if (allEntries.Count == 0 && unknownMetricError is not null)
         {
-            return unknown;
+            return unknownMetricError;
         }
 
-        answer.Entries.Add(Rank(found, query));
-        await Parallel.ForEachAsync(answer.Entries, limits, (entry, token) => Pinpoint(entry, query, step, token)).ConfigureAwait(false);
-        return answer;
+        response.Entries.Add(Rank(allEntries, query));
+        await Parallel.ForEachAsync(response.Entries, parallelOptions, (entry, token) => RefineMaxTimeAsync(entry, query, step, token)).ConfigureAwait(false);
+        return response;
     }
 
-    /// <summary>A step that makes some hundred points: the coarser, the less is read.</summary>
-    internal static long StepFor(long spanMs) => spanMs switch
+    /// <summary>Selects a step that yields a few hundred points. Coarser steps require less data to be read.</summary>
+    internal static long GetStepMs(long spanMs) => spanMs switch
     {
-        <= 600_000 => FinestMs,
+        <= 600_000 => MinStepMs,
         <= 6 * 3_600_000 => 60_000,
         _ => 3_600_000,
     };
 
-    /// <summary>The best first; of equals, by name.</summary>
+    /// <summary>Sorts entries by the ranking value and breaks ties by name.</summary>
     internal static IEnumerable<TopEntry> Rank(IEnumerable<TopEntry> entries, TopQuery query)
     {
         var sign = query.Lowest ? 1 : -1;
         return entries
-            .OrderBy(e => sign * Value(e, query.By))
+            .OrderBy(e => sign * GetRankValue(e, query.By))
             .ThenBy(e => e.Node, StringComparer.Ordinal)
             .ThenBy(e => string.Join('\n', e.Attributes.Values), StringComparer.Ordinal)
-            .Take(query.Count <= 0 ? DefaultCount : Math.Min(query.Count, MostCount));
+            .Take(query.Count <= 0 ? DefaultCount : Math.Min(query.Count, MaxCount));
     }
 
-    /// <summary>The number that is ranked by.</summary>
-    private static double Value(TopEntry entry, TopBy by) => by switch
+    private static double GetRankValue(TopEntry entry, TopBy by) => by switch
     {
         TopBy.Max => entry.Max,
         TopBy.Min => entry.Min,
@@ -101,70 +96,74 @@ internal sealed class TopReader(INodeHistory history)
         _ => entry.Mean,
     };
 
-    /// <summary>A point starts up to an hour before its maximum: the seconds, or minutes, of that point have the exact time.</summary>
-    private async ValueTask Pinpoint(TopEntry entry, TopQuery query, long step, CancellationToken cancel)
+    /// <summary>
+    /// Rereads the step that contains the maximum at a finer resolution, because a step can start up to an hour before the maximum.
+    /// </summary>
+    private async ValueTask RefineMaxTimeAsync(TopEntry entry, TopQuery query, long step, CancellationToken cancellationToken)
     {
-        var point = query.Clone();
-        point.FromMs = Math.Max(query.FromMs, entry.MaxMs);
-        point.ToMs = Math.Min(query.ToMs, entry.MaxMs + step);
-        point.Selector.Attributes.Add(entry.Attributes);
-        if (step > FinestMs)
+        var refinedQuery = query.Clone();
+        refinedQuery.FromMs = Math.Max(query.FromMs, entry.MaxMs);
+        refinedQuery.ToMs = Math.Min(query.ToMs, entry.MaxMs + step);
+        refinedQuery.Selector.Attributes.Add(entry.Attributes);
+        if (step > MinStepMs)
         {
-            var (exact, _, _) = await Read(point, [point.Selector], entry.NodeId, FinestMs, cancel).ConfigureAwait(false);
-            entry.MaxMs = exact is [var one] ? one.MaxMs : entry.MaxMs;
+            var (refinedEntries, _, _) = await ReadAsync(refinedQuery, [refinedQuery.Selector], entry.NodeId, MinStepMs, cancellationToken).ConfigureAwait(false);
+            entry.MaxMs = refinedEntries is [var refinedEntry] ? refinedEntry.MaxMs : entry.MaxMs;
         }
     }
 
-    /// <summary>A node's value, or where several columns fit that can't be summed, that of each.</summary>
-    private async Task<(List<TopEntry> Entries, string Unit, QueryRefused? Refused)> Several(
-        TopQuery query, string nodeId, long step, CancellationToken cancel)
+    /// <summary>
+    /// Returns one entry for the node, or one entry per instance if the selector matches multiple series that cannot be summed.
+    /// </summary>
+    private async Task<(List<TopEntry> Entries, string Unit, QueryRefused? Refused)> ReadNodeAsync(
+        TopQuery query, string nodeId, long step, CancellationToken cancellationToken)
     {
-        var answer = await Read(query, [query.Selector], nodeId, step, cancel).ConfigureAwait(false);
-        if (answer.Refused is not { Reason: QueryRefusal.Ambiguous, Choices.Count: > 0 } refused)
+        var response = await ReadAsync(query, [query.Selector], nodeId, step, cancellationToken).ConfigureAwait(false);
+        if (response.Refused is not { Reason: QueryRefusal.Ambiguous, Choices.Count: > 0 } rejection)
         {
-            return answer;
+            return response;
         }
 
-        var found = new List<TopEntry>();
-        foreach (var some in Things(refused.Choices).Chunk(HistoryRange.MostSeries))
+        var allEntries = new List<TopEntry>();
+        foreach (var batch in GetInstanceSelectors(rejection.Choices).Chunk(HistoryRange.MaxSeries))
         {
-            answer = await Read(query, some, nodeId, step, cancel).ConfigureAwait(false);
-            if (answer.Refused is not null)
+            response = await ReadAsync(query, batch, nodeId, step, cancellationToken).ConfigureAwait(false);
+            if (response.Refused is not null)
             {
-                return answer;
+                return response;
             }
 
-            found.AddRange(answer.Entries);
+            allEntries.AddRange(response.Entries);
         }
 
-        return answer with { Entries = found };
+        return response with { Entries = allEntries };
     }
 
-    /// <summary>A thing has a column for what it reads and another one for what it writes.</summary>
-    private static IEnumerable<MetricSelector> Things(IEnumerable<MetricSelector> columns) => columns
-        .Select(column =>
+    /// <summary>Removes the direction attribute so that the read and write series of an instance are combined.</summary>
+    private static IEnumerable<MetricSelector> GetInstanceSelectors(IEnumerable<MetricSelector> selectors) => selectors
+        .Select(selector =>
         {
-            var thing = column.Clone();
-            thing.Attributes.Remove("direction");
-            return thing;
+            var instanceSelector = selector.Clone();
+            instanceSelector.Attributes.Remove("direction");
+            return instanceSelector;
         })
         .Distinct();
 
-    private async Task<(List<TopEntry> Entries, string Unit, QueryRefused? Refused)> Read(
-        TopQuery query, IReadOnlyList<MetricSelector> selectors, string nodeId, long step, CancellationToken cancel)
+    private async Task<(List<TopEntry> Entries, string Unit, QueryRefused? Refused)> ReadAsync(
+        TopQuery query, IReadOnlyList<MetricSelector> selectors, string nodeId, long step, CancellationToken cancellationToken)
     {
-        var read = new HistoryQuery { Node = nodeId, FromMs = query.FromMs, ToMs = query.ToMs, StepMs = step };
-        read.Selectors.Add(selectors);
-        var sums = selectors.Select(_ => new TopSum()).ToList();
+        var historyQuery = new HistoryQuery { Node = nodeId, FromMs = query.FromMs, ToMs = query.ToMs, StepMs = step };
+        historyQuery.Selectors.Add(selectors);
+        var accumulators = selectors.Select(_ => new TopAccumulator()).ToList();
         var unit = "";
         try
         {
-            await foreach (var part in history.ReadAsync(read, cancel).ConfigureAwait(false))
+            await foreach (var part in history.ReadAsync(historyQuery, cancellationToken).ConfigureAwait(false))
             {
-                foreach (var (series, sum) in part.Series.Zip(sums))
+                foreach (var (series, accumulator) in part.Series.Zip(accumulators))
                 {
                     unit = series.Unit;
-                    sum.Add(series);
+                    accumulator.Add(series);
                 }
             }
         }
@@ -174,9 +173,9 @@ internal sealed class TopReader(INodeHistory history)
         }
 
         var entries = new List<TopEntry>();
-        foreach (var (selector, sum) in selectors.Zip(sums))
+        foreach (var (selector, accumulator) in selectors.Zip(accumulators))
         {
-            if (sum.ToEntry(nodeId) is { } entry)
+            if (accumulator.ToEntry(nodeId) is { } entry)
             {
                 entry.Attributes.Add(selector.Attributes.Where(a => !query.Selector.Attributes.ContainsKey(a.Key)).ToDictionary());
                 entries.Add(entry);
@@ -187,17 +186,17 @@ internal sealed class TopReader(INodeHistory history)
     }
 }
 
-/// <summary>Sums up a node's range in one row. Pure.</summary>
-internal sealed class TopSum
+/// <summary>Aggregates the points of a time range into a single ranking entry.</summary>
+internal sealed class TopAccumulator
 {
     private double _sum;
     private long _count;
     private double _min = double.PositiveInfinity;
     private double _max = double.NegativeInfinity;
     private double _last;
-    private long _maxMs;
+    private long _maxTimeMs;
 
-    /// <summary>Takes the points of a part; parts come in the order of time.</summary>
+    /// <summary>Adds the points of a series. Series must be added in chronological order.</summary>
     public void Add(HistorySeries series)
     {
         for (var i = 0; i < series.TimeMs.Count; i++)
@@ -209,12 +208,12 @@ internal sealed class TopSum
             if (series.MaxOf(i) > _max)
             {
                 _max = series.MaxOf(i);
-                _maxMs = series.TimeMs[i];
+                _maxTimeMs = series.TimeMs[i];
             }
         }
     }
 
-    /// <summary>The row; null when there was nothing.</summary>
+    /// <summary>Returns the aggregated entry, or null if no points were added.</summary>
     public TopEntry? ToEntry(string nodeId) => _count == 0 ? null : new TopEntry
     {
         NodeId = nodeId,
@@ -222,6 +221,6 @@ internal sealed class TopSum
         Min = _min,
         Max = _max,
         Last = _last,
-        MaxMs = _maxMs,
+        MaxMs = _maxTimeMs,
     };
 }

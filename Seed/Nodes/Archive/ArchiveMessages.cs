@@ -1,28 +1,27 @@
 namespace ClusterMonitor.Seed.Nodes.Archive;
 
-/// <summary>archivist -> nodes: who is there? Answered with <see cref="NodeIds"/>.</summary>
+/// <summary>Requests the IDs of all nodes from the registry. The reply is <see cref="NodeIds"/>.</summary>
 internal sealed record GetNodeIds;
 
-/// <summary>All nodes with an aggregate.</summary>
+/// <summary>The IDs of all nodes that have an aggregate.</summary>
 internal sealed record NodeIds(IReadOnlyList<string> Ids);
 
 /// <summary>
-/// archivist -> aggregate, through the registry: how far may your journal be compacted? Answered with <see cref="CompactionLimit"/>, once a
-/// snapshot covers everything up to there.
+/// Asks an aggregate how far its journal can be compacted. The aggregate replies with <see cref="CompactionLimit"/> once a snapshot covers
+/// the requested blocks.
 /// </summary>
-/// <param name="BoundaryMs">Blocks that start before this are wanted.</param>
+/// <param name="BoundaryMs">The exclusive upper bound on the start time of the blocks to compact.</param>
 internal sealed record GetCompactionLimit(string NodeId, long BoundaryMs);
 
-/// <summary>aggregate -> archivist: how far its journal may be compacted.</summary>
-/// <param name="ToSequenceNr">Up to here; 0 = there is nothing to compact now.</param>
-/// <param name="Schemas">Of its blocks, by hash.</param>
+/// <summary>The reply to <see cref="GetCompactionLimit"/>.</summary>
+/// <param name="ToSequenceNr">The last sequence number that can be compacted, or 0 if there is nothing to compact.</param>
+/// <param name="Schemas">The schemas of the node's blocks, keyed by hash.</param>
 internal sealed record CompactionLimit(string NodeId, long ToSequenceNr, IReadOnlyDictionary<ulong, MetricSchema> Schemas);
 
-/// <summary>nodes -> archivist: this node is on another seed, whose archivist compacts it.</summary>
+/// <summary>Indicates that the node is hosted on another seed, which is responsible for compacting it.</summary>
 internal sealed record NodeMoved(string NodeId);
 
-/// <summary>archivist -> aggregate: blocks up to this number are in the archive, the journal may delete them.</summary>
-/// <param name="ToSequenceNr">The last of them.</param>
-/// <param name="BoundaryMs">Everything that starts before this is archived; nothing more to compact until a late block comes.
-/// <see cref="long.MinValue"/>: there is more.</param>
-internal sealed record Compacted(string NodeId, long ToSequenceNr, long BoundaryMs);
+/// <summary>Notifies an aggregate that blocks have been archived and can be deleted from its journal.</summary>
+/// <param name="ToSequenceNr">The sequence number of the last archived block.</param>
+/// <param name="BoundaryMs">The time before which all blocks are archived, or <see cref="long.MinValue"/> if more blocks remain.</param>
+internal sealed record CompactionCompleted(string NodeId, long ToSequenceNr, long BoundaryMs);

@@ -1,47 +1,43 @@
 namespace ClusterMonitor.Seed.Nodes.Archive;
 
-/// <summary>The kind of a row in the archive. The numbers are stored.</summary>
+/// <summary>The type of an archive row. The numeric values are persisted and must not change.</summary>
 internal enum ArchiveTier
 {
-    /// <summary>An hour of the columns of the node's summary, quick to read at an instant.</summary>
+    /// <summary>One hour of raw samples for the summary series, indexed for fast point-in-time reads.</summary>
     Lead = 0,
 
-    /// <summary>An hour of all other columns.</summary>
+    /// <summary>One hour of raw samples for all other series.</summary>
     Rest = 1,
 
-    /// <summary>Four hours of minutes.</summary>
+    /// <summary>Four hours of one-minute aggregates.</summary>
     Minutes = 2,
 
-    /// <summary>A day of hours.</summary>
+    /// <summary>One day of hourly aggregates.</summary>
     Hours = 3,
 
-    /// <summary>Copies of blocks in the journal, written by earlier releases: they are deleted.</summary>
+    /// <summary>Copies of journal blocks written by earlier releases. These rows are only ever deleted.</summary>
     Copies = 4,
 }
 
-/// <summary>Spans of the clock that rows and buckets cover. Pure.</summary>
+/// <summary>Provides the time intervals covered by archive rows and buckets.</summary>
 internal static class ArchiveTimes
 {
-    /// <summary>An hour, in milliseconds.</summary>
     public const long HourMs = 3_600_000;
 
-    /// <summary>A minute, in milliseconds.</summary>
     public const long MinuteMs = 60_000;
 
-    /// <summary>Whether it can be converted to a date; a peer may send any number.</summary>
-    public static bool IsDate(long timeMs) => timeMs is >= 0 and <= 253_402_300_799_999;
+    /// <summary>Returns true if the timestamp can be converted to a date. Timestamps from peers are untrusted.</summary>
+    public static bool IsValidTimestamp(long timeMs) => timeMs is >= 0 and <= 253_402_300_799_999;
 
-    /// <summary>Span of a row of this tier.</summary>
-    public static long RowMs(ArchiveTier tier) => tier switch
+    public static long GetRowDurationMs(ArchiveTier tier) => tier switch
     {
         ArchiveTier.Minutes => 4 * HourMs,
         ArchiveTier.Hours => 24 * HourMs,
         _ => HourMs,
     };
 
-    /// <summary>Span of a bucket of this tier.</summary>
-    public static long BucketMs(ArchiveTier tier) => tier == ArchiveTier.Hours ? HourMs : MinuteMs;
+    public static long GetBucketDurationMs(ArchiveTier tier) => tier == ArchiveTier.Hours ? HourMs : MinuteMs;
 
-    /// <summary>Start of the span of this length that contains a time.</summary>
-    public static long Floor(long timeMs, long spanMs) => timeMs - (((timeMs % spanMs) + spanMs) % spanMs);
+    /// <summary>Rounds a timestamp down to a multiple of the interval.</summary>
+    public static long Floor(long timeMs, long intervalMs) => timeMs - (((timeMs % intervalMs) + intervalMs) % intervalMs);
 }

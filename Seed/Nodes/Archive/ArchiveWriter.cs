@@ -2,37 +2,40 @@ using System.Data.Common;
 
 namespace ClusterMonitor.Seed.Nodes.Archive;
 
-/// <summary>Changes of a compaction to one node, all or nothing.</summary>
-/// <param name="CompactedTo">Blocks up to this number of its journal are in the rows; 0: the change adds none.</param>
+/// <summary>The changes from compacting one node, which are applied atomically.</summary>
+/// <param name="CompactedTo">The last journal sequence number included in the rows, or 0 if the change adds no blocks.</param>
 internal sealed record ArchiveChange(string NodeId, long CompactedTo)
 {
-    /// <summary>Blocks up to this number were in the rows that it replaces.</summary>
+    /// <summary>The last journal sequence number included in the rows being replaced.</summary>
     public long CompactedFrom { get; init; }
 
-    /// <summary>Rows to put in the place of what is there.</summary>
+    /// <summary>The rows to insert or replace.</summary>
     public List<(ArchiveTier Tier, long StartMs, long Samples, IMessage Row)> Rows { get; } = [];
 
-    /// <summary>Schemas that the rows name, and the newest time of each.</summary>
+    /// <summary>The schemas referenced by the rows, each with the timestamp of its latest sample.</summary>
     public Dictionary<MetricSchema, long> Schemas { get; } = [];
 
-    /// <summary>Rows of a tier that start before this are deleted.</summary>
-    public Dictionary<ArchiveTier, long> Horizons { get; } = [];
+    /// <summary>The cutoff for each tier. Rows that start before the cutoff are deleted.</summary>
+    public Dictionary<ArchiveTier, long> RetentionCutoffs { get; } = [];
 }
 
-/// <summary>Writes the archive. Each call is one transaction; the journal's writer waits for it, so they are short.</summary>
+/// <summary>Writes to the archive. Each call is a single transaction and must be short, because it blocks the journal writer.</summary>
 internal sealed class ArchiveWriter(HistoryDatabase database)
 {
     /// <summary>
-    /// The file is not given back page by page while it is busy: this much may lie fallow, or a hundredth of it if that is more.
+    /// The amount of free space left in the file to avoid constantly shrinking and growing it. One percent of the file size is used if that
+    /// is larger.
     /// </summary>
-    private const long FallowBytes = 1 << 18;
+    private const long MinFreeSpaceBytes = 1 << 18;
 
-    /// <exception cref="DbException">Disk full, locked, …: nothing of it was written.</exception>
-    /// <exception cref="InvalidDataException">Another seed has compacted the node meanwhile: nothing was written.</exception>
-    public void Write(ArchiveChange change) => InTransaction(connection =>
+    /// <exception cref="DbException">
+    /// The write failed, for example because the disk is full or the database is locked. No changes were made.
+    /// </exception>
+    /// <exception cref="InvalidDataException">Another seed compacted the node concurrently. No changes were made.</exception>
+    public void Write(ArchiveChange change) => ExecuteInTransaction(connection =>
     {
-        // First, so that another seed's transaction waits here for the end of this one.
-        if (change.CompactedTo > 0 && Run(
+        // Update this row first so that a concurrent transaction from another seed blocks until this one completes.
+        if (change.CompactedTo > 0 && ExecuteNonQuery(
             connection,
             "INSERT INTO history_node(node_id, compacted_to) VALUES (@a, @b) ON CONFLICT(node_id) DO UPDATE SET compacted_to = "
                 + "excluded.compacted_to WHERE history_node.compacted_to = @c",
@@ -43,7 +46,7 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
 
         foreach (var (tier, start, samples, row) in change.Rows)
         {
-            Run(
+            ExecuteNonQuery(
                 connection,
                 "INSERT INTO history_row(node_id, tier, start_ms, samples, data) VALUES (@a, @b, @c, @d, @e) ON CONFLICT(node_id, tier, "
                     + "start_ms) DO UPDATE SET samples = excluded.samples, data = excluded.data",
@@ -53,82 +56,82 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
         foreach (var (schema, lastMs) in change.Schemas)
         {
             var hash = unchecked((long)schema.Hash);
-            Run(
+            ExecuteNonQuery(
                 connection,
                 "INSERT INTO history_schema(hash, data) VALUES (@a, @b) ON CONFLICT(hash) DO UPDATE SET data = excluded.data WHERE "
                     + "history_schema.data <> excluded.data",
                 hash,
                 schema.ToProto().ToByteArray());
-            Run(
+            ExecuteNonQuery(
                 connection,
                 "INSERT INTO history_node_schema(node_id, hash, last_ms) VALUES (@a, @b, @c) ON CONFLICT(node_id, hash) DO UPDATE SET "
                     + "last_ms = excluded.last_ms WHERE history_node_schema.last_ms < excluded.last_ms",
                 change.NodeId, hash, lastMs);
         }
 
-        foreach (var (tier, horizon) in change.Horizons)
+        foreach (var (tier, cutoffMs) in change.RetentionCutoffs)
         {
-            Run(
+            ExecuteNonQuery(
                 connection,
                 "DELETE FROM history_row WHERE node_id = @a AND tier = @b AND start_ms < @c",
                 change.NodeId,
                 (int)tier,
-                horizon);
+                cutoffMs);
         }
 
-        if (change.Horizons.TryGetValue(ArchiveTier.Hours, out var oldest))
+        if (change.RetentionCutoffs.TryGetValue(ArchiveTier.Hours, out var oldestMs))
         {
-            Run(connection, "DELETE FROM history_node_schema WHERE node_id = @a AND last_ms < @b", change.NodeId, oldest);
+            ExecuteNonQuery(connection, "DELETE FROM history_node_schema WHERE node_id = @a AND last_ms < @b", change.NodeId, oldestMs);
         }
     });
 
-    /// <summary>Deletes all that is archived of a node.</summary>
-    public void Forget(string nodeId) => InTransaction(connection =>
+    /// <summary>Deletes all archived data for a node.</summary>
+    public void DeleteNode(string nodeId) => ExecuteInTransaction(connection =>
     {
         foreach (var table in new[] { "history_row", "history_node_schema", "history_node" })
         {
-            Run(connection, $"DELETE FROM {table} WHERE node_id = @a", nodeId);
+            ExecuteNonQuery(connection, $"DELETE FROM {table} WHERE node_id = @a", nodeId);
         }
 
-        Run(connection, "DELETE FROM history_schema WHERE hash NOT IN (SELECT hash FROM history_node_schema)");
+        ExecuteNonQuery(connection, "DELETE FROM history_schema WHERE hash NOT IN (SELECT hash FROM history_node_schema)");
     });
 
-    /// <summary>Returns some of the free space to the file system; true while more can be returned.</summary>
-    /// <param name="pages">Maximum number of pages: the journal's writer waits meanwhile.</param>
-    public bool GiveBack(int pages)
+    /// <summary>Returns free pages to the file system. Returns true if more space can be reclaimed.</summary>
+    /// <param name="maxPages">The maximum number of pages to release, which limits how long the journal writer is blocked.</param>
+    public bool ReclaimSpace(int maxPages)
     {
         if (!database.IsSqlite)
         {
-            // PostgreSQL's autovacuum looks after its own.
+            // PostgreSQL reclaims space through autovacuum.
             return false;
         }
 
         using var connection = database.Open();
-        var free = SpareBytes(connection) / HistoryDatabase.Number(connection, "PRAGMA page_size");
-        if (free <= 0)
+        var freePages = GetReclaimableBytes(connection) / HistoryDatabase.QueryInt64(connection, "PRAGMA page_size");
+        if (freePages <= 0)
         {
             return false;
         }
 
         using (var command = connection.CreateCommand())
         {
-            command.CommandText = $"PRAGMA incremental_vacuum({Math.Min(free, pages)})";
+            command.CommandText = $"PRAGMA incremental_vacuum({Math.Min(freePages, maxPages)})";
             using var reader = command.ExecuteReader();
             while (reader.Read())
             {
-                // Each row read is a page given back.
+                // SQLite releases one page for each row that is read.
             }
         }
 
         HistoryDatabase.Execute(connection, "PRAGMA wal_checkpoint(PASSIVE)");
 
-        // A file without incremental auto_vacuum gives nothing back, however often it is asked.
-        var left = SpareBytes(connection) / HistoryDatabase.Number(connection, "PRAGMA page_size");
-        return left > 0 && left < free;
+        // Stop if there was no progress, because a database without incremental auto_vacuum never releases pages.
+        var remainingPages = GetReclaimableBytes(connection) / HistoryDatabase.QueryInt64(connection, "PRAGMA page_size");
+        return remainingPages > 0 && remainingPages < freePages;
     }
 
-    /// <summary>Brings the log into the file and empties it, unless somebody is reading.</summary>
-    public void EmptyLog()
+    /// <summary>Checkpoints and truncates the write-ahead log unless a reader is active.</summary>
+    public void TruncateWal()
     {
         if (database.IsSqlite)
         {
@@ -137,40 +140,40 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
         }
     }
 
-    /// <summary>Bytes that the database takes.</summary>
-    public long Bytes()
+    /// <summary>Returns the size of the database in bytes.</summary>
+    public long GetDatabaseSize()
     {
         using var connection = database.Open();
         return database.IsSqlite
-            ? HistoryDatabase.Number(connection, "PRAGMA page_count") * HistoryDatabase.Number(connection, "PRAGMA page_size")
-            : HistoryDatabase.Number(connection, "SELECT pg_database_size(current_database())");
+            ? HistoryDatabase.QueryInt64(connection, "PRAGMA page_count") * HistoryDatabase.QueryInt64(connection, "PRAGMA page_size")
+            : HistoryDatabase.QueryInt64(connection, "SELECT pg_database_size(current_database())");
     }
 
-    /// <summary>Free space beyond what may lie fallow.</summary>
-    private static long SpareBytes(DbConnection connection)
+    /// <summary>Returns the free space in excess of the reserve.</summary>
+    private static long GetReclaimableBytes(DbConnection connection)
     {
-        var page = HistoryDatabase.Number(connection, "PRAGMA page_size");
-        return (HistoryDatabase.Number(connection, "PRAGMA freelist_count") * page)
-            - Math.Max(FallowBytes, HistoryDatabase.Number(connection, "PRAGMA page_count") * page / 100);
+        var pageSize = HistoryDatabase.QueryInt64(connection, "PRAGMA page_size");
+        return (HistoryDatabase.QueryInt64(connection, "PRAGMA freelist_count") * pageSize)
+            - Math.Max(MinFreeSpaceBytes, HistoryDatabase.QueryInt64(connection, "PRAGMA page_count") * pageSize / 100);
     }
 
-    private static int Run(DbConnection connection, string sql, params ReadOnlySpan<object> values)
+    private static int ExecuteNonQuery(DbConnection connection, string sql, params ReadOnlySpan<object> values)
     {
         using var command = connection.CreateCommand();
         command.CommandText = sql;
         for (var i = 0; i < values.Length; i++)
         {
-            SqlHistory.Add(command, "@" + (char)('a' + i), values[i]);
+            SqlHistory.AddParameter(command, "@" + (char)('a' + i), values[i]);
         }
 
         return command.ExecuteNonQuery();
     }
 
-    private void InTransaction(Action<DbConnection> write)
+    private void ExecuteInTransaction(Action<DbConnection> write)
     {
         using var connection = database.Open();
-        database.Prepare(connection);
-        HistoryDatabase.Execute(connection, database.BeginWriting);
+        database.EnsureArchiveSchema(connection);
+        HistoryDatabase.Execute(connection, database.BeginWriteSql);
         try
         {
             write(connection);
@@ -191,8 +194,8 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
         }
         catch (Exception e) when (e is DbException or InvalidOperationException)
         {
-            // A lost connection has nothing to roll back, and SQLite rolls back by itself when the disk is full; the first failure
-            // is the one to report.
+            // The rollback can fail if the connection was lost or SQLite already rolled back on a full disk. The original exception is the
+            // one to report.
         }
     }
 }

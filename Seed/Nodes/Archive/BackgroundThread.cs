@@ -2,28 +2,29 @@ using System.Runtime.InteropServices;
 
 namespace ClusterMonitor.Seed.Nodes.Archive;
 
-/// <summary>For work of some length that nobody waits for.</summary>
+/// <summary>Runs long-running work at low CPU priority.</summary>
 internal static class BackgroundThread
 {
-    /// <summary>A tenth of the share of an ordinary thread that wants the same core (sched(7)).</summary>
-    private const int Nice = 10;
+    /// <summary>A thread with this nice value gets about one tenth of the CPU share of a normal thread. See sched(7).</summary>
+    private const int NiceValue = 10;
 
     /// <summary>
-    /// Does it on a thread of its own, to which the kernel gives the processor after all others. It must hold no lock that those need.
+    /// Runs the work on a dedicated low-priority thread. The work must not hold locks that other threads need, to avoid priority inversion.
     /// </summary>
     public static Task<T> Run<T>(Func<T> work) => DedicatedThread.Run(
         () =>
         {
             if (OperatingSystem.IsLinux())
             {
-                // PRIO_PROCESS of 0 is the calling thread there (setpriority(2), notes). If it is refused the work is merely less patient.
-                _ = SetPriority(which: 0, who: 0, Nice);
+                // On Linux, PRIO_PROCESS with ID 0 targets the calling thread; see setpriority(2). If the call fails, the work runs at
+                // normal priority.
+                _ = SetPriority(which: 0, who: 0, NiceValue);
             }
 
             return work();
         });
 
-    // Blittable throughout.
+    // All parameters are blittable, so no marshalling code needs to be generated.
 #pragma warning disable SYSLIB1054
     [DllImport("libc", EntryPoint = "setpriority")]
     private static extern int SetPriority(int which, int who, int priority);

@@ -2,44 +2,43 @@ using System.Data.Common;
 
 namespace ClusterMonitor.Seed.Nodes.Archive;
 
-/// <summary>How the archive is kept.</summary>
-/// <param name="Retention">How long seconds, minutes and hours are kept.</param>
+/// <summary>Configures archive compaction and retention.</summary>
+/// <param name="Retention">The retention periods for raw samples, minute rollups and hourly rollups.</param>
 internal sealed record ArchiveSettings(ArchiveRetention Retention)
 {
-    /// <summary>With a shared database: overrides <see cref="Retention"/>, and may change while the seed runs.</summary>
+    /// <summary>Overrides <see cref="Retention"/> when the database is shared. The value can change at run time.</summary>
     public Func<ArchiveRetention>? SharedRetention { get; init; }
 
     public ArchiveRetention CurrentRetention => SharedRetention?.Invoke() ?? Retention;
 
-    /// <summary>Blocks are moved in spans of this, by the clock.</summary>
-    public TimeSpan Every { get; init; } = TimeSpan.FromHours(1);
+    /// <summary>The length of the clock-aligned time windows in which blocks are compacted.</summary>
+    public TimeSpan CompactionInterval { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>A span is compacted this long after it ended: by then its last blocks are there.</summary>
-    public TimeSpan Grace { get; init; } = TimeSpan.FromMinutes(6);
+    /// <summary>How long to wait after a window ends before compacting it, so that its last blocks have arrived.</summary>
+    public TimeSpan GracePeriod { get; init; } = TimeSpan.FromMinutes(6);
 
-    /// <summary>Interval of checks for work.</summary>
-    public TimeSpan Round { get; init; } = TimeSpan.FromMinutes(1);
+    /// <summary>The interval between checks for pending compactions.</summary>
+    public TimeSpan PollInterval { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>A node that sends what is late is compacted no more often than this.</summary>
-    public TimeSpan AgainAfter { get; init; } = TimeSpan.FromMinutes(10);
+    /// <summary>The minimum interval between compactions of a node that keeps sending late blocks.</summary>
+    public TimeSpan MinRecompactionInterval { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>The share of a core that compaction may take.</summary>
-    public double Share { get; init; } = 0.25;
+    /// <summary>The maximum fraction of one CPU core that compaction may use.</summary>
+    public double MaxCpuFraction { get; init; } = 0.25;
 }
 
 /// <summary>
-/// Moves stored blocks into the archive: asks one node after the other how far it may go, works in the background with
-/// pauses, and tells the node which blocks its journal may delete. When it fails nothing is lost: the blocks stay where they are, and it
-/// retries.
+/// Moves stored blocks into the archive one node at a time, throttled on a background thread, and then notifies the node which blocks can
+/// be deleted from its journal. On failure, the blocks remain in the journal and compaction is retried.
 /// </summary>
 internal sealed class Compactor : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private const long SizeEveryMs = 300_000;
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(30);
+    private const long SizeReportIntervalMs = 300_000;
 
-    private static readonly TimeSpan ForgetAgainAfter = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan DeleteRetryDelay = TimeSpan.FromMinutes(1);
 
-    private static readonly TimeSpan FirstLook = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan InitialPollDelay = TimeSpan.FromSeconds(20);
 
     private readonly ArchiveSettings _settings;
     private readonly ICanTell _nodes;
@@ -47,17 +46,16 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     private readonly SqlHistory _history;
     private readonly ArchiveWriter _writer;
     private readonly TimeProvider _clock;
-    private readonly Queue<string> _waiting = [];
-    private readonly Dictionary<string, long> _doneMs = [];
-    private readonly Dictionary<string, long> _expiredMs = [];
-    private readonly HashSet<string> _forgotten = [];
+    private readonly Queue<string> _pendingNodeIds = [];
+    private readonly Dictionary<string, long> _lastCompactedMs = [];
+    private readonly Dictionary<string, long> _lastExpiredMs = [];
+    private readonly HashSet<string> _removedNodeIds = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private string? _current;
-    private Task _tidying = Task.CompletedTask;
-    private string _trouble = "";
-    private long? _sizedMs;
+    private string? _currentNodeId;
+    private Task _reclaimTask = Task.CompletedTask;
+    private string _lastError = "";
+    private long? _lastSizeReportMs;
 
-    /// <summary>Makes the archivist.</summary>
     public Compactor(ArchiveSettings settings, ICanTell nodes, ICanTell fleet, SqlHistory history, TimeProvider clock)
     {
         _settings = settings;
@@ -66,24 +64,24 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         _history = history;
         _writer = new ArchiveWriter(history.Database);
         _clock = clock;
-        Receive<Look>(_ => _nodes.Tell(new GetNodeIds(), Self));
-        Receive<NodeIds>(ids => Plan(ids.Ids));
-        Receive<CompactionLimit>(Begin);
-        Receive<NodeMoved>(_ => Next(), moved => moved.NodeId == _current);
-        Receive<Worked>(Finish);
-        Receive<Overdue>(_ => Next());
-        Receive<GoOn>(_ => Next());
-        Receive<NodeRemoved>(removed => Forget(removed.NodeId));
-        Receive<ForgetAgain>(again =>
+        Receive<Poll>(_ => _nodes.Tell(new GetNodeIds(), Self));
+        Receive<NodeIds>(ids => ScheduleCompactions(ids.Ids));
+        Receive<CompactionLimit>(StartCompaction);
+        Receive<NodeMoved>(_ => ProcessNextNode(), moved => moved.NodeId == _currentNodeId);
+        Receive<CompactionResult>(OnCompactionFinished);
+        Receive<RequestTimedOut>(_ => ProcessNextNode());
+        Receive<Resume>(_ => ProcessNextNode());
+        Receive<NodeRemoved>(removed => DeleteNodeArchive(removed.NodeId));
+        Receive<RetryDelete>(retry =>
         {
-            // Unless it is back: then what is there may be its new life's.
-            if (!_doneMs.ContainsKey(again.NodeId))
+            // Skip the retry if the node has rejoined, because the archive may contain its new data.
+            if (!_lastCompactedMs.ContainsKey(retry.NodeId))
             {
-                Forget(again.NodeId);
+                DeleteNodeArchive(retry.NodeId);
             }
         });
-        Receive<Unsized>(unsized => _log.Debug("The size of the history is not known now: {Why}", unsized.Why));
-        Receive<HistorySized>(sized => _fleet.Tell(sized, Self));
+        Receive<SizeQueryFailed>(failure => _log.Debug("The size of the history is not known now: {Why}", failure.Reason));
+        Receive<HistorySizeReport>(report => _fleet.Tell(report, Self));
     }
 
     /// <inheritdoc/>
@@ -91,50 +89,50 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
 
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 
-    private long BoundaryMs => ArchiveTimes.Floor(NowMs - (long)_settings.Grace.TotalMilliseconds, (long)_settings.Every.TotalMilliseconds);
+    private long BoundaryMs => ArchiveTimes.Floor(NowMs - (long)_settings.GracePeriod.TotalMilliseconds, (long)_settings.CompactionInterval.TotalMilliseconds);
 
     /// <inheritdoc/>
     protected override void PreStart() =>
-        Timers.StartPeriodicTimer(nameof(Look), new Look(), _settings.Round < FirstLook ? _settings.Round : FirstLook, _settings.Round);
+        Timers.StartPeriodicTimer(nameof(Poll), new Poll(), _settings.PollInterval < InitialPollDelay ? _settings.PollInterval : InitialPollDelay, _settings.PollInterval);
 
-    private void Plan(IReadOnlyList<string> ids)
+    private void ScheduleCompactions(IReadOnlyList<string> ids)
     {
-        Size(ids);
-        if (_current is not null || _waiting.Count > 0)
+        ReportSizeIfDue(ids);
+        if (_currentNodeId is not null || _pendingNodeIds.Count > 0)
         {
             return;
         }
 
-        var again = NowMs - (long)_settings.AgainAfter.TotalMilliseconds;
-        foreach (var id in ids.Where(id => _doneMs.GetValueOrDefault(id, long.MinValue) <= again))
+        var cutoffMs = NowMs - (long)_settings.MinRecompactionInterval.TotalMilliseconds;
+        foreach (var id in ids.Where(id => _lastCompactedMs.GetValueOrDefault(id, long.MinValue) <= cutoffMs))
         {
-            _waiting.Enqueue(id);
+            _pendingNodeIds.Enqueue(id);
         }
 
-        if (_waiting.Count == 0 && _tidying.IsCompleted)
+        if (_pendingNodeIds.Count == 0 && _reclaimTask.IsCompleted)
         {
-            Tidy();
+            StartSpaceReclamation();
         }
 
-        Next();
+        ProcessNextNode();
     }
 
     /// <summary>
-    /// All is compacted, and the journals let go of what is archived in their own time: each minute the file is made as small as it can be.
+    /// Shrinks the database file while compaction is idle. Runs on every poll because journals delete archived blocks asynchronously.
     /// </summary>
-    private void Tidy()
+    private void StartSpaceReclamation()
     {
         var writer = _writer;
         var log = _log;
-        _tidying = Task.Run(() =>
+        _reclaimTask = Task.Run(() =>
         {
             try
             {
-                while (writer.GiveBack(pages: 256))
+                while (writer.ReclaimSpace(maxPages: 256))
                 {
                 }
 
-                writer.EmptyLog();
+                writer.TruncateWal();
             }
             catch (DbException e)
             {
@@ -143,131 +141,131 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         });
     }
 
-    private void Size(IReadOnlyList<string> ids)
+    private void ReportSizeIfDue(IReadOnlyList<string> ids)
     {
-        if (_sizedMs is { } last && NowMs - last < SizeEveryMs && NowMs >= last)
+        if (_lastSizeReportMs is { } lastReportMs && NowMs - lastReportMs < SizeReportIntervalMs && NowMs >= lastReportMs)
         {
             return;
         }
 
-        _sizedMs = NowMs;
+        _lastSizeReportMs = NowMs;
         var writer = _writer;
         var database = _history.Database;
         var retention = _settings.CurrentRetention;
-        Task.Run(() => new HistorySized(writer.Bytes(), ArchiveForecast.Expect(database, ids, retention)))
-            .PipeTo(Self, Self, null, e => new Unsized(e.Message));
+        Task.Run(() => new HistorySizeReport(writer.GetDatabaseSize(), ArchiveForecast.EstimateBytes(database, ids, retention)))
+            .PipeTo(Self, Self, null, e => new SizeQueryFailed(e.Message));
     }
 
-    private void Next()
+    private void ProcessNextNode()
     {
-        Timers.Cancel(nameof(Overdue));
-        _current = null;
-        _forgotten.Clear(); // no work for them is on the way
-        if (_waiting.TryDequeue(out var id))
+        Timers.Cancel(nameof(RequestTimedOut));
+        _currentNodeId = null;
+        _removedNodeIds.Clear(); // No writes are in flight.
+        if (_pendingNodeIds.TryDequeue(out var id))
         {
-            _current = id;
-            Timers.StartSingleTimer(nameof(Overdue), new Overdue(), Patience);
+            _currentNodeId = id;
+            Timers.StartSingleTimer(nameof(RequestTimedOut), new RequestTimedOut(), ResponseTimeout);
             _nodes.Tell(new GetCompactionLimit(id, BoundaryMs), Self);
         }
     }
 
-    private void Begin(CompactionLimit may)
+    private void StartCompaction(CompactionLimit limit)
     {
-        if (may.NodeId != _current)
+        if (limit.NodeId != _currentNodeId)
         {
             return;
         }
 
-        Timers.Cancel(nameof(Overdue));
+        Timers.Cancel(nameof(RequestTimedOut));
         var boundary = BoundaryMs;
-        if (may.ToSequenceNr == 0 && _expiredMs.GetValueOrDefault(may.NodeId, long.MinValue) > NowMs - ArchiveTimes.HourMs)
+        if (limit.ToSequenceNr == 0 && _lastExpiredMs.GetValueOrDefault(limit.NodeId, long.MinValue) > NowMs - ArchiveTimes.HourMs)
         {
-            Finish(new Worked(may.NodeId, boundary, 0, false, TimeSpan.Zero, null));
+            OnCompactionFinished(new CompactionResult(limit.NodeId, boundary, 0, false, TimeSpan.Zero, null));
             return;
         }
 
-        _expiredMs[may.NodeId] = NowMs;
-        WorkAsync(new CompactionJob(may.NodeId, may.ToSequenceNr, may.Schemas), boundary, NowMs, _log)
-            .PipeTo(Self, Self, null, e => new Worked(may.NodeId, boundary, 0, false, TimeSpan.Zero, e));
+        _lastExpiredMs[limit.NodeId] = NowMs;
+        CompactAsync(new CompactionJob(limit.NodeId, limit.ToSequenceNr, limit.Schemas), boundary, NowMs, _log)
+            .PipeTo(Self, Self, null, e => new CompactionResult(limit.NodeId, boundary, 0, false, TimeSpan.Zero, e));
     }
 
-    private async Task<Worked> WorkAsync(CompactionJob job, long boundaryMs, long nowMs, ILoggingAdapter log)
+    private async Task<CompactionResult> CompactAsync(CompactionJob job, long boundaryMs, long nowMs, ILoggingAdapter log)
     {
-        var began = _clock.GetTimestamp();
-        var (change, more, before) = await BackgroundThread.Run(() =>
+        var startTimestamp = _clock.GetTimestamp();
+        var (change, hasMore, previousSequenceNr) = await BackgroundThread.Run(() =>
         {
             using var session = _history.Open();
             var compaction = new NodeCompaction(session, job, _settings.CurrentRetention, text => log.Warning("{Text}", text));
-            return (compaction.Prepare(boundaryMs, nowMs), compaction.IsMore, session.CompactedTo(job.NodeId));
+            return (compaction.CreateChange(boundaryMs, nowMs), compaction.HasMore, session.GetCompactedSequenceNr(job.NodeId));
         }).ConfigureAwait(false);
 
-        _writer.Write(change ?? NodeCompaction.Expire(job.NodeId, _settings.CurrentRetention, nowMs));
-        _writer.GiveBack(pages: 256);
-        return new Worked(job.NodeId, boundaryMs, change?.CompactedTo ?? before, more, _clock.GetElapsedTime(began), null);
+        _writer.Write(change ?? NodeCompaction.CreateExpirationChange(job.NodeId, _settings.CurrentRetention, nowMs));
+        _writer.ReclaimSpace(maxPages: 256);
+        return new CompactionResult(job.NodeId, boundaryMs, change?.CompactedTo ?? previousSequenceNr, hasMore, _clock.GetElapsedTime(startTimestamp), null);
     }
 
-    private void Finish(Worked worked)
+    private void OnCompactionFinished(CompactionResult result)
     {
-        if (worked.Trouble is { } trouble)
+        if (result.Error is { } exception)
         {
-            // Once for each kind of trouble, however many nodes have it.
-            var why = DatabaseErrors.Explain(trouble);
-            if (why != _trouble)
+            // Log each distinct error once, regardless of how many nodes are affected.
+            var error = DatabaseErrors.Describe(exception);
+            if (error != _lastError)
             {
-                _log.Error("History of {Node} is not compacted, it stays as it came and is tried again: {Why}", worked.NodeId, why);
+                _log.Error("History of {Node} is not compacted, it stays as it came and is tried again: {Why}", result.NodeId, error);
             }
 
-            _trouble = why;
-            _fleet.Tell(new WarningRaised(SeedPaths.Archive, $"history is not compacted: {why}"), Self);
-            if (trouble is not (DbException or InvalidDataException))
+            _lastError = error;
+            _fleet.Tell(new WarningRaised(SeedPaths.Archive, $"history is not compacted: {error}"), Self);
+            if (exception is not (DbException or InvalidDataException))
             {
-                _log.Error(trouble, "Compaction failed: {Why}", trouble.Message);
+                _log.Error(exception, "Compaction failed: {Why}", exception.Message);
             }
 
-            _doneMs[worked.NodeId] = NowMs;
-            _waiting.Clear();
+            _lastCompactedMs[result.NodeId] = NowMs;
+            _pendingNodeIds.Clear();
         }
         else
         {
-            if (_trouble.Length > 0)
+            if (_lastError.Length > 0)
             {
-                _trouble = "";
+                _lastError = "";
                 _fleet.Tell(new WarningRaised(SeedPaths.Archive, ""), Self);
             }
 
-            if (worked.ToSequenceNr > 0 && !_forgotten.Contains(worked.NodeId))
+            if (result.ToSequenceNr > 0 && !_removedNodeIds.Contains(result.NodeId))
             {
-                _nodes.Tell(new Compacted(worked.NodeId, worked.ToSequenceNr, worked.IsMore ? long.MinValue : worked.BoundaryMs), Self);
+                _nodes.Tell(new CompactionCompleted(result.NodeId, result.ToSequenceNr, result.HasMore ? long.MinValue : result.BoundaryMs), Self);
             }
 
-            if (worked.IsMore)
+            if (result.HasMore)
             {
-                _waiting.Enqueue(worked.NodeId);
+                _pendingNodeIds.Enqueue(result.NodeId);
             }
             else
             {
-                _doneMs[worked.NodeId] = NowMs;
+                _lastCompactedMs[result.NodeId] = NowMs;
             }
         }
 
-        if (_forgotten.Remove(worked.NodeId))
+        if (_removedNodeIds.Remove(result.NodeId))
         {
-            Forget(worked.NodeId);
+            DeleteNodeArchive(result.NodeId);
         }
 
-        // The pause makes it a share of a core.
-        var pause = worked.Took * ((1 / _settings.Share) - 1);
-        Timers.StartSingleTimer(nameof(GoOn), new GoOn(), pause > TimeSpan.Zero ? pause : TimeSpan.FromMilliseconds(1));
+        // Delay in proportion to the elapsed time to stay within the CPU budget.
+        var delay = result.Duration * ((1 / _settings.MaxCpuFraction) - 1);
+        Timers.StartSingleTimer(nameof(Resume), new Resume(), delay > TimeSpan.Zero ? delay : TimeSpan.FromMilliseconds(1));
     }
 
-    private void Forget(string nodeId)
+    private void DeleteNodeArchive(string nodeId)
     {
-        _doneMs.Remove(nodeId);
-        _expiredMs.Remove(nodeId);
-        if (nodeId == _current)
+        _lastCompactedMs.Remove(nodeId);
+        _lastExpiredMs.Remove(nodeId);
+        if (nodeId == _currentNodeId)
         {
-            // Its rows may be on the way: again when they are there.
-            _forgotten.Add(nodeId);
+            // A compaction may still be writing rows for this node, so delete again after it completes.
+            _removedNodeIds.Add(nodeId);
         }
 
         var writer = _writer;
@@ -278,28 +276,28 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         {
             try
             {
-                writer.Forget(nodeId);
-                while (writer.GiveBack(pages: 1000))
+                writer.DeleteNode(nodeId);
+                while (writer.ReclaimSpace(maxPages: 1000))
                 {
                 }
             }
             catch (Exception e) when (e is DbException or InvalidDataException)
             {
-                log.Error("The archive of {Node} could not be deleted, it is tried again: {Why}", nodeId, DatabaseErrors.Explain(e));
-                scheduler.ScheduleTellOnce(ForgetAgainAfter, self, new ForgetAgain(nodeId), ActorRefs.NoSender);
+                log.Error("The archive of {Node} could not be deleted, it is tried again: {Why}", nodeId, DatabaseErrors.Describe(e));
+                scheduler.ScheduleTellOnce(DeleteRetryDelay, self, new RetryDelete(nodeId), ActorRefs.NoSender);
             }
         });
     }
 
-    private sealed record Look;
+    private sealed record Poll;
 
-    private sealed record Unsized(string Why);
+    private sealed record SizeQueryFailed(string Reason);
 
-    private sealed record ForgetAgain(string NodeId);
+    private sealed record RetryDelete(string NodeId);
 
-    private sealed record Overdue;
+    private sealed record RequestTimedOut;
 
-    private sealed record GoOn;
+    private sealed record Resume;
 
-    private sealed record Worked(string NodeId, long BoundaryMs, long ToSequenceNr, bool IsMore, TimeSpan Took, Exception? Trouble);
+    private sealed record CompactionResult(string NodeId, long BoundaryMs, long ToSequenceNr, bool HasMore, TimeSpan Duration, Exception? Error);
 }

@@ -3,51 +3,52 @@ using Microsoft.Data.Sqlite;
 namespace ClusterMonitor.Seed.Nodes.Archive;
 
 /// <summary>
-/// The SQLite file of journal and archive, set up before its tables are made: a write-ahead log, so that readers and the
-/// writer don't block each other, and incremental auto_vacuum, so that deleted history frees its space. Both settings stay in the
-/// file.
+/// Configures the SQLite database file before its tables are created. Enables write-ahead logging so that readers and the writer do not
+/// block each other, and incremental auto_vacuum so that deleted history releases disk space. Both settings persist in the file.
 /// </summary>
 internal static class DatabaseFile
 {
-    /// <summary>Makes the file if it is missing or empty, and brings one that lacks something into this form once.</summary>
-    /// <param name="path">The file; nobody else may be writing to it.</param>
-    /// <param name="note">Told in a line what takes long, and what can't be done now.</param>
-    /// <exception cref="SqliteException">It can't be opened or written now, or is no database.</exception>
-    public static void Prepare(string path, Action<string> note)
+    /// <summary>Creates the database if it is missing or empty, or converts an existing database to the required settings.</summary>
+    /// <param name="path">The database file, which must not have any other writers.</param>
+    /// <param name="log">Receives messages about long-running or skipped steps.</param>
+    /// <exception cref="SqliteException">The file cannot be opened or written, or is not a database.</exception>
+    public static void Initialize(string path, Action<string> log)
     {
         using var connection = new SqliteConnection(
             new SqliteConnectionStringBuilder { DataSource = path, Pooling = false, DefaultTimeout = 5 }.ToString());
         connection.Open();
-        var vacuum = HistoryDatabase.Number(connection, "PRAGMA auto_vacuum");
-        if (HistoryDatabase.Number(connection, "PRAGMA page_count") == 0)
+        var autoVacuumMode = HistoryDatabase.QueryInt64(connection, "PRAGMA auto_vacuum");
+        if (HistoryDatabase.QueryInt64(connection, "PRAGMA page_count") == 0)
         {
-            // In this order: the first write fixes auto_vacuum.
+            // auto_vacuum must be set before the first write.
             HistoryDatabase.Execute(connection, "PRAGMA auto_vacuum = INCREMENTAL");
         }
-        else if (vacuum == 0)
+        else if (autoVacuumMode == 0)
         {
-            Convert(connection, path, note);
+            EnableAutoVacuum(connection, path, log);
         }
 
         HistoryDatabase.Execute(connection, "PRAGMA journal_mode = WAL");
     }
 
-    /// <summary>Rewrites the whole file: only that turns auto_vacuum on. https://www.sqlite.org/lang_vacuum.html</summary>
-    private static void Convert(SqliteConnection connection, string path, Action<string> note)
+    /// <summary>
+    /// Enables auto_vacuum on an existing database, which requires rewriting the file. See https://www.sqlite.org/lang_vacuum.html.
+    /// </summary>
+    private static void EnableAutoVacuum(SqliteConnection connection, string path, Action<string> log)
     {
-        // The copy that it makes, and the log by which it can be undone.
-        var bytes = FileStamp.Of(path).Length;
-        var needed = 2 * bytes;
-        var free = new DriveInfo(path).AvailableFreeSpace;
-        if (free < needed)
+        // VACUUM needs space for a temporary copy and for the rollback journal.
+        var bytes = FileStamp.FromPath(path).Length;
+        var requiredBytes = 2 * bytes;
+        var freeBytes = new DriveInfo(path).AvailableFreeSpace;
+        if (freeBytes < requiredBytes)
         {
-            note(
-                $"{path} does not give back the space of deleted history, as that takes {Mebibytes(needed)} free on its disk once, and "
-                    + $"{Mebibytes(free)} are: it is used as it is");
+            log(
+                $"{path} does not give back the space of deleted history, as that takes {FormatMebibytes(requiredBytes)} free on its disk once, and "
+                    + $"{FormatMebibytes(freeBytes)} are: it is used as it is");
             return;
         }
 
-        note($"{path} ({Mebibytes(bytes)}) is rewritten once, so that deleted history frees its space");
+        log($"{path} ({FormatMebibytes(bytes)}) is rewritten once, so that deleted history frees its space");
         try
         {
             HistoryDatabase.Execute(connection, "PRAGMA auto_vacuum = INCREMENTAL");
@@ -58,9 +59,9 @@ internal static class DatabaseFile
         }
         catch (SqliteException e)
         {
-            note($"that failed, and {path} is used as it was: {DatabaseErrors.Explain(e)}");
+            log($"that failed, and {path} is used as it was: {DatabaseErrors.Describe(e)}");
         }
     }
 
-    private static string Mebibytes(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1048576.0:0.0} MiB");
+    private static string FormatMebibytes(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1048576.0:0.0} MiB");
 }

@@ -4,17 +4,17 @@ using Npgsql;
 
 namespace ClusterMonitor.Seed.Nodes.Archive;
 
-/// <summary>The database that holds journal and archive: how it is opened, and the archive's own tables in it.</summary>
+/// <summary>Provides connections to the database that stores the journal and the archive, and manages the archive schema.</summary>
 internal sealed class HistoryDatabase
 {
-    /// <summary>Version of the archive's tables that this program writes.</summary>
-    public const int Version = 1;
+    /// <summary>The current version of the archive schema.</summary>
+    public const int SchemaVersion = 1;
 
-    private const string Plugin = "akka.persistence.journal.sql";
-    private const string VersionName = "schema_version";
+    private const string JournalPluginPath = "akka.persistence.journal.sql";
+    private const string SchemaVersionKey = "schema_version";
 
-    // Step n brings tables of version n to n + 1. A step that was released is never changed.
-    private static readonly string[] Upgrades =
+    // Migration n upgrades the schema from version n to n + 1. Released migrations must never be modified.
+    private static readonly string[] Migrations =
     [
         """
         CREATE TABLE history_node(node_id VARCHAR(255) NOT NULL PRIMARY KEY, compacted_to BIGINT NOT NULL);
@@ -24,9 +24,9 @@ internal sealed class HistoryDatabase
         """,
     ];
 
-    // Tables and views that no extension brought: pg_stat_statements and PostGIS have some of their own. The schema public stands for the
-    // whole database; any other was chosen for this program, beside others in the same database.
-    private const string ServerTables =
+    // Lists tables and views, excluding those owned by extensions such as pg_stat_statements and PostGIS. The public schema implies the
+    // whole database; any other schema is assumed to be dedicated to this application.
+    private const string ListPostgresTablesSql =
         """
         SELECT CASE WHEN n.nspname = current_schema() THEN '' ELSE n.nspname || '.' END || c.relname
         FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
@@ -39,82 +39,81 @@ internal sealed class HistoryDatabase
         ORDER BY n.nspname <> current_schema(), c.relname
         """;
 
-    // Columns that the journal's plug-in makes and reads: `journal.sql.default` of its configuration.
+    // The columns required by the journal plugin, as defined in its journal.sql.default configuration.
     private static readonly string[] _journalColumns =
         ["ordering", "created", "deleted", "persistence_id", "sequence_number", "message", "manifest", "identifier", "writer_uuid"];
 
-    // The plug-in makes each table on its own: a seed that is killed at its first start may leave one of these alone.
-    private static readonly string[] _besideJournal = ["snapshot", "tags", "sqlite_sequence"];
+    // The plugin creates each table separately, so these tables may exist without the journal if the first startup was interrupted.
+    private static readonly string[] _auxiliaryTables = ["snapshot", "tags", "sqlite_sequence"];
 
-    private readonly Func<DbConnection> _connect;
-    private readonly Lock _gate = new();
-    private volatile bool _ready;
+    private readonly Func<DbConnection> _connectionFactory;
+    private readonly Lock _lock = new();
+    private volatile bool _isInitialized;
 
-    private HistoryDatabase(string? file, Func<DbConnection> connect)
+    private HistoryDatabase(string? filePath, Func<DbConnection> connectionFactory)
     {
-        File = file;
-        _connect = connect;
+        FilePath = filePath;
+        _connectionFactory = connectionFactory;
     }
 
-    /// <summary>The SQLite file; null = it is on a PostgreSQL server.</summary>
-    public string? File { get; }
+    /// <summary>The path of the SQLite file, or null for PostgreSQL.</summary>
+    public string? FilePath { get; }
 
-    /// <summary>A file, or else a PostgreSQL server.</summary>
-    public bool IsSqlite => File is not null;
+    public bool IsSqlite => FilePath is not null;
 
-    /// <summary>Starts a transaction that only reads, and sees all as it is now.</summary>
-    public string BeginReading => IsSqlite ? "BEGIN" : "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
+    /// <summary>The statement that starts a read-only transaction with snapshot isolation.</summary>
+    public string BeginReadSql => IsSqlite ? "BEGIN" : "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
 
-    /// <summary>Starts a transaction that writes.</summary>
-    public string BeginWriting => IsSqlite ? "BEGIN IMMEDIATE" : "BEGIN";
+    public string BeginWriteSql => IsSqlite ? "BEGIN IMMEDIATE" : "BEGIN";
 
-    /// <summary>The database that the actors of this configuration write.</summary>
-    public static HistoryDatabase Of(Config config)
+    /// <summary>Creates an instance from the Akka.Persistence journal configuration.</summary>
+    public static HistoryDatabase FromConfig(Config config)
     {
-        var connection = config.GetString(Plugin + ".connection-string") ?? "";
-        var provider = config.GetString(Plugin + ".provider-name") ?? "";
-        return provider.StartsWith("PostgreSQL", StringComparison.OrdinalIgnoreCase) ? Postgres(connection) : Sqlite(connection);
+        var connectionString = config.GetString(JournalPluginPath + ".connection-string") ?? "";
+        var provider = config.GetString(JournalPluginPath + ".provider-name") ?? "";
+        return provider.StartsWith("PostgreSQL", StringComparison.OrdinalIgnoreCase) ? CreatePostgres(connectionString) : CreateSqlite(connectionString);
     }
 
-    /// <summary>An SQLite file. It is never made by opening it.</summary>
-    public static HistoryDatabase Sqlite(string connectionString)
+    /// <summary>Creates an instance for a SQLite file. Opening a connection never creates the file.</summary>
+    public static HistoryDatabase CreateSqlite(string connectionString)
     {
         var builder = new SqliteConnectionStringBuilder(connectionString) { Mode = SqliteOpenMode.ReadWrite, DefaultTimeout = 5 };
-        var text = builder.ToString();
-        return new HistoryDatabase(builder.DataSource, () => new SqliteConnection(text));
+        var sqliteConnectionString = builder.ToString();
+        return new HistoryDatabase(builder.DataSource, () => new SqliteConnection(sqliteConnectionString));
     }
 
-    /// <summary>A database on a PostgreSQL server.</summary>
-    public static HistoryDatabase Postgres(string connectionString) => new(file: null, () => new NpgsqlConnection(connectionString));
+    public static HistoryDatabase CreatePostgres(string connectionString) => new(filePath: null, () => new NpgsqlConnection(connectionString));
 
     /// <summary>
-    /// Sees to it, before anybody writes, that the database is a journal of ours or nobody's, and an SQLite file has the form of
-    /// <see cref="DatabaseFile"/>. The journal's tables are the plug-in's to make.
+    /// Verifies that the database is empty or belongs to this application, and initializes the SQLite file with <see cref="DatabaseFile"/>.
+    /// Must be called before the first write. The journal tables are created by the persistence plugin.
     /// </summary>
-    /// <param name="note">Told in a line what takes long, and what can't be done now.</param>
-    /// <exception cref="InvalidDataException">It is another program's, or a newer one's; nothing was changed.</exception>
-    /// <exception cref="DbException">It can't be used now.</exception>
-    public void Claim(Action<string> note)
+    /// <param name="log">Receives messages about long-running or skipped steps.</param>
+    /// <exception cref="InvalidDataException">
+    /// The database belongs to another application or a newer version. No changes were made.
+    /// </exception>
+    /// <exception cref="DbException">The database is unavailable.</exception>
+    public void ValidateAndInitialize(Action<string> log)
     {
-        if (File is null || System.IO.File.Exists(File))
+        if (FilePath is null || System.IO.File.Exists(FilePath))
         {
             using var connection = Open();
-            CheckOwner(connection);
-            VersionOf(connection);
+            VerifyOwnership(connection);
+            GetSchemaVersion(connection);
         }
 
-        if (File is not null)
+        if (FilePath is not null)
         {
-            DatabaseFile.Prepare(File, note);
+            DatabaseFile.Initialize(FilePath, log);
         }
     }
 
     /// <summary>
-    /// Waits for another seed that makes the journal's tables on a server. The plug-in fails where two make them at once.
+    /// Serializes creation of the journal tables across seeds, because the plugin fails if two seeds create them concurrently.
     /// </summary>
-    /// <returns>Keeps others waiting until it is disposed; null: the tables are there, or it is a file.</returns>
-    /// <exception cref="DbException">It can't be used now.</exception>
-    public IDisposable? HoldTables()
+    /// <returns>A lock that is held until disposed, or null if the tables already exist or the database is SQLite.</returns>
+    /// <exception cref="DbException">The database is unavailable.</exception>
+    public IDisposable? AcquireSchemaLock()
     {
         if (IsSqlite)
         {
@@ -125,10 +124,11 @@ internal sealed class HistoryDatabase
         var isHeld = false;
         try
         {
-            // The lock of a session would outlive this connection behind PgBouncer. Disposing of the connection ends the transaction.
+            // Use a transaction-level lock, because a session-level lock would outlive this connection behind PgBouncer. Disposing the
+            // connection ends the transaction.
             connection.BeginTransaction();
             Execute(connection, "SELECT pg_advisory_xact_lock(4055)");
-            isHeld = !Exists(connection, "journal");
+            isHeld = !TableExists(connection, "journal");
             return isHeld ? connection : null;
         }
         finally
@@ -140,27 +140,27 @@ internal sealed class HistoryDatabase
         }
     }
 
-    /// <summary>Whether the tables of journal and snapshots are there.</summary>
-    /// <exception cref="DbException">It can't be used now.</exception>
+    /// <summary>Returns true if the journal and snapshot tables exist.</summary>
+    /// <exception cref="DbException">The database is unavailable.</exception>
     public bool HasJournal()
     {
         using var connection = Open();
-        return Exists(connection, "journal") && Exists(connection, "snapshot");
+        return TableExists(connection, "journal") && TableExists(connection, "snapshot");
     }
 
-    /// <summary>Whether nothing was written into the journal yet.</summary>
-    /// <exception cref="DbException">It can't be used now.</exception>
+    /// <summary>Returns true if the journal contains no events.</summary>
+    /// <exception cref="DbException">The database is unavailable.</exception>
     public bool IsEmpty()
     {
         using var connection = Open();
-        return Number(connection, "SELECT COUNT(*) FROM (SELECT 1 FROM journal LIMIT 1) AS newest") == 0;
+        return QueryInt64(connection, "SELECT COUNT(*) FROM (SELECT 1 FROM journal LIMIT 1) AS newest") == 0;
     }
 
-    /// <summary>An open connection, pooled by the driver.</summary>
-    /// <exception cref="DbException">It can't be opened now.</exception>
+    /// <summary>Opens a connection from the driver's pool.</summary>
+    /// <exception cref="DbException">The connection cannot be opened.</exception>
     public DbConnection Open()
     {
-        var connection = _connect();
+        var connection = _connectionFactory();
         try
         {
             connection.Open();
@@ -174,51 +174,50 @@ internal sealed class HistoryDatabase
     }
 
     /// <summary>
-    /// Makes the archive's tables, or brings them up to this version, in one transaction. False while the journal is not there yet: its
-    /// tables come first, because the journal takes a database with other tables for another program's.
+    /// Creates or migrates the archive tables in a single transaction. Returns false if the journal table does not exist yet, because a
+    /// database with other tables but no journal is treated as belonging to another application.
     /// </summary>
-    /// <exception cref="InvalidDataException">They are of a newer version; nothing was changed.</exception>
-    public bool Prepare(DbConnection connection)
+    /// <exception cref="InvalidDataException">The schema is newer than this version supports. No changes were made.</exception>
+    public bool EnsureArchiveSchema(DbConnection connection)
     {
-        if (_ready)
+        if (_isInitialized)
         {
             return true;
         }
 
-        lock (_gate)
+        lock (_lock)
         {
-            if (_ready || !Exists(connection, "journal"))
+            if (_isInitialized || !TableExists(connection, "journal"))
             {
-                return _ready;
+                return _isInitialized;
             }
 
-            if (VersionOf(connection) < Version)
+            if (GetSchemaVersion(connection) < SchemaVersion)
             {
-                Upgrade(connection);
+                Migrate(connection);
             }
 
-            return _ready = true;
+            return _isInitialized = true;
         }
     }
 
-    /// <summary>Refuses a database that a newer program has written.</summary>
-    /// <exception cref="InvalidDataException">It is newer; the message has the remedy.</exception>
-    public int VersionOf(DbConnection connection)
+    /// <summary>Returns the archive schema version, or 0 if the archive tables do not exist.</summary>
+    /// <exception cref="InvalidDataException">The schema is newer than this version supports.</exception>
+    public int GetSchemaVersion(DbConnection connection)
     {
-        if (!Exists(connection, "history_meta"))
+        if (!TableExists(connection, "history_meta"))
         {
             return 0;
         }
 
-        var version = (int)Number(connection, $"SELECT value FROM history_meta WHERE name = '{VersionName}'");
-        return version <= Version
+        var version = (int)QueryInt64(connection, $"SELECT value FROM history_meta WHERE name = '{SchemaVersionKey}'");
+        return version <= SchemaVersion
             ? version
             : throw new InvalidDataException(
-                $"its history is of version {version}, this program knows up to {Version}: nothing was changed; start the newer program, "
+                $"its history is of version {version}, this program knows up to {SchemaVersion}: nothing was changed; start the newer program, "
                     + "or restore a backup");
     }
 
-    /// <summary>Runs a statement.</summary>
     public static void Execute(DbConnection connection, string sql)
     {
         using var command = connection.CreateCommand();
@@ -226,8 +225,8 @@ internal sealed class HistoryDatabase
         command.ExecuteNonQuery();
     }
 
-    /// <summary>The number that a statement gives; 0 if it gives none.</summary>
-    public static long Number(DbConnection connection, string sql)
+    /// <summary>Executes a scalar query and returns the result, or 0 if there is no numeric result.</summary>
+    public static long QueryInt64(DbConnection connection, string sql)
     {
         using var command = connection.CreateCommand();
         command.CommandText = sql;
@@ -235,9 +234,9 @@ internal sealed class HistoryDatabase
         return long.TryParse(value, CultureInfo.InvariantCulture, out var number) ? number : 0;
     }
 
-    private void Upgrade(DbConnection connection)
+    private void Migrate(DbConnection connection)
     {
-        Execute(connection, BeginWriting);
+        Execute(connection, BeginWriteSql);
         try
         {
             if (!IsSqlite)
@@ -248,15 +247,15 @@ internal sealed class HistoryDatabase
             Execute(
                 connection, "CREATE TABLE IF NOT EXISTS history_meta(name VARCHAR(64) NOT NULL PRIMARY KEY, value VARCHAR(255) NOT NULL)");
 
-            // Another one may have been quicker.
-            for (var version = VersionOf(connection); version < Version; version++)
+            // Read the version again under the lock, because another seed may have already migrated the schema.
+            for (var version = GetSchemaVersion(connection); version < SchemaVersion; version++)
             {
-                Execute(connection, Upgrades[version].Replace("{BLOB}", IsSqlite ? "BLOB" : "BYTEA", StringComparison.Ordinal));
+                Execute(connection, Migrations[version].Replace("{BLOB}", IsSqlite ? "BLOB" : "BYTEA", StringComparison.Ordinal));
             }
 
             Execute(
                 connection,
-                $"INSERT INTO history_meta(name, value) VALUES ('{VersionName}', '{Version}') ON CONFLICT(name) DO UPDATE SET value = "
+                $"INSERT INTO history_meta(name, value) VALUES ('{SchemaVersionKey}', '{SchemaVersion}') ON CONFLICT(name) DO UPDATE SET value = "
                     + "excluded.value");
             Execute(connection, "COMMIT");
         }
@@ -267,37 +266,37 @@ internal sealed class HistoryDatabase
         }
     }
 
-    private void CheckOwner(DbConnection connection)
+    private void VerifyOwnership(DbConnection connection)
     {
-        var tables = Names(connection, IsSqlite
+        var tables = QueryStrings(connection, IsSqlite
             ? "SELECT name FROM sqlite_master WHERE type = 'table'"
-            : ServerTables);
-        var problem = tables.Contains("journal")
-            ? _journalColumns.Except(ColumnsOfJournal(connection)).Select(c => $"its table journal has no column {c}").FirstOrDefault()
-            : tables.Except(_besideJournal).Select(t => $"it has a table {t} and no journal").FirstOrDefault();
-        if (problem is null && tables.Count == 0 && IsSqlite && Number(connection, "PRAGMA application_id") != 0)
+            : ListPostgresTablesSql);
+        var conflict = tables.Contains("journal")
+            ? _journalColumns.Except(GetJournalColumns(connection)).Select(c => $"its table journal has no column {c}").FirstOrDefault()
+            : tables.Except(_auxiliaryTables).Select(t => $"it has a table {t} and no journal").FirstOrDefault();
+        if (conflict is null && tables.Count == 0 && IsSqlite && QueryInt64(connection, "PRAGMA application_id") != 0)
         {
-            problem = "its application_id is set";
+            conflict = "its application_id is set";
         }
 
-        if (problem is not null)
+        if (conflict is not null)
         {
             throw new InvalidDataException(
-                $"it belongs to another program ({problem}); nothing was written to it: "
+                $"it belongs to another program ({conflict}); nothing was written to it: "
                     + (IsSqlite ? "name another one, or move it away"
                         : "name another one, or add Search Path=SCHEMA to the connection string"));
         }
     }
 
-    private List<string> ColumnsOfJournal(DbConnection connection) => Names(connection, IsSqlite
+    private List<string> GetJournalColumns(DbConnection connection) => QueryStrings(connection, IsSqlite
         ? "SELECT name FROM pragma_table_info('journal')"
         : "SELECT column_name FROM information_schema.columns WHERE table_schema = current_schema() AND table_name = 'journal'");
 
-    private bool Exists(DbConnection connection, string table) => Names(connection, IsSqlite
+    private bool TableExists(DbConnection connection, string table) => QueryStrings(connection, IsSqlite
         ? $"SELECT name FROM sqlite_master WHERE type = 'table' AND name = '{table}'"
         : $"SELECT table_name FROM information_schema.tables WHERE table_schema = current_schema() AND table_name = '{table}'").Count > 0;
 
-    private static List<string> Names(DbConnection connection, string sql)
+    private static List<string> QueryStrings(DbConnection connection, string sql)
     {
         using var command = connection.CreateCommand();
         command.CommandText = sql;

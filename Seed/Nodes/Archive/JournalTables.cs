@@ -1,19 +1,19 @@
 namespace ClusterMonitor.Seed.Nodes.Archive;
 
-/// <summary>The tables of journal and snapshots on a server, which Akka's plug-in makes when it is first used.</summary>
+/// <summary>Initializes the PostgreSQL journal and snapshot tables, which the Akka.Persistence plugin creates on first use.</summary>
 internal static class JournalTables
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>Has them made, if they are not there.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database can't be used now.</exception>
-    /// <exception cref="UserError">They could not be made.</exception>
-    public static async Task MakeAsync(ActorSystem system, HistoryDatabase database, TimeProvider clock)
+    /// <summary>Creates the tables if they do not exist.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    /// <exception cref="UserError">The tables could not be created.</exception>
+    public static async Task EnsureCreatedAsync(ActorSystem system, HistoryDatabase database, TimeProvider clock)
     {
-        using var others = database.HoldTables();
+        using var schemaLock = database.AcquireSchemaLock();
         if (database.HasJournal())
         {
-            // The plug-in would alter the table again: that waits for a running pg_dump, and the writes of all seeds wait behind it.
+            // Auto-initialization runs ALTER TABLE, which would wait for a running pg_dump and block writes from all seeds.
             if (IsComplete(database))
             {
                 system.Settings.InjectTopLevelFallback(ConfigurationFactory.ParseString(
@@ -26,9 +26,9 @@ internal static class JournalTables
         var persistence = Persistence.Instance.Apply(system);
         persistence.JournalFor("");
         persistence.SnapshotStoreFor("");
-        for (var began = clock.GetTimestamp(); !database.HasJournal();)
+        for (var startTimestamp = clock.GetTimestamp(); !database.HasJournal();)
         {
-            if (clock.GetElapsedTime(began) > Patience)
+            if (clock.GetElapsedTime(startTimestamp) > CreationTimeout)
             {
                 throw new UserError(
                     "the tables of the journal can't be made in the PostgreSQL database: may its user create tables there?");
@@ -38,11 +38,14 @@ internal static class JournalTables
         }
     }
 
-    /// <summary>A seed that is killed at its first start may leave out the tags, or the constraint that refuses a second writer.</summary>
+    /// <summary>
+    /// Checks for the tags table and the unique constraint that rejects concurrent writers. Either may be missing if the first startup was
+    /// interrupted.
+    /// </summary>
     private static bool IsComplete(HistoryDatabase database)
     {
         using var connection = database.Open();
-        return HistoryDatabase.Number(
+        return HistoryDatabase.QueryInt64(
             connection,
             "SELECT COUNT(to_regclass('tags')) FROM pg_constraint WHERE conrelid = to_regclass('journal') AND contype = 'u'") > 0;
     }

@@ -2,91 +2,89 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Nodes.Archive;
 
-/// <summary>How long each tier is kept.</summary>
-/// <param name="Raw">Samples as they came.</param>
-/// <param name="Minutes">Rollups of a minute.</param>
-/// <param name="Hours">Rollups of an hour.</param>
+/// <summary>The retention period of each archive tier.</summary>
+/// <param name="Raw">The retention period for full-resolution samples.</param>
+/// <param name="Minutes">The retention period for minute rollups.</param>
+/// <param name="Hours">The retention period for hourly rollups.</param>
 internal sealed record ArchiveRetention(TimeSpan Raw, TimeSpan Minutes, TimeSpan Hours)
 {
-    /// <summary>A block may be as late as raw samples are kept, and still finds its hour.</summary>
-    private static readonly TimeSpan Slack = TimeSpan.FromHours(1);
+    /// <summary>Ensures that a block that arrives at the very end of the raw retention period can still be merged into its hour.</summary>
+    private static readonly TimeSpan LateArrivalMargin = TimeSpan.FromHours(1);
 
-    /// <summary>Hours that end before this are gone.</summary>
-    public long RawFrom(long nowMs) => ArchiveTimes.Floor(nowMs - (long)(Raw + Slack).TotalMilliseconds, ArchiveTimes.HourMs);
+    /// <summary>Returns the time before which raw samples are deleted.</summary>
+    public long GetRawCutoffMs(long nowMs) => ArchiveTimes.Floor(nowMs - (long)(Raw + LateArrivalMargin).TotalMilliseconds, ArchiveTimes.HourMs);
 
-    /// <summary>Rows of a tier that start before this are deleted.</summary>
-    public long RowsFrom(ArchiveTier tier, long nowMs) => tier switch
+    /// <summary>Returns the retention cutoff for a tier. Rows that start before the cutoff are deleted.</summary>
+    public long GetCutoffMs(ArchiveTier tier, long nowMs) => tier switch
     {
-        ArchiveTier.Minutes => nowMs - (long)Minutes.TotalMilliseconds - ArchiveTimes.RowMs(tier),
-        ArchiveTier.Hours => nowMs - (long)Hours.TotalMilliseconds - ArchiveTimes.RowMs(tier),
+        ArchiveTier.Minutes => nowMs - (long)Minutes.TotalMilliseconds - ArchiveTimes.GetRowDurationMs(tier),
+        ArchiveTier.Hours => nowMs - (long)Hours.TotalMilliseconds - ArchiveTimes.GetRowDurationMs(tier),
         ArchiveTier.Copies => long.MaxValue,
-        _ => RawFrom(nowMs),
+        _ => GetRawCutoffMs(nowMs),
     };
 }
 
-/// <param name="ToSequenceNr">The last block to compact: the node's snapshot covers everything up to here.</param>
-/// <param name="Schemas">Schemas of its blocks, by hash.</param>
+/// <param name="ToSequenceNr">The last sequence number to compact, which must be covered by the node's snapshot.</param>
+/// <param name="Schemas">The schemas of the node's blocks, keyed by hash.</param>
 internal sealed record CompactionJob(string NodeId, long ToSequenceNr, IReadOnlyDictionary<ulong, MetricSchema> Schemas);
 
 /// <summary>
-/// Moves blocks of a node's journal into hours of the archive, and rolls those hours up: reads all it needs at one moment, and gives one
-/// change that is written as a whole. Until it is, everything is read from the journal; from then on from the archive.
+/// Converts a node's journal blocks into hourly archive rows and rollups. Reads from a consistent snapshot and produces a single atomic
+/// change. Queries read from the journal until the change is committed, and from the archive afterward.
 /// </summary>
-/// <param name="session">Journal and archive.</param>
-/// <param name="retention">How long each tier is kept.</param>
-/// <param name="warn">Told of what can't be read.</param>
-internal sealed class NodeCompaction(IHistorySession session, CompactionJob job, ArchiveRetention retention, Action<string> warn)
+/// <param name="logWarning">Receives a message for each piece of unreadable data.</param>
+internal sealed class NodeCompaction(IHistorySession session, CompactionJob job, ArchiveRetention retention, Action<string> logWarning)
 {
-    /// <summary>Two hours of blocks: more is done in several goes.</summary>
-    private const int MostBlocks = 720;
+    /// <summary>Equivalent to two hours of blocks. A larger backlog is processed in multiple batches.</summary>
+    private const int MaxBlocksPerBatch = 720;
 
     private readonly Dictionary<ulong, RollupLayout> _layouts = [];
     private readonly Dictionary<(ArchiveTier, long), RollupRow> _rollups = [];
-    private readonly Dictionary<ulong, EarlierSample> _last = [];
-    private long _lastHour = long.MinValue;
-    private bool _more;
+    private readonly Dictionary<ulong, PreviousSample> _lastSamples = [];
+    private long _lastHourMs = long.MinValue;
+    private bool _hasMore;
 
-    /// <summary>Whether there were more blocks than one go takes.</summary>
-    public bool IsMore => _more;
+    /// <summary>Whether blocks remain that did not fit in this batch.</summary>
+    public bool HasMore => _hasMore;
 
-    /// <summary>The change, or null if there is nothing to do.</summary>
-    /// <param name="boundaryMs">Begin of the hour that is still open: its blocks stay in the journal.</param>
-    public ArchiveChange? Prepare(long boundaryMs, long nowMs)
+    /// <summary>Returns the change to write, or null if there is nothing to compact.</summary>
+    /// <param name="boundaryMs">The start of the current hour, whose blocks remain in the journal.</param>
+    public ArchiveChange? CreateChange(long boundaryMs, long nowMs)
     {
-        var from = session.CompactedTo(job.NodeId);
-        var (blocks, to) = Blocks(from, boundaryMs, nowMs);
+        var from = session.GetCompactedSequenceNr(job.NodeId);
+        var (blocks, to) = ReadBlocks(from, boundaryMs, nowMs);
         if (to <= from)
         {
             return null;
         }
 
-        var change = Expire(job.NodeId, retention, nowMs) with { CompactedTo = to, CompactedFrom = from };
-        var oldest = retention.RawFrom(nowMs);
-        var hours = blocks.SelectMany(Hours).ToLookup(h => h.HourMs, h => h.Run);
+        var change = CreateExpirationChange(job.NodeId, retention, nowMs) with { CompactedTo = to, CompactedFrom = from };
+        var rawCutoffMs = retention.GetRawCutoffMs(nowMs);
+        var hours = blocks.SelectMany(SplitByHour).ToLookup(h => h.HourMs, h => h.Run);
         if (hours.Count > 0)
         {
-            // Blocks that waited for a seed that was away for days become minutes and hours too. Their samples are deleted with the next
-            // change: the rest of the hour may still come.
-            var first = hours.Min(h => h.Key);
-            change.Horizons[ArchiveTier.Lead] = Math.Min(change.Horizons[ArchiveTier.Lead], first);
-            change.Horizons[ArchiveTier.Rest] = Math.Min(change.Horizons[ArchiveTier.Rest], first);
+            // Blocks buffered during a long seed outage are rolled up even if they are past raw retention. Their samples are kept until the
+            // next change, because the rest of the hour may still arrive.
+            var firstHourMs = hours.Min(h => h.Key);
+            change.RetentionCutoffs[ArchiveTier.Lead] = Math.Min(change.RetentionCutoffs[ArchiveTier.Lead], firstHourMs);
+            change.RetentionCutoffs[ArchiveTier.Rest] = Math.Min(change.RetentionCutoffs[ArchiveTier.Rest], firstHourMs);
         }
 
         foreach (var hour in hours.OrderBy(h => h.Key))
         {
-            if (hour.Key < oldest && IsRolledUpOnly(hour.Key))
+            if (hour.Key < rawCutoffMs && IsRolledUpOnly(hour.Key))
             {
-                warn(
+                logWarning(
                     $"{hour.Sum(run => run.Count)} samples of {job.NodeId} are of an hour of which only minutes are kept, "
                         + $"{DateTimeOffset.FromUnixTimeMilliseconds(hour.Key):yyyy-MM-dd HH}h: they are left out");
                 continue;
             }
 
-            var hasNewEnd = Compact(change, hour.Key, [.. hour]);
-            if (hasNewEnd && !hours.Contains(hour.Key + ArchiveTimes.HourMs)
-                && Kept(hour.Key + ArchiveTimes.HourMs, out var isWhole) is { Count: > 0 } next && isWhole)
+            var hasEndChanged = CompactHour(change, hour.Key, [.. hour]);
+            if (hasEndChanged && !hours.Contains(hour.Key + ArchiveTimes.HourMs)
+                && ReadArchivedHour(hour.Key + ArchiveTimes.HourMs, out var isComplete) is { Count: > 0 } next && isComplete)
             {
-                // Its first rates are counted from the end of this one.
+                // The first rates of the next hour depend on the last samples of this hour.
                 RollUp(hour.Key + ArchiveTimes.HourMs, next);
             }
         }
@@ -99,96 +97,96 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
         return change;
     }
 
-    /// <summary>A change that only deletes expired history.</summary>
-    public static ArchiveChange Expire(string nodeId, ArchiveRetention retention, long nowMs)
+    /// <summary>Creates a change that only deletes expired history.</summary>
+    public static ArchiveChange CreateExpirationChange(string nodeId, ArchiveRetention retention, long nowMs)
     {
         var change = new ArchiveChange(nodeId, 0);
         foreach (var tier in Enum.GetValues<ArchiveTier>())
         {
-            change.Horizons[tier] = retention.RowsFrom(tier, nowMs);
+            change.RetentionCutoffs[tier] = retention.GetCutoffMs(tier, nowMs);
         }
 
         return change;
     }
 
-    /// <summary>Whether its samples are deleted while its rollups exist.</summary>
+    /// <summary>Returns true if the raw samples of an hour have been deleted but its rollups still exist.</summary>
     private bool IsRolledUpOnly(long hourMs)
     {
-        if (session.Rows(job.NodeId, ArchiveTier.Rest, hourMs, hourMs + 1).Any())
+        if (session.ReadRows(job.NodeId, ArchiveTier.Rest, hourMs, hourMs + 1).Any())
         {
             return false;
         }
 
         try
         {
-            return Read(ArchiveTier.Hours, ArchiveTimes.Floor(hourMs, ArchiveTimes.RowMs(ArchiveTier.Hours)), RollupRow.Parser) is { } row
+            return ReadRow(ArchiveTier.Hours, ArchiveTimes.Floor(hourMs, ArchiveTimes.GetRowDurationMs(ArchiveTier.Hours)), RollupRow.Parser) is { } row
                 && row.Runs.Any(run => SampleBlock.Open(run.Block.Memory).Times.Contains(hourMs));
         }
         catch (InvalidDataException)
         {
-            // Damaged: writing to it will report that.
+            // The corruption is reported when the row is next written.
             return true;
         }
     }
 
     /// <summary>
-    /// The next blocks, limited in number and values. A block of the current hour waits, with everything after it; one of a
-    /// clock that is far ahead does not hold up the others.
+    /// Reads the next batch, limited by block count and value count. Stops at the first block of the current hour, but not at blocks with
+    /// timestamps far in the future.
     /// </summary>
-    private (List<SampleRun> Blocks, long To) Blocks(long from, long boundaryMs, long nowMs)
+    private (List<SampleRun> Blocks, long To) ReadBlocks(long from, long boundaryMs, long nowMs)
     {
         var blocks = new List<SampleRun>();
         SampleBlockReader? reader = null;
-        var values = 0L;
-        foreach (var (sequenceNr, stored) in session.Hot(job.NodeId, [new SequenceRange(from + 1, job.ToSequenceNr)]))
+        var valueCount = 0L;
+        foreach (var (sequenceNr, stored) in session.ReadBlocks(job.NodeId, [new SequenceRange(from + 1, job.ToSequenceNr)]))
         {
-            var isFull = blocks.Count == MostBlocks || values > SampleBlock.MaxValues;
+            var isFull = blocks.Count == MaxBlocksPerBatch || valueCount > SampleBlock.MaxValues;
             if (isFull || (stored.FirstMs >= boundaryMs && stored.FirstMs < nowMs + ArchiveTimes.HourMs))
             {
-                _more = isFull;
+                _hasMore = isFull;
                 return (blocks, sequenceNr - 1);
             }
 
             try
             {
-                var schema = job.Schemas.GetValueOrDefault(stored.SchemaHash) ?? session.Schema(stored.SchemaHash)
+                var schema = job.Schemas.GetValueOrDefault(stored.SchemaHash) ?? session.FindSchema(stored.SchemaHash)
                     ?? throw new InvalidDataException($"its schema {stored.SchemaHash:x16} is not there");
-                blocks.Add(SampleRun.Of(stored, schema, null, withProcesses: true, ref reader));
-                values += (long)blocks[^1].Count * schema.Count;
+                blocks.Add(SampleRun.Decode(stored, schema, null, withProcesses: true, ref reader));
+                valueCount += (long)blocks[^1].Count * schema.Count;
             }
             catch (InvalidDataException e)
             {
-                warn($"block {stored.Sequence} of {job.NodeId} can't be read and is left out: {e.Message}");
+                logWarning($"block {stored.Sequence} of {job.NodeId} can't be read and is left out: {e.Message}");
             }
         }
 
         return (blocks, job.ToSequenceNr);
     }
 
-    /// <summary>Splits a run by hours of the clock.</summary>
-    internal static IEnumerable<(long HourMs, SampleRun Run)> Hours(SampleRun run)
+    /// <summary>Splits a run at hour boundaries.</summary>
+    internal static IEnumerable<(long HourMs, SampleRun Run)> SplitByHour(SampleRun run)
     {
-        // By its samples: between two of them there may be more hours than one can count.
-        for (var at = 0; at < run.Count;)
+        // Iterate over samples rather than hours, because the gap between two samples can be arbitrarily large.
+        for (var index = 0; index < run.Count;)
         {
-            var hour = ArchiveTimes.Floor(run.Samples.Times[at], ArchiveTimes.HourMs);
-            var part = run.Within(hour, hour + ArchiveTimes.HourMs)!;
+            var hour = ArchiveTimes.Floor(run.Samples.Times[index], ArchiveTimes.HourMs);
+            var part = run.Slice(hour, hour + ArchiveTimes.HourMs)!;
             yield return (hour, part);
-            at += part.Count;
+            index += part.Count;
         }
     }
 
-    /// <summary>Puts blocks into their hour; true if it ends with other readings than before.</summary>
-    private bool Compact(ArchiveChange change, long hourMs, IReadOnlyList<SampleRun> blocks)
+    /// <summary>Merges blocks into an archived hour. Returns true if the last samples of the hour changed.</summary>
+    private bool CompactHour(ArchiveChange change, long hourMs, IReadOnlyList<SampleRun> blocks)
     {
-        var kept = Kept(hourMs, out var isWhole);
-        var runs = SampleRun.Merge(kept, blocks);
-        var (lead, rest) = RawHourCodec.Encode(runs);
+        var archivedRuns = ReadArchivedHour(hourMs, out var isComplete);
+        var runs = SampleRun.Merge(archivedRuns, blocks);
+        var (summaryRow, detailRow) = RawHourCodec.Encode(runs);
         var samples = runs.Sum(r => (long)r.Count);
-        change.Rows.Add((ArchiveTier.Rest, hourMs, samples, rest));
-        if (lead is not null)
+        change.Rows.Add((ArchiveTier.Rest, hourMs, samples, detailRow));
+        if (summaryRow is not null)
         {
-            change.Rows.Add((ArchiveTier.Lead, hourMs, samples, lead));
+            change.Rows.Add((ArchiveTier.Lead, hourMs, samples, summaryRow));
         }
 
         foreach (var run in runs)
@@ -196,19 +194,19 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
             change.Schemas[run.Schema] = Math.Max(change.Schemas.GetValueOrDefault(run.Schema), run.LastMs);
         }
 
-        if (isWhole)
+        if (isComplete)
         {
             RollUp(hourMs, runs);
         }
 
-        _last.Clear();
-        _lastHour = hourMs;
+        _lastSamples.Clear();
+        _lastHourMs = hourMs;
         foreach (var run in runs)
         {
-            _last[run.Incarnation] = EarlierSample.LastOf(run);
+            _lastSamples[run.Incarnation] = PreviousSample.FromLastSample(run);
         }
 
-        return !kept.Select(r => (r.Incarnation, r.LastMs)).ToHashSet().SetEquals(runs.Select(r => (r.Incarnation, r.LastMs)));
+        return !archivedRuns.Select(r => (r.Incarnation, r.LastMs)).ToHashSet().SetEquals(runs.Select(r => (r.Incarnation, r.LastMs)));
     }
 
     private void RollUp(long hourMs, List<SampleRun> runs)
@@ -216,85 +214,86 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
         var builder = new RollupBuilder(schema => _layouts.TryGetValue(schema.Hash, out var layout)
             ? layout
             : _layouts[schema.Hash] = new RollupLayout(schema));
-        foreach (var (incarnation, reading) in Before(hourMs))
+        foreach (var (incarnation, reading) in GetPreviousSamples(hourMs))
         {
-            builder.Begin(incarnation, reading);
+            builder.SetPreviousSample(incarnation, reading);
         }
 
-        var minutes = builder.Minutes(runs);
-        Replace(ArchiveTier.Minutes, hourMs, minutes);
-        Replace(ArchiveTier.Hours, hourMs, [.. RollupMerge.ToHour(hourMs, minutes)]);
+        var minutes = builder.BuildMinuteRollups(runs);
+        ReplaceRollups(ArchiveTier.Minutes, hourMs, minutes);
+        ReplaceRollups(ArchiveTier.Hours, hourMs, [.. RollupMerge.AggregateToHour(hourMs, minutes)]);
     }
 
-    private void Replace(ArchiveTier tier, long hourMs, IReadOnlyCollection<RollupSeries> buckets)
+    private void ReplaceRollups(ArchiveTier tier, long hourMs, IReadOnlyCollection<RollupSeries> buckets)
     {
-        var key = (tier, ArchiveTimes.Floor(hourMs, ArchiveTimes.RowMs(tier)));
+        var key = (tier, ArchiveTimes.Floor(hourMs, ArchiveTimes.GetRowDurationMs(tier)));
         try
         {
             _rollups[key] = RollupMerge.Replace(
-                _rollups.GetValueOrDefault(key) ?? Read(tier, key.Item2, RollupRow.Parser), hourMs, buckets, SchemaOf);
+                _rollups.GetValueOrDefault(key) ?? ReadRow(tier, key.Item2, RollupRow.Parser), hourMs, buckets, FindSchema);
         }
         catch (InvalidDataException e)
         {
-            warn($"rollups of {job.NodeId} can't be read, they start over: {e.Message}");
-            _rollups[key] = RollupMerge.Replace(null, hourMs, buckets, SchemaOf);
+            logWarning($"rollups of {job.NodeId} can't be read, they start over: {e.Message}");
+            _rollups[key] = RollupMerge.Replace(null, hourMs, buckets, FindSchema);
         }
     }
 
-    /// <summary>The archived samples of an hour.</summary>
-    /// <param name="hourMs">Start of the hour.</param>
-    /// <param name="isWhole">True if all of it could be read; else its rollups cover more than these samples.</param>
-    private List<SampleRun> Kept(long hourMs, out bool isWhole)
+    /// <summary>Reads the archived samples of an hour.</summary>
+    /// <param name="isComplete">
+    /// False if the data is unreadable, in which case the existing rollups cover more than the returned samples.
+    /// </param>
+    private List<SampleRun> ReadArchivedHour(long hourMs, out bool isComplete)
     {
-        isWhole = true;
+        isComplete = true;
         try
         {
-            return Read(ArchiveTier.Rest, hourMs, RawHour.Parser) is { } rest
-                ? RawHourCodec.Decode(Read(ArchiveTier.Lead, hourMs, RawHour.Parser), rest, SchemaOf)
+            return ReadRow(ArchiveTier.Rest, hourMs, RawHour.Parser) is { } detailRow
+                ? RawHourCodec.Decode(ReadRow(ArchiveTier.Lead, hourMs, RawHour.Parser), detailRow, FindSchema)
                 : [];
         }
         catch (InvalidDataException e)
         {
-            warn($"the hour {hourMs} of {job.NodeId} can't be read, it starts over: {e.Message}");
-            isWhole = false;
+            logWarning($"the hour {hourMs} of {job.NodeId} can't be read, it starts over: {e.Message}");
+            isComplete = false;
             return [];
         }
     }
 
-    /// <summary>The last readings of the hour before.</summary>
-    private IEnumerable<KeyValuePair<ulong, EarlierSample>> Before(long hourMs)
+    /// <summary>Returns the last sample of each incarnation in the previous hour.</summary>
+    private IEnumerable<KeyValuePair<ulong, PreviousSample>> GetPreviousSamples(long hourMs)
     {
-        if (_lastHour == hourMs - ArchiveTimes.HourMs)
+        if (_lastHourMs == hourMs - ArchiveTimes.HourMs)
         {
-            return _last;
+            return _lastSamples;
         }
 
-        var last = new Dictionary<ulong, EarlierSample>();
+        var lastSamples = new Dictionary<ulong, PreviousSample>();
         try
         {
-            foreach (var run in Read(ArchiveTier.Rest, hourMs - ArchiveTimes.HourMs, RawHour.Parser)?.Runs.OrderBy(r => r.LastMs)
+            foreach (var run in ReadRow(ArchiveTier.Rest, hourMs - ArchiveTimes.HourMs, RawHour.Parser)?.Runs.OrderBy(r => r.LastMs)
                 ?? Enumerable.Empty<RawRun>())
             {
-                if (SchemaOf(run.SchemaHash) is { } schema && run.LastValues.Count == schema.Count)
+                if (FindSchema(run.SchemaHash) is { } schema && run.LastValues.Count == schema.Count)
                 {
-                    last[run.Incarnation] = new EarlierSample(schema, run.LastMs, run.LastValues);
+                    lastSamples[run.Incarnation] = new PreviousSample(schema, run.LastMs, run.LastValues);
                 }
             }
         }
         catch (InvalidDataException e)
         {
-            warn($"the hour before {hourMs} of {job.NodeId} can't be read: the first rates of this one are unknown: {e.Message}");
+            logWarning($"the hour before {hourMs} of {job.NodeId} can't be read: the first rates of this one are unknown: {e.Message}");
         }
 
-        return last;
+        return lastSamples;
     }
 
-    private MetricSchema? SchemaOf(ulong hash) => job.Schemas.GetValueOrDefault(hash) ?? session.Schema(hash);
+    private MetricSchema? FindSchema(ulong hash) => job.Schemas.GetValueOrDefault(hash) ?? session.FindSchema(hash);
 
-    private T? Read<T>(ArchiveTier tier, long startMs, MessageParser<T> parser)
+    private T? ReadRow<T>(ArchiveTier tier, long startMs, MessageParser<T> parser)
         where T : class, IMessage<T>
     {
-        foreach (var row in session.Rows(job.NodeId, tier, startMs, startMs + 1))
+        foreach (var row in session.ReadRows(job.NodeId, tier, startMs, startMs + 1))
         {
             try
             {

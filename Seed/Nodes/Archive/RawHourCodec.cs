@@ -2,44 +2,45 @@ using ClusterMonitor.Messages.Metrics.Dense;
 
 namespace ClusterMonitor.Seed.Nodes.Archive;
 
-/// <summary>The two rows of an hour and the runs that they hold. Pure.</summary>
+/// <summary>Encodes and decodes the two archive rows that store one hour of raw samples.</summary>
 internal static class RawHourCodec
 {
-    /// <summary>A reader of an instant decodes the chunks of the minute before it: two.</summary>
-    private const long LeadChunkMs = 60_000;
+    /// <summary>With one-minute chunks, a point-in-time query for the preceding minute decodes at most two chunks.</summary>
+    private const long SummaryChunkMs = 60_000;
 
-    /// <summary>Both rows; a row without columns is null.</summary>
+    /// <summary>
+    /// Encodes the runs as a summary row and a row with all other columns. The summary row is null if there are no summary columns.
+    /// </summary>
     public static (RawHour? Summary, RawHour Others) Encode(IReadOnlyList<SampleRun> runs)
     {
-        var lead = new RawHour();
-        var rest = new RawHour();
-        foreach (var run in runs.SelectMany(Parts))
+        var summaryRow = new RawHour();
+        var detailRow = new RawHour();
+        foreach (var run in runs.SelectMany(SplitByMaxValues))
         {
-            var summary = VitalsReader.Of(run.Schema).Columns();
-            if (summary.Length > 0)
+            var summaryColumns = VitalsReader.ForSchema(run.Schema).GetColumns();
+            if (summaryColumns.Length > 0)
             {
-                lead.Runs.Add(Lead(run, summary));
+                summaryRow.Runs.Add(EncodeSummaryRun(run, summaryColumns));
             }
 
-            rest.Runs.Add(Rest(run, [.. Enumerable.Range(0, run.Schema.Count).Except(summary)]));
+            detailRow.Runs.Add(EncodeDetailRun(run, [.. Enumerable.Range(0, run.Schema.Count).Except(summaryColumns)]));
         }
 
-        return (lead.Runs.Count > 0 ? lead : null, rest);
+        return (summaryRow.Runs.Count > 0 ? summaryRow : null, detailRow);
     }
 
-    /// <summary>All runs of an hour again.</summary>
-    /// <param name="lead">Row of tier 0, or null.</param>
-    /// <param name="rest">Row of tier 1.</param>
-    /// <param name="schemaOf">Gives the schema of a hash.</param>
-    /// <exception cref="InvalidDataException">A row is malformed, or the two do not belong together.</exception>
-    public static List<SampleRun> Decode(RawHour? lead, RawHour rest, Func<ulong, MetricSchema?> schemaOf)
+    /// <summary>Decodes all runs of an hour.</summary>
+    /// <param name="summaryRow">The tier 0 row, or null if there is none.</param>
+    /// <param name="detailRow">The tier 1 row.</param>
+    /// <exception cref="InvalidDataException">A row is malformed or the rows do not match.</exception>
+    public static List<SampleRun> Decode(RawHour? summaryRow, RawHour detailRow, Func<ulong, MetricSchema?> findSchema)
     {
         var runs = new List<SampleRun>();
-        foreach (var run in rest.Runs)
+        foreach (var run in detailRow.Runs)
         {
-            var schema = schemaOf(run.SchemaHash)
+            var schema = findSchema(run.SchemaHash)
                 ?? throw new InvalidDataException($"an archived hour names schema {run.SchemaHash:x16}, which is not there");
-            runs.Add(Decode(run, lead, schema, null, withProcesses: true));
+            runs.Add(Decode(run, summaryRow, schema, null, withProcesses: true));
             if (runs[^1].Count != run.Samples)
             {
                 throw new InvalidDataException($"a run of an archived hour has {runs[^1].Count} samples, not {run.Samples}");
@@ -49,16 +50,18 @@ internal static class RawHourCodec
         return runs;
     }
 
-    /// <summary>Decodes a run.</summary>
-    /// <param name="other">The other row of the hour, for columns that the run lacks; null: they are missing.</param>
-    /// <param name="columns">Those of the schema to decode, ascending; null: all.</param>
-    /// <exception cref="InvalidDataException">A row is malformed, or the two do not belong together.</exception>
-    public static SampleRun Decode(RawRun run, RawHour? other, MetricSchema schema, int[]? columns, bool withProcesses)
+    /// <summary>Decodes a single run.</summary>
+    /// <param name="otherRow">
+    /// The other row of the same hour, which supplies the remaining columns. If null, those columns are filled with missing values.
+    /// </param>
+    /// <param name="columns">The column indexes to decode in ascending order, or null for all columns.</param>
+    /// <exception cref="InvalidDataException">A row is malformed or the rows do not match.</exception>
+    public static SampleRun Decode(RawRun run, RawHour? otherRow, MetricSchema schema, int[]? columns, bool withProcesses)
     {
         var values = new long[columns?.Length ?? schema.Count][];
-        var samples = Read(run, schema, columns, withProcesses, values);
-        if (other?.Runs.FirstOrDefault(r => IsSame(r, run)) is { } beside
-            && !Read(beside, schema, columns, withProcesses: false, values).Times.AsSpan().SequenceEqual(samples.Times))
+        var samples = DecodeColumns(run, schema, columns, withProcesses, values);
+        if (otherRow?.Runs.FirstOrDefault(r => IsSameRun(r, run)) is { } matchingRun
+            && !DecodeColumns(matchingRun, schema, columns, withProcesses: false, values).Times.AsSpan().SequenceEqual(samples.Times))
         {
             throw new InvalidDataException("the two rows of an archived hour are of different samples");
         }
@@ -67,7 +70,7 @@ internal static class RawHourCodec
         {
             if (values[c] is null)
             {
-                // The row that has it is lost; what is left of the hour is not.
+                // The row that contains this column is unavailable, but the other columns are still usable.
                 Array.Fill(values[c] = new long[samples.Count], MetricValue.Missing);
             }
         }
@@ -75,62 +78,66 @@ internal static class RawHourCodec
         return new SampleRun(run.Incarnation, run.SealedBySeed, schema, samples with { Values = values }, columns);
     }
 
-    /// <summary>Whether two rows of an hour cover the same samples. After a clock was set back, several runs start alike.</summary>
-    public static bool IsSame(RawRun a, RawRun b) =>
+    /// <summary>
+    /// Returns true if two runs cover the same samples. The start time alone is not unique after the clock has been set back.
+    /// </summary>
+    public static bool IsSameRun(RawRun a, RawRun b) =>
         a.Incarnation == b.Incarnation && a.SchemaHash == b.SchemaHash && a.SealedBySeed == b.SealedBySeed && a.FirstMs == b.FirstMs
             && a.LastMs == b.LastMs && a.Samples == b.Samples;
 
-    /// <summary>As many samples as a block may have values for: a machine of hundreds of processors has thousands of columns.</summary>
-    private static IEnumerable<SampleRun> Parts(SampleRun run)
+    /// <summary>Splits a run to stay within the value limit of a block. Hosts with hundreds of CPUs have thousands of series.</summary>
+    private static IEnumerable<SampleRun> SplitByMaxValues(SampleRun run)
     {
-        var most = SampleBlock.MaxValues / Math.Max(1, run.Schema.Count);
-        return run.Count <= most
+        var maxSamples = SampleBlock.MaxValues / Math.Max(1, run.Schema.Count);
+        return run.Count <= maxSamples
             ? [run]
-            : Enumerable.Range(0, (run.Count + most - 1) / most)
+            : Enumerable.Range(0, (run.Count + maxSamples - 1) / maxSamples)
                 .Select(part => run with
                 {
                     Samples = SampleColumns.Gather(
-                        [run.Samples], [new SamplePiece(0, part * most, Math.Min(most, run.Count - (part * most)))]),
+                        [run.Samples], [new SamplePiece(0, part * maxSamples, Math.Min(maxSamples, run.Count - (part * maxSamples)))]),
                 });
     }
 
-    /// <summary>Puts the wanted columns that a run has into their places, and returns all else of it.</summary>
-    private static SampleColumns Read(RawRun run, MetricSchema schema, int[]? columns, bool withProcesses, long[][] into)
+    /// <summary>
+    /// Decodes the requested columns of a run into the destination, and returns the decoded samples with their timestamps.
+    /// </summary>
+    private static SampleColumns DecodeColumns(RawRun run, MetricSchema schema, int[]? columns, bool withProcesses, long[][] destination)
     {
         if (run.Chunks.Count == 0 || run.Columns.Any(c => c < 0 || c >= schema.Count))
         {
             throw new InvalidDataException("a run of an archived hour has no samples, or columns that its schema lacks");
         }
 
-        int[] wanted =
+        int[] selectedColumns =
             [.. Enumerable.Range(0, run.Columns.Count).Where(c => columns is null || Array.BinarySearch(columns, run.Columns[c]) >= 0)];
         var chunks = run.Chunks.Select(c => SampleBlock.Open(c.Block.Memory)).ToList();
-        if (chunks.Find(c => c.Columns != run.Columns.Count) is { } other)
+        if (chunks.Find(c => c.Columns != run.Columns.Count) is { } invalidChunk)
         {
-            throw new InvalidDataException($"a chunk of an archived hour has {other.Columns} columns, not {run.Columns.Count}");
+            throw new InvalidDataException($"a chunk of an archived hour has {invalidChunk.Columns} columns, not {run.Columns.Count}");
         }
 
-        var all = SampleColumns.Gather(
-            [.. chunks.Select(c => c.ReadColumns(wanted, withProcesses))],
-            [.. chunks.Select((c, lot) => new SamplePiece(lot, 0, c.Count))]);
-        for (var i = 0; i < wanted.Length; i++)
+        var samples = SampleColumns.Gather(
+            [.. chunks.Select(c => c.ReadColumns(selectedColumns, withProcesses))],
+            [.. chunks.Select((c, chunkIndex) => new SamplePiece(chunkIndex, 0, c.Count))]);
+        for (var i = 0; i < selectedColumns.Length; i++)
         {
-            var column = run.Columns[wanted[i]];
-            into[columns is null ? column : Array.BinarySearch(columns, column)] = all.Values[i];
+            var column = run.Columns[selectedColumns[i]];
+            destination[columns is null ? column : Array.BinarySearch(columns, column)] = samples.Values[i];
         }
 
-        return all;
+        return samples;
     }
 
-    private static RawRun Lead(SampleRun run, int[] columns)
+    private static RawRun EncodeSummaryRun(SampleRun run, int[] columns)
     {
-        var row = Head(run, columns);
+        var row = CreateRunHeader(run, columns);
         var times = run.Samples.Times;
         for (var from = 0; from < times.Length;)
         {
-            var chunk = ArchiveTimes.Floor(times[from], LeadChunkMs);
+            var chunk = ArchiveTimes.Floor(times[from], SummaryChunkMs);
             var to = from;
-            while (to < times.Length && times[to] < chunk + LeadChunkMs)
+            while (to < times.Length && times[to] < chunk + SummaryChunkMs)
             {
                 to++;
             }
@@ -144,22 +151,22 @@ internal static class RawHourCodec
         return row;
     }
 
-    private static RawRun Rest(SampleRun run, int[] columns)
+    private static RawRun EncodeDetailRun(SampleRun run, int[] columns)
     {
-        var row = Head(run, columns);
+        var row = CreateRunHeader(run, columns);
         var block = DenseBlock.Encode(run.Schema.Hash, run.Samples with { Values = [.. columns.Select(c => run.Samples.Values[c])] });
         row.Chunks.Add(new RawChunk { FirstMs = row.FirstMs, Block = UnsafeByteOperations.UnsafeWrap(block) });
         row.LastValues.Add(run.Samples.Row(run.Count - 1));
         return row;
     }
 
-    private static RawRun Head(SampleRun run, int[] columns)
+    private static RawRun CreateRunHeader(SampleRun run, int[] columns)
     {
         var row = new RawRun
         {
             Incarnation = run.Incarnation,
             SchemaHash = run.Schema.Hash,
-            SealedBySeed = run.Sealed,
+            SealedBySeed = run.IsSealedBySeed,
             FirstMs = run.FirstMs,
             LastMs = run.LastMs,
             Samples = run.Count,

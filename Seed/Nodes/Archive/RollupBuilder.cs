@@ -1,37 +1,36 @@
 namespace ClusterMonitor.Seed.Nodes.Archive;
 
-/// <summary>A reading that a later one is compared with.</summary>
-internal readonly record struct EarlierSample(MetricSchema Schema, long TimeMs, IReadOnlyList<long> Values)
+/// <summary>The sample that serves as the baseline for the next rate calculation.</summary>
+internal readonly record struct PreviousSample(MetricSchema Schema, long TimeMs, IReadOnlyList<long> Values)
 {
-    public static EarlierSample LastOf(SampleRun run) => new(run.Schema, run.LastMs, run.Samples.Row(run.Count - 1));
+    public static PreviousSample FromLastSample(SampleRun run) => new(run.Schema, run.LastMs, run.Samples.Row(run.Count - 1));
 }
 
 /// <summary>
-/// Rolls the samples of an hour up into minutes. The result depends on nothing but the samples, so an hour can be rolled up again. Pure.
+/// Aggregates one hour of samples into minute rollups. The result depends only on the samples, so the operation can be repeated safely.
 /// </summary>
-/// <param name="layoutOf">Returns the series of a schema.</param>
-internal sealed class RollupBuilder(Func<MetricSchema, RollupLayout> layoutOf)
+internal sealed class RollupBuilder(Func<MetricSchema, RollupLayout> getLayout)
 {
-    private readonly Dictionary<ulong, EarlierSample> _before = [];
+    private readonly Dictionary<ulong, PreviousSample> _previousSamples = [];
 
-    /// <summary>The last reading of an incarnation before the hour: the first rate of the hour needs it.</summary>
-    public void Begin(ulong incarnation, EarlierSample reading) => _before[incarnation] = reading;
+    /// <summary>Sets the last sample of an incarnation before the hour, which is required to calculate the first rate.</summary>
+    public void SetPreviousSample(ulong incarnation, PreviousSample sample) => _previousSamples[incarnation] = sample;
 
-    /// <summary>The minutes of all samples of the hour, by schema.</summary>
-    /// <param name="runs">In the order of time.</param>
-    public List<RollupSeries> Minutes(IReadOnlyList<SampleRun> runs)
+    /// <summary>Returns the minute rollups for the hour, grouped by schema.</summary>
+    /// <param name="runs">The sample runs in chronological order.</param>
+    public List<RollupSeries> BuildMinuteRollups(IReadOnlyList<SampleRun> runs)
     {
-        var parts = new List<(SampleRun Run, EarlierSample Before)>();
+        var parts = new List<(SampleRun Run, PreviousSample Before)>();
         foreach (var run in runs)
         {
-            parts.Add((run, _before.GetValueOrDefault(run.Incarnation)));
-            _before[run.Incarnation] = EarlierSample.LastOf(run);
+            parts.Add((run, _previousSamples.GetValueOrDefault(run.Incarnation)));
+            _previousSamples[run.Incarnation] = PreviousSample.FromLastSample(run);
         }
 
-        return [.. parts.GroupBy(p => p.Run.Schema.Hash).Select(same => RollUp(layoutOf(same.First().Run.Schema), [.. same]))];
+        return [.. parts.GroupBy(p => p.Run.Schema.Hash).Select(schemaGroup => RollUp(getLayout(schemaGroup.First().Run.Schema), [.. schemaGroup]))];
     }
 
-    private static RollupSeries RollUp(RollupLayout layout, IReadOnlyList<(SampleRun Run, EarlierSample Before)> parts)
+    private static RollupSeries RollUp(RollupLayout layout, IReadOnlyList<(SampleRun Run, PreviousSample Before)> parts)
     {
         long[] minutes = [.. parts
             .SelectMany(p => p.Run.Samples.Times)
@@ -44,41 +43,40 @@ internal sealed class RollupBuilder(Func<MetricSchema, RollupLayout> layoutOf)
             Array.Fill(buckets[s] = new Rollup[minutes.Length], Rollup.Empty);
         }
 
-        foreach (var (run, before) in parts)
+        foreach (var (run, previous) in parts)
         {
-            Add(layout, buckets, run.Samples, new RateMaker(run, before), SpansOf(run.Samples.Times, minutes));
+            Add(layout, buckets, run.Samples, new RateCalculator(run, previous), GetBucketSpans(run.Samples.Times, minutes));
         }
 
         return new RollupSeries(layout, minutes, buckets);
     }
 
-    private static void Add(RollupLayout layout, Rollup[][] buckets, SampleColumns samples, RateMaker rates, List<BucketSpan> spans)
+    private static void Add(RollupLayout layout, Rollup[][] buckets, SampleColumns samples, RateCalculator rates, List<BucketSpan> spans)
     {
-        var sums = new SumMaker(layout, samples.Count);
+        var sums = new SumCalculator(layout, samples.Count);
         for (var c = 0; c < samples.Values.Length; c++)
         {
             var values = samples.Values[c];
             var isCounter = layout.Schema.Descriptors[c].Kind == MetricKind.Counter;
-            var levels = isCounter ? rates.Of(c) : values;
-            Add(buckets[c], levels, values, spans);
-            sums.Add(c, levels, values);
+            var observations = isCounter ? rates.GetRates(c) : values;
+            Add(buckets[c], observations, values, spans);
+            sums.Add(c, observations, values);
         }
 
         for (var s = 0; s < layout.Sums.Count; s++)
         {
-            var sum = sums.Of(s);
+            var sum = sums.GetSum(s);
             Add(buckets[layout.Schema.Count + s], sum, sum, spans);
         }
     }
 
-    /// <param name="levels">Levels or rates.</param>
-    /// <param name="readings">Of which the last is kept.</param>
-    /// <param name="spans">Which samples belong to which bucket.</param>
-    private static void Add(Rollup[] buckets, long[] levels, long[] readings, List<BucketSpan> spans)
+    /// <param name="observations">The gauge values or counter rates to aggregate.</param>
+    /// <param name="readings">The raw values, from which the last value of each bucket is taken.</param>
+    private static void Add(Rollup[] buckets, long[] observations, long[] readings, List<BucketSpan> spans)
     {
         foreach (var (bucket, from, to) in spans)
         {
-            buckets[bucket].Add(levels.AsSpan(from, to - from));
+            buckets[bucket].Add(observations.AsSpan(from, to - from));
             var last = readings.AsSpan(from, to - from).LastIndexOfAnyExcept(MetricValue.Missing);
             if (last >= 0)
             {
@@ -87,7 +85,7 @@ internal sealed class RollupBuilder(Func<MetricSchema, RollupLayout> layoutOf)
         }
     }
 
-    private static List<BucketSpan> SpansOf(long[] times, long[] minutes)
+    private static List<BucketSpan> GetBucketSpans(long[] times, long[] minutes)
     {
         var spans = new List<BucketSpan>();
         for (var from = 0; from < times.Length;)
@@ -106,78 +104,75 @@ internal sealed class RollupBuilder(Func<MetricSchema, RollupLayout> layoutOf)
         return spans;
     }
 
-    /// <summary>Samples [<paramref name="From"/>, <paramref name="To"/>) belong to a bucket.</summary>
+    /// <summary>Maps the samples in the range [<paramref name="From"/>, <paramref name="To"/>) to a bucket.</summary>
     private readonly record struct BucketSpan(int Bucket, int From, int To);
 }
 
-/// <summary>
-/// The rates of a run's counters since the reading before, in thousandths per second; missing across a gap, a reset or a wrap.
-/// </summary>
-internal sealed class RateMaker(SampleRun run, EarlierSample before)
+/// <summary>Calculates counter rates in thousandths per second. The rate is missing across a gap, counter reset or overflow.</summary>
+internal sealed class RateCalculator(SampleRun run, PreviousSample previous)
 {
-    // The largest value that can be multiplied by a million.
-    private const long SmallEnough = long.MaxValue / 1_000_000;
+    // The largest value that can be multiplied by one million without overflow.
+    private const long MaxSafeDelta = long.MaxValue / 1_000_000;
 
     private readonly long[] _rates = new long[run.Count];
 
-    /// <summary>The values of one column; valid until the next call.</summary>
-    public long[] Of(int column)
+    /// <summary>Returns the rates of a column. The buffer is reused by the next call.</summary>
+    public long[] GetRates(int column)
     {
         var times = run.Samples.Times;
         var values = run.Samples.Values[column];
-        var earlier = Earlier(column);
-        var earlierMs = before.Schema is null ? long.MinValue / 2 : before.TimeMs;
+        var previousValue = GetPreviousValue(column);
+        var previousTimeMs = previous.Schema is null ? long.MinValue / 2 : previous.TimeMs;
         for (var i = 0; i < times.Length; i++)
         {
-            var elapsed = times[i] - earlierMs;
+            var elapsed = times[i] - previousTimeMs;
             var value = values[i];
-            _rates[i] = elapsed is > 0 and <= CounterRate.LongestGapMs && earlier != MetricValue.Missing && value >= earlier
-                ? Rate(earlier, value, elapsed)
+            _rates[i] = elapsed is > 0 and <= CounterRate.MaxGapMs && previousValue != MetricValue.Missing && value >= previousValue
+                ? CalculateRate(previousValue, value, elapsed)
                 : MetricValue.Missing;
-            earlier = value;
-            earlierMs = times[i];
+            previousValue = value;
+            previousTimeMs = times[i];
         }
 
         return _rates;
     }
 
-    private long Earlier(int column)
+    private long GetPreviousValue(int column)
     {
-        if (before.Schema is null)
+        if (previous.Schema is null)
         {
             return MetricValue.Missing;
         }
 
-        var there = before.Schema.Hash == run.Schema.Hash ? column : before.Schema.IndexOf(run.Schema.Descriptors[column]);
-        return there < 0 ? MetricValue.Missing : before.Values[there];
+        var previousColumn = previous.Schema.Hash == run.Schema.Hash ? column : previous.Schema.IndexOf(run.Schema.Descriptors[column]);
+        return previousColumn < 0 ? MetricValue.Missing : previous.Values[previousColumn];
     }
 
-    private static long Rate(long earlier, long later, long elapsedMs)
+    private static long CalculateRate(long previousValue, long currentValue, long elapsedMs)
     {
-        var grown = unchecked(later - earlier);
-        if (grown is >= 0 and < SmallEnough)
+        var delta = unchecked(currentValue - previousValue);
+        if (delta is >= 0 and < MaxSafeDelta)
         {
-            return elapsedMs == 1000 ? grown * 1000 : grown * 1_000_000 / elapsedMs;
+            return elapsedMs == 1000 ? delta * 1000 : delta * 1_000_000 / elapsedMs;
         }
 
-        var rate = ((Int128)later - earlier) * 1_000_000 / elapsedMs;
+        var rate = ((Int128)currentValue - previousValue) * 1_000_000 / elapsedMs;
         return rate < long.MaxValue ? (long)rate : MetricValue.Missing;
     }
 }
 
 /// <summary>
-/// Adds columns up to the sums of a layout, as <see cref="RateSum"/> and <see cref="LevelSum"/> do: an unknown rate makes the sum unknown,
-/// a level that is not there is left out.
+/// Calculates the sums defined by a layout with the same semantics as <see cref="RateSum"/> and <see cref="GaugeSum"/>: an unknown rate
+/// makes the sum unknown, and a missing gauge value is skipped.
 /// </summary>
-internal sealed class SumMaker
+internal sealed class SumCalculator
 {
     private const long Unknown = long.MaxValue;
 
     private readonly RollupLayout _layout;
     private readonly long[][] _sums;
 
-    /// <summary>Begins with nothing.</summary>
-    public SumMaker(RollupLayout layout, int samples)
+    public SumCalculator(RollupLayout layout, int samples)
     {
         _layout = layout;
         _sums = new long[layout.Sums.Count][];
@@ -187,50 +182,49 @@ internal sealed class SumMaker
         }
     }
 
-    /// <summary>Adds a column to all sums that it is part of.</summary>
-    /// <param name="column">The place of the column in its schema.</param>
-    /// <param name="levels">Levels or rates.</param>
-    /// <param name="readings">What was measured: a rate that is unknown though there is a reading makes the sum unknown.</param>
-    public void Add(int column, long[] levels, long[] readings)
+    /// <summary>Adds a column to every sum that includes it.</summary>
+    /// <param name="observations">The gauge values or counter rates.</param>
+    /// <param name="readings">The raw values. A raw value without a known rate makes the sum unknown.</param>
+    public void Add(int column, long[] observations, long[] readings)
     {
-        foreach (var s in _layout.SumsWith(column))
+        foreach (var s in _layout.GetSumsContaining(column))
         {
             var sum = _sums[s];
             for (var i = 0; i < sum.Length; i++)
             {
-                if (levels[i] == MetricValue.Missing)
+                if (observations[i] == MetricValue.Missing)
                 {
                     sum[i] = readings[i] == MetricValue.Missing ? sum[i] : Unknown;
                 }
                 else if (sum[i] != Unknown)
                 {
-                    sum[i] = sum[i] == MetricValue.Missing ? levels[i] : Both(sum[i], levels[i]);
+                    sum[i] = sum[i] == MetricValue.Missing ? observations[i] : AddOrUnknown(sum[i], observations[i]);
                 }
             }
         }
     }
 
-    /// <summary>A sum, once all columns were added.</summary>
-    public long[] Of(int sum)
+    /// <summary>Returns the values of a sum. Must be called after all columns have been added.</summary>
+    public long[] GetSum(int sum)
     {
-        var metric = _layout.Metric(_layout.Schema.Count + sum);
+        var metric = _layout.GetMetric(_layout.Schema.Count + sum);
 
-        // Shares that were rounded one by one make no more than the whole.
-        var whole = metric.Kind == MetricKind.Gauge && metric.Unit == "1" && metric.Scale <= 0
+        // Cap ratios at 1, because individually rounded ratios can add up to more.
+        var maxValue = metric.Kind == MetricKind.Gauge && metric.Unit == "1" && metric.Scale <= 0
             ? (long)Math.Pow(10, -metric.Scale)
             : long.MaxValue;
         var values = _sums[sum];
         for (var i = 0; i < values.Length; i++)
         {
-            values[i] = values[i] == Unknown ? MetricValue.Missing : Math.Min(values[i], whole);
+            values[i] = values[i] == Unknown ? MetricValue.Missing : Math.Min(values[i], maxValue);
         }
 
         return values;
     }
 
-    private static long Both(long one, long other)
+    private static long AddOrUnknown(long left, long right)
     {
-        var sum = unchecked(one + other);
-        return ((one ^ sum) & (other ^ sum)) < 0 ? Unknown : sum;
+        var sum = unchecked(left + right);
+        return ((left ^ sum) & (right ^ sum)) < 0 ? Unknown : sum;
     }
 }

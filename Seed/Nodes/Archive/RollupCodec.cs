@@ -3,34 +3,32 @@ using ClusterMonitor.Messages.Metrics.Dense;
 namespace ClusterMonitor.Seed.Nodes.Archive;
 
 /// <summary>
-/// Rollups as columns of a block, five for each series, so that what follows from the rest is zero and costs nothing:
-/// count; least; most - least; sum - count * least; last - least. Of a counter: last reading, and the sum less what the reading has grown
-/// by since the bucket before, which is the same unless something is missing. Pure.
+/// Encodes each rollup series as five block columns: count, min, max - min, sum - count * min, and last - min. Predictable values become
+/// zero and compress well. For counters, the last value is stored as is, and the sum is stored relative to the counter's increase since the
+/// previous bucket.
 /// </summary>
 internal static class RollupCodec
 {
-    /// <summary>Columns of a series.</summary>
-    public const int Columns = 5;
+    public const int ColumnsPerSeries = 5;
 
     /// <summary>
-    /// Sums of counters are compared with their readings; runs written before have 0 here and sum - count * least for counters too.
+    /// In version 1, counter sums are stored relative to the counter's increase. Version 0 stores sum - count * min for all series.
     /// </summary>
-    public const int Form = 1;
+    public const int FormatVersion = 1;
 
-    /// <summary>Rates are in thousandths: a counter that grows by one adds this much to the sum of the rates of each second.</summary>
-    private const long Thousandths = 1000;
+    /// <summary>Rates are stored in thousandths, so each counter increment adds this amount to the sum of the per-second rates.</summary>
+    private const long RateScale = 1000;
 
-    /// <summary>A run of buckets of one schema.</summary>
     public static RollupRun Encode(RollupSeries series)
     {
-        var columns = new long[series.Layout.Count * Columns][];
+        var columns = new long[series.Layout.Count * ColumnsPerSeries][];
         for (var s = 0; s < series.Layout.Count; s++)
         {
-            Split(series.Buckets[s], IsReading(series.Layout, s), columns.AsSpan(s * Columns, Columns));
+            EncodeSeries(series.Buckets[s], IsCounter(series.Layout, s), columns.AsSpan(s * ColumnsPerSeries, ColumnsPerSeries));
         }
 
-        var block = DenseBlock.Encode(series.Layout.Schema.Hash, new SampleColumns(series.Times, columns, [], []), neighbours: Columns);
-        var run = new RollupRun { SchemaHash = series.Layout.Schema.Hash, Form = Form, Block = UnsafeByteOperations.UnsafeWrap(block) };
+        var block = DenseBlock.Encode(series.Layout.Schema.Hash, new SampleColumns(series.Times, columns, [], []), neighbours: ColumnsPerSeries);
+        var run = new RollupRun { SchemaHash = series.Layout.Schema.Hash, Form = FormatVersion, Block = UnsafeByteOperations.UnsafeWrap(block) };
         foreach (var sum in series.Layout.Sums)
         {
             run.Sums.Add(new SumOfColumns { Columns = { sum } });
@@ -39,73 +37,70 @@ internal static class RollupCodec
         return run;
     }
 
-    /// <summary>Whether the last of a series is a counter's reading, which has nothing to do with its rates.</summary>
-    public static bool IsReading(RollupLayout layout, int series) =>
+    /// <summary>Returns true if the series is a counter, whose last value is a raw total rather than a rate.</summary>
+    public static bool IsCounter(RollupLayout layout, int series) =>
         series < layout.Schema.Count && layout.Schema.Descriptors[series].Kind == MetricKind.Counter;
 
-    /// <summary>The expected sum of a bucket; only the difference is stored.</summary>
-    /// <param name="bucket">Its count, minimum and last value are known.</param>
-    public static long ExpectedSum(int form, bool isReading, in Rollup bucket, long lastBefore) => unchecked(
-        form >= Form && isReading && lastBefore != MetricValue.Missing && bucket.Last != MetricValue.Missing
-            ? Thousandths * (bucket.Last - lastBefore)
+    /// <summary>Predicts the sum of a bucket. Only the difference from the prediction is stored.</summary>
+    /// <param name="bucket">A bucket whose count, minimum and last value are set.</param>
+    public static long PredictSum(int formatVersion, bool isCounter, in Rollup bucket, long previousLast) => unchecked(
+        formatVersion >= FormatVersion && isCounter && previousLast != MetricValue.Missing && bucket.Last != MetricValue.Missing
+            ? RateScale * (bucket.Last - previousLast)
             : bucket.Count * bucket.Min);
 
-    private static void Split(Rollup[] buckets, bool isReading, Span<long[]> into)
+    private static void EncodeSeries(Rollup[] buckets, bool isCounter, Span<long[]> destination)
     {
-        for (var c = 0; c < Columns; c++)
+        for (var c = 0; c < ColumnsPerSeries; c++)
         {
-            into[c] = new long[buckets.Length];
+            destination[c] = new long[buckets.Length];
         }
 
-        var lastBefore = MetricValue.Missing;
+        var previousLast = MetricValue.Missing;
         for (var i = 0; i < buckets.Length; i++)
         {
             ref readonly var bucket = ref buckets[i];
-            var has = bucket.Count > 0;
-            into[0][i] = bucket.Count;
-            into[1][i] = has ? bucket.Min : MetricValue.Missing;
-            into[2][i] = has ? unchecked(bucket.Max - bucket.Min) : MetricValue.Missing;
-            into[3][i] = has ? unchecked((long)bucket.Sum - ExpectedSum(Form, isReading, bucket, lastBefore)) : MetricValue.Missing;
-            into[4][i] = bucket.Last == MetricValue.Missing ? MetricValue.Missing
-                : isReading ? bucket.Last
+            var hasValues = bucket.Count > 0;
+            destination[0][i] = bucket.Count;
+            destination[1][i] = hasValues ? bucket.Min : MetricValue.Missing;
+            destination[2][i] = hasValues ? unchecked(bucket.Max - bucket.Min) : MetricValue.Missing;
+            destination[3][i] = hasValues ? unchecked((long)bucket.Sum - PredictSum(FormatVersion, isCounter, bucket, previousLast)) : MetricValue.Missing;
+            destination[4][i] = bucket.Last == MetricValue.Missing ? MetricValue.Missing
+                : isCounter ? bucket.Last
                 : unchecked(bucket.Last - bucket.Min);
-            lastBefore = bucket.Last;
+            previousLast = bucket.Last;
         }
     }
 }
 
-/// <summary>Reads single series of a run of buckets.</summary>
+/// <summary>Decodes individual series from an encoded rollup run.</summary>
 internal sealed class RollupRunReader
 {
     private readonly SampleBlockReader _block;
-    private readonly int _form;
+    private readonly int _formatVersion;
 
-    /// <summary>Opens a run.</summary>
-    /// <param name="run">As it is stored in a row.</param>
-    /// <param name="schema">What the columns were that it was made of.</param>
-    /// <param name="like">The layout of another run, which is taken if it is the same.</param>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
-    public RollupRunReader(RollupRun run, MetricSchema schema, RollupLayout? like = null)
+    /// <param name="schema">The schema from which the run was built.</param>
+    /// <param name="cachedLayout">An existing layout to reuse if it matches the run.</param>
+    /// <exception cref="InvalidDataException">The run is malformed.</exception>
+    public RollupRunReader(RollupRun run, MetricSchema schema, RollupLayout? cachedLayout = null)
     {
-        Layout = like is not null && like.Schema.Hash == schema.Hash && like.Sums.Count == run.Sums.Count && IsSame(like.Sums, run.Sums)
-            ? like
+        Layout = cachedLayout is not null && cachedLayout.Schema.Hash == schema.Hash && cachedLayout.Sums.Count == run.Sums.Count && AreSumsEqual(cachedLayout.Sums, run.Sums)
+            ? cachedLayout
             : new RollupLayout(schema, [.. run.Sums.Select(s => s.Columns.ToArray())]);
         _block = SampleBlock.Open(run.Block.Memory);
-        _form = run.Form;
-        if (_block.Columns != Layout.Count * RollupCodec.Columns
-            || Layout.Sums.Any(s => s.Length == 0 || s.Any(c => c < 0 || c >= schema.Count)) || _form is < 0 or > RollupCodec.Form)
+        _formatVersion = run.Form;
+        if (_block.Columns != Layout.Count * RollupCodec.ColumnsPerSeries
+            || Layout.Sums.Any(s => s.Length == 0 || s.Any(c => c < 0 || c >= schema.Count)) || _formatVersion is < 0 or > RollupCodec.FormatVersion)
         {
-            throw new InvalidDataException($"a run of rollups of form {_form} has {_block.Columns} columns for {Layout.Count} series");
+            throw new InvalidDataException($"a run of rollups of form {_formatVersion} has {_block.Columns} columns for {Layout.Count} series");
         }
     }
 
-    /// <summary>Names the series that are in the run.</summary>
     public RollupLayout Layout { get; }
 
-    /// <summary>Begin of each bucket.</summary>
+    /// <summary>The start time of each bucket.</summary>
     public ReadOnlySpan<long> Times => _block.Times;
 
-    private static bool IsSame(IReadOnlyList<int[]> sums, IReadOnlyList<SumOfColumns> others)
+    private static bool AreSumsEqual(IReadOnlyList<int[]> sums, IReadOnlyList<SumOfColumns> others)
     {
         for (var s = 0; s < sums.Count; s++)
         {
@@ -123,27 +118,27 @@ internal sealed class RollupRunReader
         return true;
     }
 
-    /// <summary>All buckets of all series.</summary>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
+    /// <summary>Decodes the buckets of all series.</summary>
+    /// <exception cref="InvalidDataException">The run is malformed.</exception>
     public RollupSeries ReadAll() => new(Layout, Times.ToArray(), [.. Enumerable.Range(0, Layout.Count).Select(Read)]);
 
-    /// <summary>The buckets of a series.</summary>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
+    /// <summary>Decodes the buckets of one series.</summary>
+    /// <exception cref="InvalidDataException">The run is malformed.</exception>
     public Rollup[] Read(int series)
     {
-        var columns = new long[RollupCodec.Columns][];
+        var columns = new long[RollupCodec.ColumnsPerSeries][];
         for (var c = 0; c < columns.Length; c++)
         {
-            _block.ReadColumn((series * RollupCodec.Columns) + c, columns[c] = new long[_block.Count]);
+            _block.ReadColumn((series * RollupCodec.ColumnsPerSeries) + c, columns[c] = new long[_block.Count]);
         }
 
-        var isReading = RollupCodec.IsReading(Layout, series);
+        var isCounter = RollupCodec.IsCounter(Layout, series);
         var buckets = new Rollup[_block.Count];
-        var lastBefore = MetricValue.Missing;
+        var previousLast = MetricValue.Missing;
         for (var i = 0; i < buckets.Length; i++)
         {
             var count = columns[0][i];
-            var least = columns[1][i];
+            var min = columns[1][i];
             var last = columns[4][i];
             if (count is < 0 or > int.MaxValue)
             {
@@ -152,15 +147,15 @@ internal sealed class RollupRunReader
 
             ref var bucket = ref buckets[i];
             bucket.Count = (int)count;
-            bucket.Last = last == MetricValue.Missing || isReading ? last : unchecked(last + least);
+            bucket.Last = last == MetricValue.Missing || isCounter ? last : unchecked(last + min);
             if (count > 0)
             {
-                bucket.Min = least;
-                bucket.Max = unchecked(least + columns[2][i]);
-                bucket.Sum = unchecked(RollupCodec.ExpectedSum(_form, isReading, bucket, lastBefore) + columns[3][i]);
+                bucket.Min = min;
+                bucket.Max = unchecked(min + columns[2][i]);
+                bucket.Sum = unchecked(RollupCodec.PredictSum(_formatVersion, isCounter, bucket, previousLast) + columns[3][i]);
             }
 
-            lastBefore = bucket.Last;
+            previousLast = bucket.Last;
         }
 
         return buckets;

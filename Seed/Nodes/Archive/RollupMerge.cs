@@ -1,51 +1,48 @@
 namespace ClusterMonitor.Seed.Nodes.Archive;
 
-/// <summary>Puts the new buckets of an hour into the rows of minutes and hours. An hour that was there is replaced. Pure.</summary>
+/// <summary>Merges the buckets of an hour into minute and hourly rollup rows, replacing any existing buckets for that hour.</summary>
 internal static class RollupMerge
 {
     /// <summary>
-    /// An hour that follows on all others becomes runs of its own: to put it with them costs as much as all of them. So many runs become
-    /// one again.
+    /// New hours are appended as separate runs to avoid re-encoding the whole row. The runs are merged when their count reaches this limit.
     /// </summary>
-    private const int MostRuns = 4;
+    private const int MaxRunsPerRow = 4;
 
-    /// <summary>The row with these buckets in the place of all that it had within the hour.</summary>
-    /// <param name="row">As it is, or null.</param>
-    /// <param name="hourMs">Begin of the hour.</param>
-    /// <param name="buckets">The hour's, by schema.</param>
-    /// <param name="schemaOf">Gives the schema of a hash.</param>
+    /// <summary>Returns a copy of the row with the buckets of one hour replaced.</summary>
+    /// <param name="row">The existing row, or null if there is none.</param>
+    /// <param name="buckets">The new buckets, grouped by schema.</param>
     /// <exception cref="InvalidDataException">The row is malformed.</exception>
     public static RollupRow Replace(
-        RollupRow? row, long hourMs, IReadOnlyCollection<RollupSeries> buckets, Func<ulong, MetricSchema?> schemaOf)
+        RollupRow? row, long hourMs, IReadOnlyCollection<RollupSeries> buckets, Func<ulong, MetricSchema?> findSchema)
     {
-        var kept = (row?.Runs ?? [])
+        var existingRuns = (row?.Runs ?? [])
             .Select(run => new RollupRunReader(
                 run,
-                schemaOf(run.SchemaHash)
+                findSchema(run.SchemaHash)
                     ?? throw new InvalidDataException($"rollups name schema {run.SchemaHash:x16}, which is not there")))
             .ToList();
         var merged = new RollupRow();
-        if (kept.Count + buckets.Count < MostRuns && kept.TrueForAll(k => k.Times[^1] < hourMs))
+        if (existingRuns.Count + buckets.Count < MaxRunsPerRow && existingRuns.TrueForAll(k => k.Times[^1] < hourMs))
         {
             merged.Runs.Add(row?.Runs ?? []);
             merged.Runs.Add(buckets.Where(b => b.Times.Length > 0).Select(RollupCodec.Encode));
             return merged;
         }
 
-        var parts = kept
+        var parts = existingRuns
             .Select(k => k.ReadAll())
-            .SelectMany(k => new[] { Part(k, long.MinValue, hourMs), Part(k, hourMs + ArchiveTimes.HourMs, long.MaxValue) })
+            .SelectMany(k => new[] { Slice(k, long.MinValue, hourMs), Slice(k, hourMs + ArchiveTimes.HourMs, long.MaxValue) })
             .Concat(buckets);
-        foreach (var same in parts.Where(p => p.Times.Length > 0).GroupBy(p => p.Layout, SameSeries.Instance))
+        foreach (var layoutGroup in parts.Where(p => p.Times.Length > 0).GroupBy(p => p.Layout, LayoutComparer.Instance))
         {
-            merged.Runs.Add(RollupCodec.Encode(Join(same.Key, [.. same.OrderBy(p => p.Times[0])])));
+            merged.Runs.Add(RollupCodec.Encode(Concatenate(layoutGroup.Key, [.. layoutGroup.OrderBy(p => p.Times[0])])));
         }
 
         return merged;
     }
 
-    /// <summary>The minutes of an hour as one bucket per schema.</summary>
-    public static IEnumerable<RollupSeries> ToHour(long hourMs, IEnumerable<RollupSeries> minutes)
+    /// <summary>Aggregates the minute buckets of an hour into one bucket per schema.</summary>
+    public static IEnumerable<RollupSeries> AggregateToHour(long hourMs, IEnumerable<RollupSeries> minutes)
     {
         foreach (var series in minutes.Where(m => m.Times.Length > 0))
         {
@@ -65,35 +62,35 @@ internal static class RollupMerge
         }
     }
 
-    /// <summary>The buckets that start within [<paramref name="fromMs"/>, <paramref name="toMs"/>).</summary>
-    private static RollupSeries Part(RollupSeries series, long fromMs, long toMs)
+    /// <summary>Returns the buckets that start in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>).</summary>
+    private static RollupSeries Slice(RollupSeries series, long fromMs, long toMs)
     {
-        var from = FirstAt(series.Times, fromMs);
-        var to = FirstAt(series.Times, toMs);
+        var from = LowerBound(series.Times, fromMs);
+        var to = LowerBound(series.Times, toMs);
         return new RollupSeries(series.Layout, series.Times[from..to], [.. series.Buckets.Select(b => b[from..to])]);
     }
 
-    private static RollupSeries Join(RollupLayout layout, RollupSeries[] parts) =>
+    private static RollupSeries Concatenate(RollupLayout layout, RollupSeries[] parts) =>
         new(
             layout,
             [.. parts.SelectMany(p => p.Times)],
             [.. Enumerable.Range(0, layout.Count).Select(s => parts.SelectMany(p => p.Buckets[s]).ToArray())]);
 
-    private static int FirstAt(long[] times, long timeMs)
+    private static int LowerBound(long[] times, long timeMs)
     {
-        var found = Array.BinarySearch(times, timeMs);
-        return found < 0 ? ~found : found;
+        var index = Array.BinarySearch(times, timeMs);
+        return index < 0 ? ~index : index;
     }
 
-    /// <summary>Layouts of the same schema with the same sums.</summary>
-    private sealed class SameSeries : IEqualityComparer<RollupLayout>
+    /// <summary>Treats layouts as equal if they have the same schema and the same sums.</summary>
+    private sealed class LayoutComparer : IEqualityComparer<RollupLayout>
     {
-        public static readonly SameSeries Instance = new();
+        public static readonly LayoutComparer Instance = new();
 
-        public bool Equals(RollupLayout? one, RollupLayout? other) =>
-            ReferenceEquals(one, other)
-            || (one is not null && other is not null && one.Schema.Hash == other.Schema.Hash && one.Sums.Count == other.Sums.Count
-                && one.Sums.Zip(other.Sums).All(p => p.First.AsSpan().SequenceEqual(p.Second)));
+        public bool Equals(RollupLayout? x, RollupLayout? y) =>
+            ReferenceEquals(x, y)
+            || (x is not null && y is not null && x.Schema.Hash == y.Schema.Hash && x.Sums.Count == y.Sums.Count
+                && x.Sums.Zip(y.Sums).All(p => p.First.AsSpan().SequenceEqual(p.Second)));
 
         public int GetHashCode(RollupLayout layout) => layout.Schema.Hash.GetHashCode();
     }

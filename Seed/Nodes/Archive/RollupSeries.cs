@@ -2,42 +2,44 @@ using ClusterMonitor.Seed.Nodes.History;
 
 namespace ClusterMonitor.Seed.Nodes.Archive;
 
-/// <summary>The rolled-up series of a schema: each column, and the sums that people get by leaving attributes out. Pure.</summary>
+/// <summary>
+/// Defines the rollup series of a schema: one for each column, plus one for each sum that a query can produce by omitting attributes.
+/// </summary>
 internal sealed class RollupLayout
 {
     // A column with n attributes matches 2^n selectors. Few metrics have more than three attributes.
     private const int MaxAttributes = 5;
 
-    private ILookup<int, int>? _sumsWith;
+    private ILookup<int, int>? _sumsByColumn;
 
-    /// <summary>Looks for the sums of a schema.</summary>
+    /// <summary>Creates a layout by discovering the sums in a schema.</summary>
     public RollupLayout(MetricSchema schema)
         : this(schema, FindSums(schema))
     {
     }
 
-    /// <summary>With sums that were found before.</summary>
+    /// <summary>Creates a layout from previously discovered sums.</summary>
     public RollupLayout(MetricSchema schema, IReadOnlyList<int[]> sums)
     {
         Schema = schema;
         Sums = sums;
     }
 
-    /// <summary>The sums that a column is part of.</summary>
-    public IEnumerable<int> SumsWith(int column) =>
-        (_sumsWith ??= Sums.SelectMany((columns, sum) => columns.Select(c => (Column: c, Sum: sum))).ToLookup(p => p.Column, p => p.Sum))
+    /// <summary>Returns the indexes of the sums that include a column.</summary>
+    public IEnumerable<int> GetSumsContaining(int column) =>
+        (_sumsByColumn ??= Sums.SelectMany((columns, sum) => columns.Select(c => (Column: c, Sum: sum))).ToLookup(p => p.Column, p => p.Sum))
             [column];
 
-    /// <summary>The schema whose columns are the first series.</summary>
+    /// <summary>The schema whose columns form the leading series of the layout.</summary>
     public MetricSchema Schema { get; }
 
-    /// <summary>Columns of each sum; they follow the schema's own series.</summary>
+    /// <summary>The columns of each sum. Sum series are numbered after the schema's columns.</summary>
     public IReadOnlyList<int[]> Sums { get; }
 
     public int Count => Schema.Count + Sums.Count;
 
-    /// <summary>The series whose columns these are, or -1.</summary>
-    public int Find(int[] columns)
+    /// <summary>Returns the index of the series that consists of exactly these columns, or -1 if there is none.</summary>
+    public int IndexOf(int[] columns)
     {
         if (columns.Length == 1)
         {
@@ -55,23 +57,23 @@ internal sealed class RollupLayout
         return -1;
     }
 
-    /// <summary>The metric of a series; of a sum, that of its first column.</summary>
-    public MetricDescriptor Metric(int series) => Schema.Descriptors[series < Schema.Count ? series : Sums[series - Schema.Count][0]];
+    /// <summary>Returns the metric of a series. For a sum, returns the metric of its first column.</summary>
+    public MetricDescriptor GetMetric(int series) => Schema.Descriptors[series < Schema.Count ? series : Sums[series - Schema.Count][0]];
 
-    // Linear in the number of columns: each one is added to the selectors that it matches, and each selector is resolved once.
+    // Runs in linear time: each column is added to the selectors it matches, and each selector is resolved once.
     private static List<int[]> FindSums(MetricSchema schema)
     {
         var selectors = new OrderedDictionary<string, (string[] Keys, List<int> Columns)>(StringComparer.Ordinal);
-        foreach (var (column, metric) in schema.Descriptors.Index().Where(c => SeriesPlan.CanBeSummed(c.Item)))
+        foreach (var (column, metric) in schema.Descriptors.Index().Where(c => SelectorResolver.CanBeSummed(c.Item)))
         {
             var attributes = metric.Attributes.Length <= MaxAttributes ? metric.Attributes : [];
             for (var mask = 0; mask < 1 << attributes.Length; mask++)
             {
-                var kept = attributes.Where((_, a) => (mask & (1 << a)) != 0).ToList();
-                var key = string.Join('\0', kept.Select(a => $"{a.Key}={a.Value}").Prepend(metric.Name));
+                var selectedAttributes = attributes.Where((_, a) => (mask & (1 << a)) != 0).ToList();
+                var key = string.Join('\0', selectedAttributes.Select(a => $"{a.Key}={a.Value}").Prepend(metric.Name));
                 if (!selectors.TryGetValue(key, out var selector))
                 {
-                    selectors.Add(key, selector = ([.. kept.Select(a => a.Key)], []));
+                    selectors.Add(key, selector = ([.. selectedAttributes.Select(a => a.Key)], []));
                 }
 
                 selector.Columns.Add(column);
@@ -79,64 +81,62 @@ internal sealed class RollupLayout
         }
 
         var sums = selectors.Values
-            .Select(s => SumOf(schema, s.Keys, s.Columns))
+            .Select(s => GetSummableColumns(schema, s.Keys, s.Columns))
             .OfType<int[]>()
             .DistinctBy(columns => string.Join(',', columns))
             .ToList();
         return [.. sums, .. sums.Select(schema.Rates.OfAll).OfType<int[]>()];
     }
 
-    /// <summary>The columns that a selector adds up, if there are several and they have the same scale and kind.</summary>
-    private static int[]? SumOf(MetricSchema schema, string[] keys, List<int> columns) =>
-        SeriesPlan.TryNarrow(schema, key => !keys.Contains(key), ref columns)
+    /// <summary>
+    /// Returns the columns that a selector sums, or null unless there are at least two and all have the same scale and kind.
+    /// </summary>
+    private static int[]? GetSummableColumns(MetricSchema schema, string[] keys, List<int> columns) =>
+        SelectorResolver.TryNarrow(schema, key => !keys.Contains(key), ref columns)
         && columns.Count > 1
         && columns.DistinctBy(c => (schema.Descriptors[c].Scale, schema.Descriptors[c].Kind)).Count() == 1
             ? [.. columns]
             : null;
 }
 
-/// <summary>One series in one bucket. Rates are in thousandths of the metric's stored integer per second.</summary>
+/// <summary>The aggregate of one series over one bucket. Rates are in thousandths of the metric's raw unit per second.</summary>
 internal struct Rollup
 {
-    /// <summary>As many of these as a block may have samples make no more than a <see cref="long"/>.</summary>
-    private const long SmallEnough = long.MaxValue / SampleBlock.MaxSamples;
+    /// <summary>Values below this bound can be summed over a full block without overflowing a <see cref="long"/>.</summary>
+    private const long MaxSafeValue = long.MaxValue / SampleBlock.MaxSamples;
 
-    /// <summary>Levels, or rates, that were there.</summary>
+    /// <summary>The number of non-missing values.</summary>
     public int Count;
 
-    /// <summary>The least value.</summary>
     public long Min;
 
-    /// <summary>The highest value.</summary>
     public long Max;
 
-    /// <summary>The sum of the values.</summary>
     public Int128 Sum;
 
     /// <summary>
-    /// The last level; of a counter its last reading; of a sum of counters the last rate. <see cref="MetricValue.Missing"/> if there was
-    /// none.
+    /// The last gauge value, the last raw counter value, or the last rate for a sum of counters. <see cref="MetricValue.Missing"/> if the
+    /// bucket has no values.
     /// </summary>
     public long Last;
 
-    /// <summary>A bucket that has no value yet.</summary>
     public static Rollup Empty => new() { Last = MetricValue.Missing };
 
-    /// <summary>Takes levels or rates; those that are missing are left out.</summary>
-    public void Add(ReadOnlySpan<long> levels)
+    /// <summary>Adds gauge values or rates, skipping missing values.</summary>
+    public void Add(ReadOnlySpan<long> values)
     {
         var count = 0;
-        var least = long.MaxValue;
-        var most = long.MinValue;
+        var min = long.MaxValue;
+        var max = long.MinValue;
         var sum = 0L;
-        foreach (var level in levels)
+        foreach (var value in values)
         {
-            if (level != MetricValue.Missing)
+            if (value != MetricValue.Missing)
             {
                 count++;
-                least = Math.Min(least, level);
-                most = Math.Max(most, level);
-                sum = unchecked(sum + level);
+                min = Math.Min(min, value);
+                max = Math.Max(max, value);
+                sum = unchecked(sum + value);
             }
         }
 
@@ -145,38 +145,37 @@ internal struct Rollup
             return;
         }
 
-        (Min, Max) = Count == 0 ? (least, most) : (Math.Min(Min, least), Math.Max(Max, most));
-        Sum += least > -SmallEnough && most < SmallEnough ? sum : ExactSum(levels);
+        (Min, Max) = Count == 0 ? (min, max) : (Math.Min(Min, min), Math.Max(Max, max));
+        Sum += min > -MaxSafeValue && max < MaxSafeValue ? sum : ExactSum(values);
         Count += count;
     }
 
-    /// <summary>Takes a bucket that follows this one, or lies within it.</summary>
-    public void Add(in Rollup later)
+    /// <summary>Merges a bucket that follows this bucket or is contained in it.</summary>
+    public void Add(in Rollup next)
     {
-        if (later.Count > 0)
+        if (next.Count > 0)
         {
-            (Min, Max) = Count == 0 ? (later.Min, later.Max) : (Math.Min(Min, later.Min), Math.Max(Max, later.Max));
-            Sum += later.Sum;
-            Count += later.Count;
+            (Min, Max) = Count == 0 ? (next.Min, next.Max) : (Math.Min(Min, next.Min), Math.Max(Max, next.Max));
+            Sum += next.Sum;
+            Count += next.Count;
         }
 
-        Last = later.Last == MetricValue.Missing ? Last : later.Last;
+        Last = next.Last == MetricValue.Missing ? Last : next.Last;
     }
 
-    private static Int128 ExactSum(ReadOnlySpan<long> levels)
+    private static Int128 ExactSum(ReadOnlySpan<long> values)
     {
         Int128 sum = 0;
-        foreach (var level in levels)
+        foreach (var value in values)
         {
-            sum += level == MetricValue.Missing ? 0 : level;
+            sum += value == MetricValue.Missing ? 0 : value;
         }
 
         return sum;
     }
 }
 
-/// <summary>The rollups of one schema.</summary>
-/// <param name="Layout">The series, and the columns of each.</param>
-/// <param name="Times">Start of each bucket, ascending.</param>
-/// <param name="Buckets">By index of the series, then of the minute or hour.</param>
+/// <summary>The rollups of all series that share a schema.</summary>
+/// <param name="Times">The start time of each bucket, in ascending order.</param>
+/// <param name="Buckets">The buckets, indexed by series and then by time.</param>
 internal sealed record RollupSeries(RollupLayout Layout, long[] Times, Rollup[][] Buckets);

@@ -1,24 +1,22 @@
 namespace ClusterMonitor.Seed.Nodes.Archive;
 
-/// <summary>Samples of one incarnation and schema, ascending in time.</summary>
-/// <param name="Incarnation">The run of the agent that took them.</param>
-/// <param name="Sealed">Seen on the live lane only; a block of the agent with the same seconds is the better one.</param>
-/// <param name="Samples">At least one.</param>
-/// <param name="Columns">The decoded columns of the schema, ascending; null: all.</param>
-internal sealed record SampleRun(ulong Incarnation, bool Sealed, MetricSchema Schema, SampleColumns Samples, int[]? Columns = null)
+/// <summary>A chronological sequence of samples with the same incarnation and schema.</summary>
+/// <param name="IsSealedBySeed">Whether the seed built the run from live samples. Agent blocks take precedence for the same timestamps.</param>
+/// <param name="Samples">The samples. Never empty.</param>
+/// <param name="Columns">The decoded column indexes in ascending order, or null if all columns were decoded.</param>
+internal sealed record SampleRun(ulong Incarnation, bool IsSealedBySeed, MetricSchema Schema, SampleColumns Samples, int[]? Columns = null)
 {
-    /// <summary>Number of samples.</summary>
     public int Count => Samples.Count;
 
     public long FirstMs => Samples.Times[0];
 
     public long LastMs => Samples.Times[^1];
 
-    /// <summary>Decodes a block of the journal.</summary>
-    /// <param name="columns">Those of the schema to decode, ascending; null: all, and the processes.</param>
-    /// <param name="reader">The reader of the last block, which is used again.</param>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
-    public static SampleRun Of(
+    /// <summary>Decodes a journal block.</summary>
+    /// <param name="columns">The column indexes to decode in ascending order, or null for all columns.</param>
+    /// <param name="reader">The reader from the previous call, which is reused.</param>
+    /// <exception cref="InvalidDataException">The block is malformed.</exception>
+    public static SampleRun Decode(
         in StoredBlock stored, MetricSchema schema, int[]? columns, bool withProcesses, ref SampleBlockReader? reader)
     {
         reader = SampleBlock.Open(stored.Block, reader);
@@ -27,23 +25,22 @@ internal sealed record SampleRun(ulong Incarnation, bool Sealed, MetricSchema Sc
             : throw new InvalidDataException($"a block of {reader.Columns} columns names a schema of {schema.Count}");
     }
 
-    /// <summary>The stored integers of a decoded column.</summary>
-    /// <param name="column">Its place in the schema.</param>
-    public long[] Values(int column) => Samples.Values[Columns is null ? column : Array.BinarySearch(Columns, column)];
+    /// <summary>Returns the raw values of a decoded column.</summary>
+    /// <param name="column">The index of the column in the schema.</param>
+    public long[] GetValues(int column) => Samples.Values[Columns is null ? column : Array.BinarySearch(Columns, column)];
 
-    /// <summary>All samples, each once: a live sample is dropped where the agent's own block has its second.</summary>
-    /// <param name="kept">Runs that were merged before.</param>
-    /// <param name="blocks">New blocks: between the first and the last sample of an agent's block there is nothing but that
-    /// block.</param>
-    public static List<SampleRun> Distinct(IReadOnlyList<SampleRun> kept, IReadOnlyList<SampleRun> blocks)
+    /// <summary>Removes live samples whose timestamps are also covered by an agent block.</summary>
+    /// <param name="existingRuns">The previously merged runs.</param>
+    /// <param name="blocks">The new blocks. An agent block is authoritative for its entire time range.</param>
+    public static List<SampleRun> Deduplicate(IReadOnlyList<SampleRun> existingRuns, IReadOnlyList<SampleRun> blocks)
     {
-        var runs = kept.Concat(blocks).Where(r => !r.Sealed).ToList();
-        foreach (var life in kept.Concat(blocks).Where(r => r.Sealed).GroupBy(r => r.Incarnation))
+        var runs = existingRuns.Concat(blocks).Where(r => !r.IsSealedBySeed).ToList();
+        foreach (var incarnationRuns in existingRuns.Concat(blocks).Where(r => r.IsSealedBySeed).GroupBy(r => r.Incarnation))
         {
-            var taken = kept.Where(r => r.Incarnation == life.Key && !r.Sealed).SelectMany(r => r.Samples.Times).ToHashSet();
-            var spans = blocks.Where(b => b.Incarnation == life.Key && !b.Sealed).ToList();
-            runs.AddRange(life
-                .Select(run => run.Where(time => !spans.Exists(s => time >= s.FirstMs && time <= s.LastMs) && taken.Add(time)))
+            var seenTimes = existingRuns.Where(r => r.Incarnation == incarnationRuns.Key && !r.IsSealedBySeed).SelectMany(r => r.Samples.Times).ToHashSet();
+            var agentBlocks = blocks.Where(b => b.Incarnation == incarnationRuns.Key && !b.IsSealedBySeed).ToList();
+            runs.AddRange(incarnationRuns
+                .Select(run => run.Where(time => !agentBlocks.Exists(s => time >= s.FirstMs && time <= s.LastMs) && seenTimes.Add(time)))
                 .OfType<SampleRun>());
         }
 
@@ -51,26 +48,27 @@ internal sealed record SampleRun(ulong Incarnation, bool Sealed, MetricSchema Sc
     }
 
     /// <summary>
-    /// The same, with one run for each incarnation and schema; more only where its clock stepped back.
+    /// Deduplicates the samples and merges them into one run per incarnation and schema. Additional runs are only created if the clock was
+    /// set back.
     /// </summary>
-    public static List<SampleRun> Merge(IReadOnlyList<SampleRun> kept, IReadOnlyList<SampleRun> blocks)
+    public static List<SampleRun> Merge(IReadOnlyList<SampleRun> existingRuns, IReadOnlyList<SampleRun> blocks)
     {
         var runs = new List<SampleRun>();
-        foreach (var same in Distinct(kept, blocks).GroupBy(r => (r.Incarnation, r.Sealed, r.Schema.Hash)))
+        foreach (var runGroup in Deduplicate(existingRuns, blocks).GroupBy(r => (r.Incarnation, r.IsSealedBySeed, r.Schema.Hash)))
         {
-            var lots = same.Select(p => p.Samples).ToList();
-            var waiting = Rows(lots);
-            while (waiting.Count > 0)
+            var sources = runGroup.Select(p => p.Samples).ToList();
+            var pendingRows = GetSortedRows(sources);
+            while (pendingRows.Count > 0)
             {
-                // A second sample of the same second goes to a run of its own.
+                // Samples with duplicate timestamps are moved to a separate run.
                 var run = new List<SamplePiece>();
-                var again = new List<(long TimeMs, int Lot, int Row)>();
+                var duplicateRows = new List<(long TimeMs, int Lot, int Row)>();
                 var last = long.MinValue;
-                foreach (var row in waiting)
+                foreach (var row in pendingRows)
                 {
                     if (row.TimeMs == last)
                     {
-                        again.Add(row);
+                        duplicateRows.Add(row);
                         continue;
                     }
 
@@ -78,8 +76,8 @@ internal sealed record SampleRun(ulong Incarnation, bool Sealed, MetricSchema Sc
                     Append(run, row.Lot, row.Row);
                 }
 
-                runs.Add(same.First() with { Samples = SampleColumns.Gather(lots, run) });
-                waiting = again;
+                runs.Add(runGroup.First() with { Samples = SampleColumns.Gather(sources, run) });
+                pendingRows = duplicateRows;
             }
         }
 
@@ -87,19 +85,19 @@ internal sealed record SampleRun(ulong Incarnation, bool Sealed, MetricSchema Sc
         return runs;
     }
 
-    /// <summary>The samples within [<paramref name="fromMs"/>, <paramref name="toMs"/>), or null.</summary>
-    public SampleRun? Within(long fromMs, long toMs)
+    /// <summary>Returns the samples in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>), or null if there are none.</summary>
+    public SampleRun? Slice(long fromMs, long toMs)
     {
-        var first = FirstAt(fromMs);
-        return Gather([new SamplePiece(0, first, FirstAt(toMs) - first)]);
+        var first = LowerBound(fromMs);
+        return Gather([new SamplePiece(0, first, LowerBound(toMs) - first)]);
     }
 
-    private SampleRun? Where(Func<long, bool> isWanted)
+    private SampleRun? Where(Func<long, bool> predicate)
     {
         var pieces = new List<SamplePiece>();
         for (var i = 0; i < Count; i++)
         {
-            if (isWanted(Samples.Times[i]))
+            if (predicate(Samples.Times[i]))
             {
                 Append(pieces, 0, i);
             }
@@ -116,36 +114,36 @@ internal sealed record SampleRun(ulong Incarnation, bool Sealed, MetricSchema Sc
             _ => this with { Samples = SampleColumns.Gather([Samples], pieces) },
         };
 
-    private int FirstAt(long timeMs)
+    private int LowerBound(long timeMs)
     {
-        var found = Array.BinarySearch(Samples.Times, timeMs);
-        return found < 0 ? ~found : found;
+        var index = Array.BinarySearch(Samples.Times, timeMs);
+        return index < 0 ? ~index : index;
     }
 
-    /// <summary>All samples by time; what came first stays first.</summary>
-    private static List<(long TimeMs, int Lot, int Row)> Rows(List<SampleColumns> lots)
+    /// <summary>Returns all samples sorted by time. The sort is stable.</summary>
+    private static List<(long TimeMs, int Lot, int Row)> GetSortedRows(List<SampleColumns> sources)
     {
-        var rows = new List<(long TimeMs, int Lot, int Row)>(lots.Sum(l => l.Count));
+        var rows = new List<(long TimeMs, int Lot, int Row)>(sources.Sum(l => l.Count));
         var isAscending = true;
-        for (var lot = 0; lot < lots.Count; lot++)
+        for (var sourceIndex = 0; sourceIndex < sources.Count; sourceIndex++)
         {
-            var times = lots[lot].Times;
-            isAscending &= lot == 0 || times[0] >= lots[lot - 1].Times[^1];
-            rows.AddRange(times.Select((time, row) => (time, lot, row)));
+            var times = sources[sourceIndex].Times;
+            isAscending &= sourceIndex == 0 || times[0] >= sources[sourceIndex - 1].Times[^1];
+            rows.AddRange(times.Select((time, row) => (time, sourceIndex, row)));
         }
 
         return isAscending ? rows : [.. rows.OrderBy(r => r.TimeMs)];
     }
 
-    private static void Append(List<SamplePiece> pieces, int lot, int row)
+    private static void Append(List<SamplePiece> pieces, int sourceIndex, int row)
     {
-        if (pieces.Count > 0 && pieces[^1] is var last && last.Lot == lot && last.From + last.Count == row)
+        if (pieces.Count > 0 && pieces[^1] is var last && last.Lot == sourceIndex && last.From + last.Count == row)
         {
             pieces[^1] = last with { Count = last.Count + 1 };
         }
         else
         {
-            pieces.Add(new SamplePiece(lot, row, 1));
+            pieces.Add(new SamplePiece(sourceIndex, row, 1));
         }
     }
 }

@@ -7,38 +7,37 @@ using Microsoft.Data.Sqlite;
 
 namespace ClusterMonitor.Seed.Nodes.Archive;
 
-/// <summary>Journal and archive in a database with Akka.Persistence.Sql's default layout, and the archive's own tables.</summary>
-/// <param name="database">The database and its dialect.</param>
-/// <param name="warn">Called for rows that can't be read, from any thread.</param>
-internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) : INodeJournal
+/// <summary>Reads node history from the default Akka.Persistence.Sql journal tables and the archive tables.</summary>
+/// <param name="logWarning">Invoked for each unreadable row. May be called from any thread.</param>
+internal sealed class SqlHistory(HistoryDatabase database, Action<string> logWarning) : INodeJournal
 {
-    /// <summary>Sessions that wait for the next one who reads; more are closed.</summary>
-    private const int MostIdle = 4;
+    /// <summary>The maximum number of pooled sessions. Additional sessions are closed when released.</summary>
+    private const int MaxIdleSessions = 4;
 
     private readonly ConcurrentDictionary<ulong, MetricSchema> _schemas = [];
 
-    // A question is some seven statements, which take as long to prepare as to run.
-    private readonly ConcurrentStack<Session> _idle = [];
+    // Sessions are pooled because a query runs about seven statements, and preparing them takes as long as executing them.
+    private readonly ConcurrentStack<Session> _idleSessions = [];
 
     public HistoryDatabase Database => database;
 
-    private void Warn(string text) => warn(text);
+    private void LogWarning(string text) => logWarning(text);
 
     /// <inheritdoc/>
     public IHistorySession Open()
     {
-        while (_idle.TryPop(out var idle))
+        while (_idleSessions.TryPop(out var idleSession))
         {
-            if (idle.TryBegin())
+            if (idleSession.TryBegin())
             {
-                return idle;
+                return idleSession;
             }
         }
 
         var connection = database.Open();
         try
         {
-            var session = new Session(this, connection, database.Prepare(connection));
+            var session = new Session(this, connection, database.EnsureArchiveSchema(connection));
             session.Begin();
             return session;
         }
@@ -49,7 +48,7 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
         }
     }
 
-    public static DbParameter Add(DbCommand command, string name, object value)
+    public static DbParameter AddParameter(DbCommand command, string name, object value)
     {
         var parameter = command.CreateParameter();
         parameter.ParameterName = name;
@@ -58,15 +57,17 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
         return parameter;
     }
 
-    private static long Number(DbDataReader reader, int column) =>
+    private static long ReadInt64(DbDataReader reader, int column) =>
         reader is SqliteDataReader { Handle: { } statement }
             ? SQLitePCL.raw.sqlite3_column_int64(statement, column)
             : reader.GetInt64(column);
 
     public static string BlockManifest { get; } = MonitorSerializer.ManifestOf(typeof(BlockStored));
 
-    /// <summary>A row that was damaged is a gap and a line in the log; the others are read.</summary>
-    private StoredBlock? Parse(string persistenceId, long sequenceNr, ReadOnlyMemory<byte> message)
+    /// <summary>
+    /// Parses a block. Logs a warning and returns null if the block is corrupt, so that the remaining blocks can still be read.
+    /// </summary>
+    private StoredBlock? ParseBlock(string persistenceId, long sequenceNr, ReadOnlyMemory<byte> message)
     {
         try
         {
@@ -74,114 +75,116 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
         }
         catch (InvalidDataException e)
         {
-            warn($"event {sequenceNr} of {persistenceId} is damaged and left out: {e.Message}");
+            logWarning($"event {sequenceNr} of {persistenceId} is damaged and left out: {e.Message}");
             return null;
         }
     }
 
-    /// <summary>A connection, and the statements that were prepared on it. It serves one reader after the other.</summary>
+    /// <summary>A pooled connection with its prepared statements. Supports one reader at a time.</summary>
     private sealed class Session(SqlHistory owner, DbConnection connection, bool hasArchive) : IHistorySession
     {
         private readonly Dictionary<string, DbCommand> _commands = [];
-        private readonly RowBuffer[] _rows = [.. Enum.GetValues<ArchiveTier>().Select(_ => new RowBuffer())];
-        private readonly RowBuffer _block = new();
+        private readonly RowBuffer[] _rowBuffers = [.. Enum.GetValues<ArchiveTier>().Select(_ => new RowBuffer())];
+        private readonly RowBuffer _blockBuffer = new();
 
-        /// <summary>Begins to read all as it is now.</summary>
-        /// <exception cref="DbException">It can't be read now.</exception>
-        public void Begin() => Command(owner.Database.BeginReading).ExecuteNonQuery();
+        /// <summary>Starts a read transaction with snapshot isolation.</summary>
+        /// <exception cref="DbException">The database is unavailable.</exception>
+        public void Begin() => GetCommand(owner.Database.BeginReadSql).ExecuteNonQuery();
 
-        /// <summary>Starts a session on a used connection; false if that is broken.</summary>
+        /// <summary>
+        /// Starts a transaction on a pooled connection. Closes the session and returns false if the connection is broken.
+        /// </summary>
         public bool TryBegin()
         {
-            var works = TryTell(owner.Database.BeginReading);
-            if (!works)
+            var succeeded = TryExecute(owner.Database.BeginReadSql);
+            if (!succeeded)
             {
                 Close();
             }
 
-            return works;
+            return succeeded;
         }
 
-        public long CompactedTo(string nodeId)
+        public long GetCompactedSequenceNr(string nodeId)
         {
             if (!hasArchive)
             {
                 return 0;
             }
 
-            return Command("SELECT compacted_to FROM history_node WHERE node_id = @id", ("@id", nodeId)).ExecuteScalar() is long to
+            return GetCommand("SELECT compacted_to FROM history_node WHERE node_id = @id", ("@id", nodeId)).ExecuteScalar() is long to
                 ? to
                 : 0;
         }
 
-        public IEnumerable<HotBlock> Hot(string nodeId, IReadOnlyList<SequenceRange> ranges)
+        public IEnumerable<JournalBlock> ReadBlocks(string nodeId, IReadOnlyList<SequenceRange> ranges)
         {
-            var compacted = ranges.Count > 0 ? CompactedTo(nodeId) : 0;
-            var persistenceId = HistoryContext.PersistenceIdOf(nodeId);
-            foreach (var range in ranges.Where(r => r.To > compacted))
+            var compactedSequenceNr = ranges.Count > 0 ? GetCompactedSequenceNr(nodeId) : 0;
+            var persistenceId = HistoryContext.GetPersistenceId(nodeId);
+            foreach (var range in ranges.Where(r => r.To > compactedSequenceNr))
             {
-                using var reader = Command(
+                using var reader = GetCommand(
                     "SELECT sequence_number, message FROM journal WHERE persistence_id = @id AND sequence_number BETWEEN @from AND @to AND "
                         + "deleted = FALSE AND identifier = @serializer AND manifest = @manifest ORDER BY sequence_number",
-                    ("@id", persistenceId), ("@from", Math.Max(range.From, compacted + 1)), ("@to", range.To),
+                    ("@id", persistenceId), ("@from", Math.Max(range.From, compactedSequenceNr + 1)), ("@to", range.To),
                     ("@serializer", MonitorSerializer.SerializerIdentifier), ("@manifest", BlockManifest))
                     .ExecuteReader(CommandBehavior.SequentialAccess);
                 while (reader.Read())
                 {
-                    var sequenceNr = Number(reader, 0);
-                    if (owner.Parse(persistenceId, sequenceNr, _block.Keep(reader, 1)) is { } stored)
+                    var sequenceNr = ReadInt64(reader, 0);
+                    if (owner.ParseBlock(persistenceId, sequenceNr, _blockBuffer.ReadColumn(reader, 1)) is { } stored)
                     {
-                        yield return new HotBlock(sequenceNr, stored);
+                        yield return new JournalBlock(sequenceNr, stored);
                     }
                 }
             }
         }
 
-        public IEnumerable<ArchiveRow> Rows(string nodeId, ArchiveTier tier, long fromMs, long toMs)
+        public IEnumerable<ArchiveRow> ReadRows(string nodeId, ArchiveTier tier, long fromMs, long toMs)
         {
             if (!hasArchive)
             {
                 yield break;
             }
 
-            using var reader = Command(
+            using var reader = GetCommand(
                 "SELECT start_ms, data FROM history_row WHERE node_id = @id AND tier = @tier AND start_ms >= @from AND start_ms < @to "
                     + "ORDER BY start_ms",
                 ("@id", nodeId), ("@tier", (int)tier), ("@from", fromMs), ("@to", toMs)).ExecuteReader(CommandBehavior.SequentialAccess);
             while (reader.Read())
             {
-                yield return new ArchiveRow(Number(reader, 0), _rows[(int)tier].Keep(reader, 1));
+                yield return new ArchiveRow(ReadInt64(reader, 0), _rowBuffers[(int)tier].ReadColumn(reader, 1));
             }
         }
 
-        public IHistorySession Fetch(IReadOnlyList<HistoryContext> nodes, long fromMs, long toMs)
+        public IHistorySession Prefetch(IReadOnlyList<HistoryContext> nodes, long fromMs, long toMs)
         {
             if (owner.Database.IsSqlite || !hasArchive)
             {
                 return this;
             }
 
-            var fetched = new FetchedSession(this, fromMs, toMs);
-            fetched.Fetch(nodes, (sql, values) => Command(sql, values).ExecuteReader(), owner.Parse);
-            return fetched;
+            var prefetched = new PrefetchedHistorySession(this, fromMs, toMs);
+            prefetched.Prefetch(nodes, (sql, values) => GetCommand(sql, values).ExecuteReader(), owner.ParseBlock);
+            return prefetched;
         }
 
-        public (long First, long Last)? Span(string nodeId, ArchiveTier tier)
+        public (long First, long Last)? GetTimeRange(string nodeId, ArchiveTier tier)
         {
             if (!hasArchive)
             {
                 return null;
             }
 
-            // Two look-ups; MIN and MAX together would scan.
-            using var reader = Command(
+            // Use two subqueries, because combining MIN and MAX would cause a scan.
+            using var reader = GetCommand(
                 "SELECT (SELECT MIN(start_ms) FROM history_row WHERE node_id = @id AND tier = @tier), (SELECT MAX(start_ms) FROM "
                     + "history_row WHERE node_id = @id AND tier = @tier)",
                 ("@id", nodeId), ("@tier", (int)tier)).ExecuteReader();
             return reader.Read() && !reader.IsDBNull(0) ? (reader.GetInt64(0), reader.GetInt64(1)) : null;
         }
 
-        public MetricSchema? Schema(ulong hash)
+        public MetricSchema? FindSchema(ulong hash)
         {
             if (!hasArchive || owner._schemas.TryGetValue(hash, out _))
             {
@@ -190,21 +193,21 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
 
             try
             {
-                return Command("SELECT data FROM history_schema WHERE hash = @hash", ("@hash", unchecked((long)hash)))
+                return GetCommand("SELECT data FROM history_schema WHERE hash = @hash", ("@hash", unchecked((long)hash)))
                     .ExecuteScalar() is byte[] data
                     ? owner._schemas.GetOrAdd(hash, MetricSchema.FromProto(SchemaAnnounced.Parser.ParseFrom(data)))
                     : null;
             }
             catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
             {
-                owner.Warn(
+                owner.LogWarning(
                     $"the columns {hash:x16} are damaged: what has them can't be read until the next hour is archived, which mends them: "
                         + $"{e.Message}");
                 return null;
             }
         }
 
-        public IReadOnlyList<MetricSchema> Schemas(string nodeId)
+        public IReadOnlyList<MetricSchema> GetSchemas(string nodeId)
         {
             if (!hasArchive)
             {
@@ -212,7 +215,7 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
             }
 
             var hashes = new List<ulong>();
-            using (var reader = Command("SELECT hash FROM history_node_schema WHERE node_id = @id ORDER BY last_ms DESC", ("@id", nodeId))
+            using (var reader = GetCommand("SELECT hash FROM history_node_schema WHERE node_id = @id ORDER BY last_ms DESC", ("@id", nodeId))
                 .ExecuteReader())
             {
                 while (reader.Read())
@@ -221,17 +224,19 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
                 }
             }
 
-            return [.. hashes.Select(Schema).OfType<MetricSchema>()];
+            return [.. hashes.Select(FindSchema).OfType<MetricSchema>()];
         }
 
-        /// <summary>Hands the connection to the next reader, unless there is no archive yet: that one checks again.</summary>
+        /// <summary>
+        /// Returns the session to the pool. Sessions opened before the archive existed are closed so that the next reader checks again.
+        /// </summary>
         public void Dispose()
         {
-            Array.ForEach(_rows, row => row.Dispose());
-            _block.Dispose();
-            if (TryTell("ROLLBACK") && hasArchive && owner._idle.Count < MostIdle)
+            Array.ForEach(_rowBuffers, row => row.Dispose());
+            _blockBuffer.Dispose();
+            if (TryExecute("ROLLBACK") && hasArchive && owner._idleSessions.Count < MaxIdleSessions)
             {
-                owner._idle.Push(this);
+                owner._idleSessions.Push(this);
             }
             else
             {
@@ -240,9 +245,10 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
         }
 
         /// <summary>
-        /// False if the connection is lost, for example to a restarted server: a lasting fault shows at the next attempt.
+        /// Returns false if the connection was lost, for example after a server restart. A persistent failure surfaces on the next
+        /// connection attempt.
         /// </summary>
-        private bool TryTell(string statement)
+        private bool TryExecute(string statement)
         {
             if (connection.State != ConnectionState.Open)
             {
@@ -251,7 +257,7 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
 
             try
             {
-                Command(statement).ExecuteNonQuery();
+                GetCommand(statement).ExecuteNonQuery();
                 return true;
             }
             catch (DbException)
@@ -270,8 +276,8 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
             connection.Dispose();
         }
 
-        /// <summary>A statement with these values, prepared when it is first used here.</summary>
-        private DbCommand Command(string sql, params ReadOnlySpan<(string Name, object Value)> values)
+        /// <summary>Returns a cached command with the specified parameter values, preparing the command on first use.</summary>
+        private DbCommand GetCommand(string sql, params ReadOnlySpan<(string Name, object Value)> values)
         {
             if (!_commands.TryGetValue(sql, out var command))
             {
@@ -279,7 +285,7 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
                 command.CommandText = sql;
                 foreach (var (name, value) in values)
                 {
-                    Add(command, name, value);
+                    AddParameter(command, name, value);
                 }
 
                 _commands.Add(sql, command);
@@ -296,32 +302,32 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> warn) 
         }
     }
 
-    /// <summary>Holds one row after the other: they are up to 100 KB, and an hour or an instant needs hundreds.</summary>
+    /// <summary>A reusable buffer for row data. Rows can be up to 100 KB, and a single query can read hundreds of them.</summary>
     private sealed class RowBuffer : IDisposable
     {
         private byte[] _bytes = [];
 
-        /// <summary>Copies a column's bytes to where the last ones were.</summary>
-        public ReadOnlyMemory<byte> Keep(DbDataReader reader, int column)
+        /// <summary>Copies a binary column into the buffer, overwriting the previous contents.</summary>
+        public ReadOnlyMemory<byte> ReadColumn(DbDataReader reader, int column)
         {
             if (reader is SqliteDataReader { Handle: { } statement })
             {
                 var row = SQLitePCL.raw.sqlite3_column_blob(statement, column);
-                var copy = Room(row.Length);
+                var copy = GetBuffer(row.Length);
                 row.CopyTo(copy.Span);
                 return copy;
             }
 
             using var stream = reader.GetStream(column);
-            var read = Room((int)stream.Length);
-            stream.ReadExactly(read.Span);
-            return read;
+            var buffer = GetBuffer((int)stream.Length);
+            stream.ReadExactly(buffer.Span);
+            return buffer;
         }
 
-        // Once only, however often this is called: the next to rent it would share it.
+        // The exchange prevents the array from being returned to the pool twice.
         public void Dispose() => ArrayPool<byte>.Shared.Return(Interlocked.Exchange(ref _bytes, []));
 
-        private Memory<byte> Room(int length)
+        private Memory<byte> GetBuffer(int length)
         {
             if (_bytes.Length < length)
             {

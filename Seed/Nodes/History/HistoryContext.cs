@@ -1,58 +1,56 @@
 namespace ClusterMonitor.Seed.Nodes.History;
 
-/// <summary>A run of blocks in a node's journal, and the time that its samples span.</summary>
-internal readonly record struct HotRun(SequenceRange Place, long FirstMs, long LastMs);
+/// <summary>A run of blocks in a node's journal and the time range of their samples.</summary>
+internal readonly record struct HotRun(SequenceRange Range, long FirstMs, long LastMs);
 
-/// <summary>All that a reader needs of a node's aggregate, as of one moment.</summary>
-/// <param name="Name">What people call the node.</param>
-/// <param name="Schemas">The schemas of the node's blocks, by their hashes.</param>
-/// <param name="Newest">The schema of the newest sample, or null.</param>
-/// <param name="Hot">Where in the journal blocks are that may touch the wanted time, ascending.</param>
-/// <param name="Tail">Live samples that no block covers.</param>
+/// <summary>A point-in-time copy of the aggregate state that is required to read a node's history.</summary>
+/// <param name="Name">The display name of the node.</param>
+/// <param name="Schemas">The schemas of the node's blocks, keyed by hash.</param>
+/// <param name="LatestSchema">The schema of the latest sample, or null if there is none.</param>
+/// <param name="JournalRuns">The journal runs that may overlap the requested time range, in ascending order.</param>
+/// <param name="Tail">The live samples that are not yet stored in a block.</param>
 internal sealed record HistoryContext(
     string NodeId,
     string Name,
     IReadOnlyDictionary<ulong, MetricSchema> Schemas,
-    MetricSchema? Newest,
-    IReadOnlyList<HotRun> Hot,
+    MetricSchema? LatestSchema,
+    IReadOnlyList<HotRun> JournalRuns,
     IReadOnlyList<LiveEntry> Tail)
 {
-    /// <summary>The oldest sample that the aggregate knows of; <see cref="long.MaxValue"/> when there is none.</summary>
+    /// <summary>The timestamp of the oldest sample known to the aggregate, or <see cref="long.MaxValue"/> if there is none.</summary>
     public required long OldestMs { get; init; }
 
-    /// <summary>The newest; <see cref="long.MinValue"/> when there is none.</summary>
+    /// <summary>The timestamp of the newest sample known to the aggregate, or <see cref="long.MinValue"/> if there is none.</summary>
     public required long NewestMs { get; init; }
 
-    /// <summary>The seed's clock.</summary>
+    /// <summary>The current time on the seed, as Unix time in milliseconds.</summary>
     public required long NowMs { get; init; }
 
-    /// <summary>Under which its blocks are kept.</summary>
-    public string PersistenceId => PersistenceIdOf(NodeId);
+    public string PersistenceId => GetPersistenceId(NodeId);
 
-    /// <summary>Under which the blocks of a node are kept.</summary>
-    public static string PersistenceIdOf(string nodeId) => "node-" + nodeId;
+    public static string GetPersistenceId(string nodeId) => "node-" + nodeId;
 
-    /// <summary>The parts of the journal that may have blocks of this time.</summary>
-    public IReadOnlyList<SequenceRange> Places(long fromMs, long toMs)
+    /// <summary>Returns the journal sequence ranges that may contain blocks for the specified time range.</summary>
+    public IReadOnlyList<SequenceRange> GetSequenceRanges(long fromMs, long toMs)
     {
-        var places = new List<SequenceRange>();
-        foreach (var run in Hot)
+        var ranges = new List<SequenceRange>();
+        foreach (var run in JournalRuns)
         {
             if (run.LastMs < fromMs || run.FirstMs >= toMs)
             {
                 continue;
             }
 
-            if (places.Count > 0 && places[^1].To + 1 == run.Place.From)
+            if (ranges.Count > 0 && ranges[^1].To + 1 == run.Range.From)
             {
-                places[^1] = places[^1] with { To = run.Place.To };
+                ranges[^1] = ranges[^1] with { To = run.Range.To };
             }
             else
             {
-                places.Add(run.Place);
+                ranges.Add(run.Range);
             }
         }
 
-        return places;
+        return ranges;
     }
 }

@@ -4,40 +4,41 @@ using ClusterMonitor.Seed.Nodes.Archive;
 
 namespace ClusterMonitor.Seed.Nodes.History;
 
-/// <summary>Answers history queries off the aggregates' mailboxes, a few at a time, so that they never delay what comes in.</summary>
-/// <param name="journal">Where blocks and archive are.</param>
-/// <param name="warn">Told of damaged blocks, from any thread.</param>
-internal sealed class HistoryReader(INodeJournal journal, Action<string> warn)
+/// <summary>
+/// Executes history queries outside the aggregate actors with limited concurrency, so that queries never delay ingestion.
+/// </summary>
+/// <param name="logWarning">Invoked for each corrupt block. May be called from any thread.</param>
+internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarning)
 {
-    private const int SideBySide = 2;
+    private const int MaxConcurrency = 2;
 
-    /// <summary>The most points of a part: some 600 KB.</summary>
-    private const int PointsOfPart = 20_000;
+    /// <summary>Limits a response chunk to about 600 KB.</summary>
+    private const int MaxPointsPerChunk = 20_000;
 
-    private readonly SemaphoreSlim _gate = new(SideBySide);
+    private readonly SemaphoreSlim _semaphore = new(MaxConcurrency);
 
-    /// <summary>The answer in one piece: <see cref="HistoryAnswer"/> or <see cref="QueryRefused"/>.</summary>
-    public async Task<IMessage> Answer(HistoryQuery query, HistoryContext context, CancellationToken cancel = default)
+    /// <summary>Returns the complete result as a <see cref="HistoryAnswer"/>, or <see cref="QueryRefused"/> on failure.</summary>
+    public async Task<IMessage> QueryAsync(HistoryQuery query, HistoryContext context, CancellationToken cancellationToken = default)
     {
         try
         {
-            HistoryAnswer? answer = null;
-            await foreach (var part in Parts(query, context, HistoryRange.MostPoints, cancel).ConfigureAwait(false))
+            HistoryAnswer? response = null;
+            await foreach (var chunk in ReadChunksAsync(query, context, HistoryRange.MaxPoints, cancellationToken).ConfigureAwait(false))
             {
-                if (answer is null)
+                if (response is null)
                 {
-                    answer = part;
+                    response = chunk;
                     continue;
                 }
 
-                answer.ToMs = part.ToMs;
-                for (var i = 0; i < answer.Series.Count; i++)
+                response.ToMs = chunk.ToMs;
+                for (var i = 0; i < response.Series.Count; i++)
                 {
-                    answer.Series[i].Add(part.Series[i]);
+                    response.Series[i].Add(chunk.Series[i]);
                 }
             }
 
-            return answer!;
+            return response!;
         }
         catch (QueryRefusedException e)
         {
@@ -45,40 +46,40 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> warn)
         }
     }
 
-    /// <summary>The answer in parts that follow each other in time; at least one.</summary>
-    /// <exception cref="QueryRefusedException">It has no answer as it was asked, or the history can't be read.</exception>
-    public IAsyncEnumerable<HistoryAnswer> Read(HistoryQuery query, HistoryContext context, CancellationToken cancel = default) =>
-        Parts(query, context, long.MaxValue, cancel);
+    /// <summary>Streams the result as one or more chunks in chronological order.</summary>
+    /// <exception cref="QueryRefusedException">The query is invalid or the history cannot be read.</exception>
+    public IAsyncEnumerable<HistoryAnswer> StreamAsync(HistoryQuery query, HistoryContext context, CancellationToken cancellationToken = default) =>
+        ReadChunksAsync(query, context, long.MaxValue, cancellationToken);
 
-    private async IAsyncEnumerable<HistoryAnswer> Parts(
-        HistoryQuery query, HistoryContext context, long mostPoints, [EnumeratorCancellation] CancellationToken cancel)
+    private async IAsyncEnumerable<HistoryAnswer> ReadChunksAsync(
+        HistoryQuery query, HistoryContext context, long maxPoints, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        HistoryPlan? plan = null;
-        HistoryAnswer? part = null;
+        QueryPlan? plan = null;
+        HistoryAnswer? chunk = null;
         do
         {
-            part = await Beside(context, () => Next(part?.ToMs), cancel).ConfigureAwait(false);
-            yield return part;
+            chunk = await RunThrottledAsync(context, () => ReadNextChunk(chunk?.ToMs), cancellationToken).ConfigureAwait(false);
+            yield return chunk;
         }
-        while (part.ToMs < plan!.Range.ToMs);
+        while (chunk.ToMs < plan!.Range.ToMs);
 
-        HistoryAnswer Next(long? from)
+        HistoryAnswer ReadNextChunk(long? from)
         {
             using var session = journal.Open();
-            plan ??= Plan(session, query, context, mostPoints);
+            plan ??= CreatePlan(session, query, context, maxPoints);
             var range = plan.Range with { FromMs = from ?? plan.Range.FromMs };
-            var steps = Math.Min(Math.Max(1, PointsOfPart / query.Selectors.Count), (range.ToMs - range.FromMs) / range.StepMs);
-            return Part(session, query, context, plan with { Range = range with { ToMs = range.FromMs + (steps * range.StepMs) } }, cancel);
+            var steps = Math.Min(Math.Max(1, MaxPointsPerChunk / query.Selectors.Count), (range.ToMs - range.FromMs) / range.StepMs);
+            return ReadChunk(session, query, context, plan with { Range = range with { ToMs = range.FromMs + (steps * range.StepMs) } }, cancellationToken);
         }
     }
 
-    private async Task<T> Beside<T>(HistoryContext context, Func<T> read, CancellationToken cancel)
+    private async Task<T> RunThrottledAsync<T>(HistoryContext context, Func<T> read, CancellationToken cancellationToken)
     {
-        // Not held from part to part: the consumer may be slow.
-        await _gate.WaitAsync(cancel).ConfigureAwait(false);
+        // The semaphore is released between chunks so that a slow consumer does not block other queries.
+        await _semaphore.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            return await Task.Run(read, cancel).ConfigureAwait(false);
+            return await Task.Run(read, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is DbException or InvalidProtocolBufferException or InvalidDataException)
         {
@@ -86,51 +87,51 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> warn)
         }
         finally
         {
-            _gate.Release();
+            _semaphore.Release();
         }
     }
 
-    /// <summary>Finds the data, and chooses tier and steps of the answer.</summary>
-    private HistoryPlan Plan(IHistorySession session, HistoryQuery query, HistoryContext context, long mostPoints)
+    /// <summary>Selects the tier, range and step for a query based on the available data.</summary>
+    private QueryPlan CreatePlan(IHistorySession session, HistoryQuery query, HistoryContext context, long maxPoints)
     {
-        var raw = session.Span(context.NodeId, ArchiveTier.Rest);
-        var minutes = session.Span(context.NodeId, ArchiveTier.Minutes);
-        var hours = session.Span(context.NodeId, ArchiveTier.Hours);
-        var rawFrom = Math.Min(context.OldestMs, raw?.First ?? long.MaxValue);
-        var choice = TierChoice.Of(query, rawFrom, minutes?.First ?? long.MaxValue, hours?.First ?? long.MaxValue);
-        var oldest = choice.Tier switch
+        var rawRange = session.GetTimeRange(context.NodeId, ArchiveTier.Rest);
+        var minuteRange = session.GetTimeRange(context.NodeId, ArchiveTier.Minutes);
+        var hourRange = session.GetTimeRange(context.NodeId, ArchiveTier.Hours);
+        var rawFromMs = Math.Min(context.OldestMs, rawRange?.First ?? long.MaxValue);
+        var choice = TierChoice.ForQuery(query, rawFromMs, minuteRange?.First ?? long.MaxValue, hourRange?.First ?? long.MaxValue);
+        var oldestMs = choice.Tier switch
         {
-            ArchiveTier.Hours => Math.Min(rawFrom, hours?.First ?? long.MaxValue),
-            ArchiveTier.Minutes => Math.Min(rawFrom, minutes?.First ?? long.MaxValue),
-            _ => rawFrom,
+            ArchiveTier.Hours => Math.Min(rawFromMs, hourRange?.First ?? long.MaxValue),
+            ArchiveTier.Minutes => Math.Min(rawFromMs, minuteRange?.First ?? long.MaxValue),
+            _ => rawFromMs,
         };
-        var newest = Math.Max(context.NewestMs, raw is { } r ? r.Last + ArchiveTimes.HourMs : long.MinValue);
-        var asked = query.Clone();
-        asked.StepMs = choice.StepMs;
-        var range = HistoryRange.Of(asked, oldest, Math.Min(newest, Math.Max(context.NewestMs, context.NowMs)), context.NowMs, mostPoints);
+        var newestMs = Math.Max(context.NewestMs, rawRange is { } r ? r.Last + ArchiveTimes.HourMs : long.MinValue);
+        var adjustedQuery = query.Clone();
+        adjustedQuery.StepMs = choice.StepMs;
+        var range = HistoryRange.FromQuery(adjustedQuery, oldestMs, Math.Min(newestMs, Math.Max(context.NewestMs, context.NowMs)), context.NowMs, maxPoints);
 
-        var schemas = new NodeHistoryReader(session, context, warn).Schemas;
-        var metrics = query.Selectors.Select(s => SeriesPlan.FirstFitting(schemas, s)).ToList();
-        return new HistoryPlan(choice.Tier, range, metrics);
+        var schemas = new NodeHistoryReader(session, context, logWarning).Schemas;
+        var metrics = query.Selectors.Select(s => SelectorResolver.GetFirstMatch(schemas, s)).ToList();
+        return new QueryPlan(choice.Tier, range, metrics);
     }
 
-    private HistoryAnswer Part(
-        IHistorySession session, HistoryQuery query, HistoryContext context, HistoryPlan plan, CancellationToken cancel)
+    private HistoryAnswer ReadChunk(
+        IHistorySession session, HistoryQuery query, HistoryContext context, QueryPlan plan, CancellationToken cancellationToken)
     {
         var range = plan.Range;
         var series = query.Selectors.Zip(plan.Metrics, (s, m) => new SeriesBuilder(s, m, range)).ToList();
-        if (context.Newest is { } newest)
+        if (context.LatestSchema is { } latestSchema)
         {
-            // An ambiguous question is refused even while there is no sample to answer it with.
-            series.ForEach(s => s.Columns(newest));
+            // Reject ambiguous selectors even if the range contains no samples.
+            series.ForEach(s => s.GetColumns(latestSchema));
         }
 
-        new SeriesReader(session, context, warn).Read(plan.Tier, series, range.FromMs, range.ToMs, cancel);
-        var answer = new HistoryAnswer { Node = context.Name, FromMs = range.FromMs, ToMs = range.ToMs, StepMs = range.StepMs };
-        answer.Series.Add(series.Select(s => s.Build()));
+        new SeriesReader(session, context, logWarning).Read(plan.Tier, series, range.FromMs, range.ToMs, cancellationToken);
+        var response = new HistoryAnswer { Node = context.Name, FromMs = range.FromMs, ToMs = range.ToMs, StepMs = range.StepMs };
+        response.Series.Add(series.Select(s => s.Build()));
         series.ForEach(s => s.Dispose());
-        return answer;
+        return response;
     }
 
-    private sealed record HistoryPlan(ArchiveTier Tier, HistoryRange Range, IReadOnlyList<MetricDescriptor> Metrics);
+    private sealed record QueryPlan(ArchiveTier Tier, HistoryRange Range, IReadOnlyList<MetricDescriptor> Metrics);
 }

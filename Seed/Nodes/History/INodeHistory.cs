@@ -1,48 +1,40 @@
 namespace ClusterMonitor.Seed.Nodes.History;
 
 /// <summary>
-/// The history of all nodes from all places: live tail, blocks, archive, rollups. Joined without seam or double count.
-/// Any thread may call it; it reads in the background and never delays incoming samples.
+/// Provides a unified view of node history across the live tail, journal, archive and rollups, without gaps or duplicates. Implementations
+/// are thread-safe and read in the background so that ingestion is never delayed.
 /// </summary>
 internal interface INodeHistory
 {
     /// <summary>
-    /// The series of a query in parts that follow each other in time, each with all series and ready to be sent. The length of a query is
-    /// not limited, because only one part is in memory at a time. All parts have the same step: the requested one, or the
-    /// finest that is still stored for that time.
+    /// Streams the result of a query in chronological chunks, each of which contains all series. Only one chunk is held in memory at a
+    /// time, so the range is not limited. All chunks use the requested step, or the finest step that is still retained for the range.
     /// </summary>
-    /// <param name="query"><see cref="HistoryQuery.Node"/> is a node id here.</param>
-    /// <param name="cancel">Cancels it between two blocks.</param>
-    /// <exception cref="QueryRefusedException">Unknown node or metric, ambiguous, or an impossible range.</exception>
-    IAsyncEnumerable<HistoryAnswer> ReadAsync(HistoryQuery query, CancellationToken cancel = default);
+    /// <param name="query">The query, in which <see cref="HistoryQuery.Node"/> must be a node ID.</param>
+    /// <exception cref="QueryRefusedException">The node or metric is unknown, a selector is ambiguous, or the range is invalid.</exception>
+    IAsyncEnumerable<HistoryAnswer> ReadAsync(HistoryQuery query, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Nodes as they were at an instant: the summary of the newest sample at or before it, at most <see cref="InstantReader.FreshMs"/> old.
-    /// A node that has none is left out.
+    /// Returns the summary of each node's latest sample at or before the specified time. Nodes without a sample within
+    /// <see cref="InstantReader.MaxSampleAgeMs"/> are omitted.
     /// </summary>
-    /// <param name="nodeIds">The ids of the nodes that are wanted.</param>
-    /// <param name="timeMs">The instant, Unix milliseconds.</param>
-    /// <param name="cancel">Ends it between two nodes.</param>
-    Task<IReadOnlyDictionary<string, NodeAtInstant>> AtAsync(
-        IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancel = default);
+    /// <param name="timeMs">The Unix time in milliseconds.</param>
+    Task<IReadOnlyDictionary<string, NodeAtInstant>> ReadAtAsync(
+        IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancellationToken = default);
 
-    /// <summary>
-    /// Has the history of many nodes read, a few side by side. A node that is not known, or of which nothing is found, is left out.
-    /// </summary>
-    /// <param name="nodeIds">The ids of the nodes that are wanted.</param>
-    /// <param name="fromMs">Nothing before this is wanted.</param>
-    /// <param name="toMs">Nothing from this on.</param>
-    /// <param name="read">Reads a node's; called on several threads at once.</param>
-    /// <param name="cancel">Ends it between two nodes.</param>
-    Task<IReadOnlyDictionary<string, T>> EachAsync<T>(
-        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancel = default)
+    /// <summary>Reads the history of multiple nodes in parallel. Unknown nodes and nodes without a result are omitted.</summary>
+    /// <param name="fromMs">The inclusive start of the time range.</param>
+    /// <param name="toMs">The exclusive end of the time range.</param>
+    /// <param name="read">Reads the result for one node. Called concurrently from multiple threads.</param>
+    Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
+        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancellationToken = default)
         where T : class;
 }
 
 /// <summary>
-/// -> nodes, which let the aggregate answer: what a reader must know of a node before it reads. Answered with <see cref="HistoryContext"/>
-/// or <see cref="QueryRefused"/>.
+/// Requests the aggregate state that is required to read a node's history. The reply is <see cref="HistoryContext"/> or
+/// <see cref="QueryRefused"/>.
 /// </summary>
-/// <param name="FromMs">Nothing before this is wanted.</param>
-/// <param name="ToMs">Nothing from this on.</param>
+/// <param name="FromMs">The inclusive start of the time range.</param>
+/// <param name="ToMs">The exclusive end of the time range.</param>
 internal sealed record GetHistoryContext(string NodeId, long FromMs, long ToMs);

@@ -2,65 +2,65 @@ using ClusterMonitor.Seed.Nodes.Archive;
 
 namespace ClusterMonitor.Seed.Nodes.History;
 
-/// <param name="Vitals">What lists show of it.</param>
-/// <param name="Trail">Its CPU in the minute before, as <see cref="CpuTrail"/> has it.</param>
-internal sealed record NodeAtInstant(NodeVitals Vitals, byte[] Trail);
+/// <param name="Vitals">The node summary shown in lists.</param>
+/// <param name="CpuHistory">The CPU utilization over the preceding minute, encoded by <see cref="CpuTrail"/>.</param>
+internal sealed record NodeAtInstant(NodeVitals Vitals, byte[] CpuHistory);
 
-/// <summary>Nodes as they were at an instant. For any thread.</summary>
-/// <param name="warn">Told of damaged blocks.</param>
-internal sealed class InstantReader(Action<string> warn)
+/// <summary>Reads the state of a node at a point in time. This class is thread-safe.</summary>
+/// <param name="logWarning">Invoked for each corrupt block.</param>
+internal sealed class InstantReader(Action<string> logWarning)
 {
-    /// <summary>An older sample is no evidence for the instant: the node was not seen then.</summary>
-    public const long FreshMs = CounterRate.LongestGapMs;
+    /// <summary>Samples older than this are considered stale, and the node is treated as absent.</summary>
+    public const long MaxSampleAgeMs = CounterRate.MaxGapMs;
 
-    /// <summary>Time to read before the instant: the minute of the trail. The displayed sample has one before it for its rates.</summary>
-    public const long BeforeMs = CpuTrail.Minute * 1000;
+    /// <summary>Covers one minute of CPU history, which also includes the preceding sample needed to calculate rates.</summary>
+    public const long LookbackMs = CpuTrail.Minute * 1000;
 
-    /// <summary>The newest sample at or before the instant, or null.</summary>
-    public NodeAtInstant? Read(IHistorySession session, HistoryContext context, long timeMs, CancellationToken cancel)
+    /// <summary>Returns the summary of the latest sample at or before the specified time, or null if there is no recent sample.</summary>
+    public NodeAtInstant? Read(IHistorySession session, HistoryContext context, long timeMs, CancellationToken cancellationToken)
     {
-        (SampleRun Run, int At)? newest = null;
-        (SampleRun Run, int At)? before = null;
+        (SampleRun Run, int At)? latest = null;
+        (SampleRun Run, int At)? secondLatest = null;
         var trail = new CpuTrail();
-        var samples = new SampleReader(session, context, warn, schema => VitalsReader.Of(schema).Columns());
-        foreach (var run in samples.Read(timeMs - BeforeMs, timeMs + 1, cancel))
+        var sampleReader = new SampleReader(session, context, logWarning, schema => VitalsReader.ForSchema(schema).GetColumns());
+        foreach (var run in sampleReader.Read(timeMs - LookbackMs, timeMs + 1, cancellationToken))
         {
             if (run.Count > 1)
             {
-                Take(run, run.Count - 2);
+                TrackSample(run, run.Count - 2);
             }
 
-            Take(run, run.Count - 1);
-            VitalsReader.Of(run.Schema).ReadBusy(run, trail.Add);
+            TrackSample(run, run.Count - 1);
+            VitalsReader.ForSchema(run.Schema).ReadCpuUsage(run, trail.Add);
         }
 
-        if (newest is not { } found || found.Run.Samples.Times[found.At] <= timeMs - FreshMs)
+        if (latest is not { } found || found.Run.Samples.Times[found.At] <= timeMs - MaxSampleAgeMs)
         {
             return null;
         }
 
         var schema = found.Run.Schema;
-        var previous = before is { } b && b.Run.Incarnation == found.Run.Incarnation ? Row(b.Run, b.At, schema) : null;
-        return new NodeAtInstant(VitalsReader.Of(schema).Read(Row(found.Run, found.At, schema), previous), trail.ToArray());
+        var previous = secondLatest is { } b && b.Run.Incarnation == found.Run.Incarnation ? GetSample(b.Run, b.At, schema) : null;
+        return new NodeAtInstant(VitalsReader.ForSchema(schema).Read(GetSample(found.Run, found.At, schema), previous), trail.ToArray());
 
-        // By time: of columns that come and go, an archived hour has those of before and after in one run.
-        void Take(SampleRun run, int at)
+        // Compare by timestamp, because runs can overlap when a schema changes and later changes back within an archived hour.
+        void TrackSample(SampleRun run, int index)
         {
-            var time = run.Samples.Times[at];
-            if (newest is not { } last || time > last.Run.Samples.Times[last.At])
+            var time = run.Samples.Times[index];
+            if (latest is not { } last || time > last.Run.Samples.Times[last.At])
             {
-                before = newest;
-                newest = (run, at);
+                secondLatest = latest;
+                latest = (run, index);
             }
-            else if (before is not { } earlier || time > earlier.Run.Samples.Times[earlier.At])
+            else if (secondLatest is not { } earlier || time > earlier.Run.Samples.Times[earlier.At])
             {
-                before = (run, at);
+                secondLatest = (run, index);
             }
         }
     }
 
-    /// <summary>A sample in the columns of a schema; what was not read is missing.</summary>
-    private static Sample Row(SampleRun run, int at, MetricSchema schema)
+    /// <summary>Converts a sample to the specified schema. Columns that were not decoded are set to missing.</summary>
+    private static Sample GetSample(SampleRun run, int index, MetricSchema schema)
     {
         var values = new long[schema.Count];
         Array.Fill(values, MetricValue.Missing);
@@ -69,10 +69,10 @@ internal sealed class InstantReader(Action<string> warn)
             var column = run.Schema.Hash == schema.Hash ? run.Columns[c] : schema.IndexOf(run.Schema.Descriptors[run.Columns[c]]);
             if (column >= 0)
             {
-                values[column] = run.Samples.Values[c][at];
+                values[column] = run.Samples.Values[c][index];
             }
         }
 
-        return new Sample(run.Samples.Times[at], values, []);
+        return new Sample(run.Samples.Times[index], values, []);
     }
 }

@@ -4,103 +4,101 @@ using System.Runtime.CompilerServices;
 
 namespace ClusterMonitor.Seed.Nodes.History;
 
-/// <summary>Asks each node's aggregate for its part of the history, and reads the rest from the database.</summary>
-/// <param name="nodes">The registry, which finds the aggregate of a node.</param>
-/// <param name="warn">Called for damaged blocks, from any thread.</param>
-internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<string> warn) : INodeHistory
+/// <summary>Combines the recent data held by each node's aggregate with the history stored in the database.</summary>
+/// <param name="nodes">The node registry, which routes requests to aggregates.</param>
+/// <param name="logWarning">Invoked for each corrupt block. May be called from any thread.</param>
+internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<string> logWarning) : INodeHistory
 {
-    private const int SideBySide = 2;
+    private const int MaxConcurrency = 2;
 
-    /// <summary>
-    /// Nodes that one session reads at most: while it is open, the database can't use the space again of what is deleted.
-    /// </summary>
-    private const int MostOfSession = 64;
+    /// <summary>Keeps read transactions short, because the database cannot reuse the space of deleted rows while one is open.</summary>
+    private const int MaxNodesPerSession = 64;
 
-    private const int MostAsked = 1_024;
+    private const int MaxConcurrentContextRequests = 1_024;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly HistoryReader _reader = new(journal, warn);
-    private readonly InstantReader _instants = new(warn);
+    private readonly HistoryReader _reader = new(journal, logWarning);
+    private readonly InstantReader _instantReader = new(logWarning);
 
-    /// <summary>Returns what reads each of these nodes in this session.</summary>
-    private delegate Func<HistoryContext, T?> ReaderOf<T>(IHistorySession session, HistoryContext[] nodes);
+    /// <summary>Creates a function that reads any of the specified nodes from the session.</summary>
+    private delegate Func<HistoryContext, T?> NodeReaderFactory<T>(IHistorySession session, HistoryContext[] nodes);
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<HistoryAnswer> ReadAsync(HistoryQuery query, [EnumeratorCancellation] CancellationToken cancel = default)
+    public async IAsyncEnumerable<HistoryAnswer> ReadAsync(HistoryQuery query, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var context = await Context(new GetHistoryContext(query.Node, query.FromMs, query.ToMs), cancel).ConfigureAwait(false);
-        await foreach (var part in _reader.Read(query, context, cancel).ConfigureAwait(false))
+        var context = await GetContextAsync(new GetHistoryContext(query.Node, query.FromMs, query.ToMs), cancellationToken).ConfigureAwait(false);
+        await foreach (var chunk in _reader.StreamAsync(query, context, cancellationToken).ConfigureAwait(false))
         {
-            yield return part;
+            yield return chunk;
         }
     }
 
     /// <inheritdoc/>
-    public Task<IReadOnlyDictionary<string, NodeAtInstant>> AtAsync(
-        IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancel = default)
+    public Task<IReadOnlyDictionary<string, NodeAtInstant>> ReadAtAsync(
+        IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancellationToken = default)
     {
-        var fromMs = timeMs - InstantReader.BeforeMs;
+        var fromMs = timeMs - InstantReader.LookbackMs;
         var toMs = timeMs + 1;
-        return EachAsync(nodeIds, fromMs, toMs, Reader, cancel);
+        return ReadManyAsync(nodeIds, fromMs, toMs, CreateReader, cancellationToken);
 
-        Func<HistoryContext, NodeAtInstant?> Reader(IHistorySession session, HistoryContext[] nodes)
+        Func<HistoryContext, NodeAtInstant?> CreateReader(IHistorySession session, HistoryContext[] nodes)
         {
-            var fetched = session.Fetch(nodes, fromMs, toMs);
-            return node => _instants.Read(fetched, node, timeMs, cancel);
+            var prefetched = session.Prefetch(nodes, fromMs, toMs);
+            return node => _instantReader.Read(prefetched, node, timeMs, cancellationToken);
         }
     }
 
     /// <inheritdoc/>
-    public Task<IReadOnlyDictionary<string, T>> EachAsync<T>(
-        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancel = default)
-        where T : class => EachAsync<T>(nodeIds, fromMs, toMs, (session, _) => node => read(new NodeHistoryReader(session, node, warn)), cancel);
+    public Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
+        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancellationToken = default)
+        where T : class => ReadManyAsync<T>(nodeIds, fromMs, toMs, (session, _) => node => read(new NodeHistoryReader(session, node, logWarning)), cancellationToken);
 
-    private async Task<IReadOnlyDictionary<string, T>> EachAsync<T>(
-        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, ReaderOf<T> read, CancellationToken cancel)
+    private async Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
+        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, NodeReaderFactory<T> read, CancellationToken cancellationToken)
         where T : class
     {
-        var found = new ConcurrentDictionary<string, T>(StringComparer.Ordinal);
+        var results = new ConcurrentDictionary<string, T>(StringComparer.Ordinal);
 
-        // Asking all aggregates of a large fleet at once would keep the last ones waiting for longer than anybody waits.
-        foreach (var ids in nodeIds.Chunk(MostAsked))
+        // Query the aggregates in batches, because requests would time out in a large fleet if they were all sent at once.
+        foreach (var ids in nodeIds.Chunk(MaxConcurrentContextRequests))
         {
-            // The aggregates first, then the database: blocks stored in between are read twice, and returned once.
-            var contexts = await Task.WhenAll(ids.Select(id => Known(new GetHistoryContext(id, fromMs, toMs), cancel))).ConfigureAwait(false);
-            var known = contexts.OfType<HistoryContext>().ToArray();
-            var parts = new ConcurrentQueue<HistoryContext[]>(
-                known.Chunk(Math.Clamp((known.Length + SideBySide - 1) / SideBySide, 1, MostOfSession)));
+            // Query the aggregates before the database, so that blocks stored in between are deduplicated rather than missed.
+            var contexts = await Task.WhenAll(ids.Select(id => TryGetContextAsync(new GetHistoryContext(id, fromMs, toMs), cancellationToken))).ConfigureAwait(false);
+            var availableContexts = contexts.OfType<HistoryContext>().ToArray();
+            var batches = new ConcurrentQueue<HistoryContext[]>(
+                availableContexts.Chunk(Math.Clamp((availableContexts.Length + MaxConcurrency - 1) / MaxConcurrency, 1, MaxNodesPerSession)));
 
-            // Reading blocks its thread. On the pool it would hold up the actors, and with them the heartbeats of the seeds.
-            var readers = Enumerable.Range(0, Math.Min(SideBySide, parts.Count)).Select(_ => DedicatedThread.Run(() => ReadAll(parts)));
+            // Reads are blocking, so running them on the thread pool would starve the actors and delay seed heartbeats.
+            var readers = Enumerable.Range(0, Math.Min(MaxConcurrency, batches.Count)).Select(_ => DedicatedThread.Run(() => DrainBatches(batches)));
             await Task.WhenAll(readers).ConfigureAwait(false);
         }
 
-        return found;
+        return results;
 
-        void ReadAll(ConcurrentQueue<HistoryContext[]> parts)
+        void DrainBatches(ConcurrentQueue<HistoryContext[]> batches)
         {
-            while (parts.TryDequeue(out var part))
+            while (batches.TryDequeue(out var batch))
             {
-                Read(part, read, found, cancel);
+                ReadBatch(batch, read, results, cancellationToken);
             }
         }
     }
 
-    /// <summary>One session for many nodes: opening it costs more than reading a node.</summary>
-    private void Read<T>(HistoryContext[] contexts, ReaderOf<T> readerOf, ConcurrentDictionary<string, T> found, CancellationToken cancel)
+    /// <summary>Reads multiple nodes in one session, because opening a session costs more than reading a node.</summary>
+    private void ReadBatch<T>(HistoryContext[] contexts, NodeReaderFactory<T> readerFactory, ConcurrentDictionary<string, T> results, CancellationToken cancellationToken)
         where T : class
     {
         try
         {
             using var session = journal.Open();
-            var read = readerOf(session, contexts);
+            var read = readerFactory(session, contexts);
             foreach (var context in contexts)
             {
-                cancel.ThrowIfCancellationRequested();
+                cancellationToken.ThrowIfCancellationRequested();
                 if (read(context) is { } result)
                 {
-                    found[context.NodeId] = result;
+                    results[context.NodeId] = result;
                 }
             }
         }
@@ -110,12 +108,12 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
         }
     }
 
-    /// <summary>Null for a node that is unknown, or whose journal is not available.</summary>
-    private async Task<HistoryContext?> Known(GetHistoryContext wanted, CancellationToken cancel)
+    /// <summary>Returns null if the node is unknown or its journal is unavailable.</summary>
+    private async Task<HistoryContext?> TryGetContextAsync(GetHistoryContext request, CancellationToken cancellationToken)
     {
         try
         {
-            return await Context(wanted, cancel).ConfigureAwait(false);
+            return await GetContextAsync(request, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is QueryRefusedException or AskTimeoutException)
         {
@@ -123,15 +121,15 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
         }
     }
 
-    private async Task<HistoryContext> Context(GetHistoryContext wanted, CancellationToken cancel) =>
-        await nodes.Ask<object>(wanted, Patience, cancel).ConfigureAwait(false) switch
+    private async Task<HistoryContext> GetContextAsync(GetHistoryContext request, CancellationToken cancellationToken) =>
+        await nodes.Ask<object>(request, RequestTimeout, cancellationToken).ConfigureAwait(false) switch
         {
             HistoryContext context => context,
             QueryRefused refused => throw new QueryRefusedException(refused),
             var other =>
                 throw new QueryRefusedException(new QueryRefused
                 {
-                    Text = $"the history of {wanted.NodeId} can't be read: {other.GetType().Name}",
+                    Text = $"the history of {request.NodeId} can't be read: {other.GetType().Name}",
                 }),
         };
 }

@@ -2,64 +2,58 @@ using ClusterMonitor.Seed.Nodes.Archive;
 
 namespace ClusterMonitor.Seed.Nodes.History;
 
-/// <summary>The measurements of a step.</summary>
-/// <param name="TimeMs">Start of the step, Unix milliseconds.</param>
-/// <param name="Min">Its lowest value.</param>
-/// <param name="Mean">The mean of its values.</param>
-/// <param name="Max">Its highest value.</param>
+/// <summary>The aggregated values of one query step.</summary>
+/// <param name="TimeMs">The start of the step, as Unix time in milliseconds.</param>
 internal readonly record struct HistoryPoint(long TimeMs, int Count, double Min, double Mean, double Max)
 {
-    /// <summary>The last reading of a counter, if <see cref="SeriesSelection.WithReadings"/> asks for it; else NaN.</summary>
+    /// <summary>The last raw counter value in the step, or NaN unless <see cref="SeriesSelection.IncludeLastValue"/> is set.</summary>
     public double Last { get; init; } = double.NaN;
 }
 
-/// <summary>The columns that a reader wants summed in one line.</summary>
-/// <param name="Columns">Returns the columns of a schema, ascending.</param>
-/// <param name="Metric">One of them.</param>
+/// <summary>Selects the columns that are summed into one series.</summary>
+/// <param name="Columns">Returns the selected column indexes of a schema in ascending order.</param>
+/// <param name="Metric">The descriptor of any one of the selected columns.</param>
 internal sealed record SeriesSelection(Func<MetricSchema, int[]> Columns, MetricDescriptor Metric)
 {
-    /// <summary>Of a counter in a single column.</summary>
-    public bool WithReadings { get; init; }
+    /// <summary>Whether to include the last raw value of each step. Only valid for a single counter column.</summary>
+    public bool IncludeLastValue { get; init; }
 }
 
 /// <summary>
-/// One node's history while a session is open, for readers that go through many nodes and look at some times more closely than at others.
+/// Reads the history of one node within an open session. Intended for callers that scan many nodes at varying resolutions.
 /// </summary>
-/// <param name="session">Journal and archive.</param>
-/// <param name="context">What the node's aggregate knows.</param>
-/// <param name="warn">Told of what is damaged.</param>
-internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext context, Action<string> warn)
+/// <param name="logWarning">Invoked when corrupt data is skipped.</param>
+internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext context, Action<string> logWarning)
 {
     private IReadOnlyList<MetricSchema>? _schemas;
 
     public string NodeId => context.NodeId;
 
     /// <summary>
-    /// The schemas of all that is kept, newest first. The aggregate knows those of the last day; older ones, and those of a node that sends
-    /// no more, are with the archive.
+    /// The schemas of all retained data, newest first. Schemas from the last day come from the aggregate, and older ones from the archive.
     /// </summary>
     public IReadOnlyList<MetricSchema> Schemas => _schemas ??=
-        [.. (context.Newest is { } newest ? context.Schemas.Values.Prepend(newest) : context.Schemas.Values)
-            .Concat(session.Schemas(context.NodeId))
+        [.. (context.LatestSchema is { } latest ? context.Schemas.Values.Prepend(latest) : context.Schemas.Values)
+            .Concat(session.GetSchemas(context.NodeId))
             .DistinctBy(s => s.Hash)];
 
-    /// <summary>Hours of which not all is archived: they are read sample by sample, whatever the step.</summary>
-    public IReadOnlySet<long> OpenHours(long fromMs, long toMs) => new SeriesReader(session, context, warn).OpenHours(fromMs, toMs);
+    /// <summary>Returns the hours that are not fully archived. These are always read from raw samples, regardless of the step.</summary>
+    public IReadOnlySet<long> GetUnarchivedHours(long fromMs, long toMs) => new SeriesReader(session, context, logWarning).GetUnarchivedHours(fromMs, toMs);
 
     /// <summary>
-    /// The busiest processes of the newest sample at or before an instant, at most <see cref="InstantReader.FreshMs"/> old; null: there is
-    /// none.
+    /// Returns the top processes from the latest sample at or before the specified time, or null if there is no sample within
+    /// <see cref="InstantReader.MaxSampleAgeMs"/>.
     /// </summary>
-    public ProcessList? ProcessesAt(long timeMs, CancellationToken cancel)
+    public ProcessList? GetProcessesAt(long timeMs, CancellationToken cancellationToken)
     {
-        var samples = new SampleReader(session, context, warn, _ => [], withProcesses: true);
-        if (samples.Read(timeMs - InstantReader.FreshMs + 1, timeMs + 1, cancel).MaxBy(run => run.LastMs) is not { } newest)
+        var sampleReader = new SampleReader(session, context, logWarning, _ => [], withProcesses: true);
+        if (sampleReader.Read(timeMs - InstantReader.MaxSampleAgeMs + 1, timeMs + 1, cancellationToken).MaxBy(run => run.LastMs) is not { } latest)
         {
             return null;
         }
 
-        var processes = newest.Samples.Processes.IsEmpty ? [] : newest.Samples.Processes[^1];
-        var list = new ProcessList { TimeMs = newest.LastMs, BusiestOnly = true, Total = processes.Length };
+        var processes = latest.Samples.Processes.IsEmpty ? [] : latest.Samples.Processes[^1];
+        var list = new ProcessList { TimeMs = latest.LastMs, BusiestOnly = true, Total = processes.Length };
         list.Processes.Add(processes.Select(p => new ProcessLine
         {
             Pid = p.Pid,
@@ -74,28 +68,27 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
     }
 
     /// <summary>
-    /// The steps of [<paramref name="fromMs"/>, <paramref name="toMs"/>) in which something was measured. Whole hours and minutes come from
+    /// Reads the non-empty steps in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>). Hour and minute steps are served from
     /// rollups.
     /// </summary>
-    /// <param name="wanted">Read together, in the time of one.</param>
-    /// <param name="fromMs">Inclusive; a whole step.</param>
-    /// <param name="toMs">Exclusive; a whole step.</param>
-    /// <param name="stepMs">An hour, a minute, or a second.</param>
-    /// <param name="cancel">Ends it between two rows.</param>
-    /// <returns>The points of each.</returns>
+    /// <param name="selections">The series to read in a single pass.</param>
+    /// <param name="fromMs">The inclusive start, aligned to the step.</param>
+    /// <param name="toMs">The exclusive end, aligned to the step.</param>
+    /// <param name="stepMs">One hour, one minute or one second.</param>
+    /// <returns>One list of points for each selection.</returns>
     public IReadOnlyList<IReadOnlyList<HistoryPoint>> Read(
-        IReadOnlyList<SeriesSelection> wanted, long fromMs, long toMs, long stepMs, CancellationToken cancel)
+        IReadOnlyList<SeriesSelection> selections, long fromMs, long toMs, long stepMs, CancellationToken cancellationToken)
     {
         var range = new HistoryRange(fromMs, toMs, stepMs);
-        var series = wanted.Select(w => new SeriesBuilder(w.Columns, w.Metric, range, w.WithReadings)).ToList();
+        var series = selections.Select(w => new SeriesBuilder(w.Columns, w.Metric, range, w.IncludeLastValue)).ToList();
         var tier = stepMs switch
         {
             ArchiveTimes.HourMs => ArchiveTier.Hours,
             >= ArchiveTimes.MinuteMs => ArchiveTier.Minutes,
             _ => ArchiveTier.Rest,
         };
-        new SeriesReader(session, context, warn).Read(tier, series, fromMs, toMs, cancel);
-        var points = series.Select(s => s.Points().ToList()).ToList();
+        new SeriesReader(session, context, logWarning).Read(tier, series, fromMs, toMs, cancellationToken);
+        var points = series.Select(s => s.GetPoints().ToList()).ToList();
         series.ForEach(s => s.Dispose());
         return points;
     }

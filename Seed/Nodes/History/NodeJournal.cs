@@ -3,50 +3,59 @@ using ClusterMonitor.Seed.Nodes.Archive;
 
 namespace ClusterMonitor.Seed.Nodes.History;
 
-/// <param name="SequenceNr">Its number in the journal of its node.</param>
-/// <param name="Stored">What; its bytes are valid until the next block is read.</param>
-internal readonly record struct HotBlock(long SequenceNr, StoredBlock Stored);
+/// <param name="SequenceNr">The sequence number in the node's journal.</param>
+/// <param name="Stored">The block. Its data is only valid until the next block is read.</param>
+internal readonly record struct JournalBlock(long SequenceNr, StoredBlock Stored);
 
-/// <param name="StartMs">Start of its span.</param>
-/// <param name="Data">The stored bytes; valid until the next row of its tier is read.</param>
+/// <param name="StartMs">The start of the time range covered by the row.</param>
+/// <param name="Data">The row data, which is only valid until the next row of the same tier is read.</param>
 internal readonly record struct ArchiveRow(long StartMs, ReadOnlyMemory<byte> Data);
 
-/// <summary>Reads nodes' history straight from the database, without the actors.</summary>
+/// <summary>Reads node history directly from the database, bypassing the actors.</summary>
 internal interface INodeJournal
 {
-    /// <summary>Starts to read journal and archive as of one moment, whatever is written meanwhile.</summary>
-    /// <exception cref="DbException">They are not available.</exception>
+    /// <summary>Opens a consistent view of the journal and archive that is not affected by concurrent writes.</summary>
+    /// <exception cref="DbException">The database is unavailable.</exception>
     IHistorySession Open();
 }
 
-/// <summary>Journal and archive as they were when it began. For one thread.</summary>
+/// <summary>A consistent point-in-time view of the journal and archive. Not thread-safe.</summary>
 internal interface IHistorySession : IDisposable
 {
     /// <summary>
-    /// Blocks up to this number of a node's journal are in the archive; those still in the journal are not to be read there.
+    /// Returns the last archived sequence number of a node. Blocks up to this number must be read from the archive, even if they are still
+    /// in the journal.
     /// </summary>
-    long CompactedTo(string nodeId);
+    long GetCompactedSequenceNr(string nodeId);
 
-    /// <summary>The blocks of a node among these events, ascending.</summary>
-    IEnumerable<HotBlock> Hot(string nodeId, IReadOnlyList<SequenceRange> ranges);
+    /// <summary>Returns a node's blocks within the specified sequence ranges, in ascending order.</summary>
+    IEnumerable<JournalBlock> ReadBlocks(string nodeId, IReadOnlyList<SequenceRange> ranges);
 
-    /// <summary>Rows that start within [<paramref name="fromMs"/>, <paramref name="toMs"/>), ascending.</summary>
-    IEnumerable<ArchiveRow> Rows(string nodeId, ArchiveTier tier, long fromMs, long toMs);
+    /// <summary>
+    /// Returns the rows that start in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>), in ascending order.
+    /// </summary>
+    IEnumerable<ArchiveRow> ReadRows(string nodeId, ArchiveTier tier, long fromMs, long toMs);
 
-    /// <summary>The row of an hour with at least the chunks of [<paramref name="fromMs"/>, <paramref name="toMs"/>), or null.</summary>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
-    RawHour? Hour(string nodeId, ArchiveTier tier, long hourMs, long fromMs, long toMs) =>
-        Rows(nodeId, tier, hourMs, hourMs + 1).Select(row => RawHour.ParseInPlace(row.Data, fromMs, toMs)).FirstOrDefault();
+    /// <summary>
+    /// Returns an hourly row with at least the chunks for [<paramref name="fromMs"/>, <paramref name="toMs"/>), or null if the row does not
+    /// exist.
+    /// </summary>
+    /// <exception cref="InvalidDataException">The row is malformed.</exception>
+    RawHour? ReadHour(string nodeId, ArchiveTier tier, long hourMs, long fromMs, long toMs) =>
+        ReadRows(nodeId, tier, hourMs, hourMs + 1).Select(row => RawHour.ParseInPlace(row.Data, fromMs, toMs)).FirstOrDefault();
 
-    /// <summary>A view of this session for the summaries of these nodes in this time only. It may fetch them all at once.</summary>
-    IHistorySession Fetch(IReadOnlyList<HistoryContext> nodes, long fromMs, long toMs) => this;
+    /// <summary>
+    /// Returns a view that is only valid for reading the summaries of the specified nodes and time range. Implementations may load the data
+    /// in bulk.
+    /// </summary>
+    IHistorySession Prefetch(IReadOnlyList<HistoryContext> nodes, long fromMs, long toMs) => this;
 
-    /// <summary>Begin of a node's first and last row of a tier, or null if it has none.</summary>
-    (long First, long Last)? Span(string nodeId, ArchiveTier tier);
+    /// <summary>Returns the start times of a node's first and last rows in a tier, or null if there are no rows.</summary>
+    (long First, long Last)? GetTimeRange(string nodeId, ArchiveTier tier);
 
-    /// <summary>A schema that rows name, or null.</summary>
-    MetricSchema? Schema(ulong hash);
+    /// <summary>Returns the archived schema with the specified hash, or null if it is not found.</summary>
+    MetricSchema? FindSchema(ulong hash);
 
-    /// <summary>All schemas that a node's rows name, newest first.</summary>
-    IReadOnlyList<MetricSchema> Schemas(string nodeId);
+    /// <summary>Returns all schemas referenced by a node's archive rows, newest first.</summary>
+    IReadOnlyList<MetricSchema> GetSchemas(string nodeId);
 }

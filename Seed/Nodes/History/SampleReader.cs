@@ -3,30 +3,29 @@ using ClusterMonitor.Seed.Nodes.Archive;
 namespace ClusterMonitor.Seed.Nodes.History;
 
 /// <summary>
-/// Reads original samples an hour at a time, so that no more than that is in memory however long the range is: from archived hours,
-/// blocks of the journal and the live tail. Duplicates are returned once.
+/// Reads deduplicated raw samples from the archive, the journal and the live tail. Data is read one hour at a time to bound memory usage.
 /// </summary>
-/// <param name="columnsOf">Which columns of a schema are wanted, ascending.</param>
-/// <param name="withProcesses">Whether the busiest processes are wanted too.</param>
+/// <param name="selectColumns">Returns the column indexes to read from a schema, in ascending order.</param>
+/// <param name="withProcesses">Whether to include the top processes.</param>
 internal sealed class SampleReader(
-    IHistorySession session, HistoryContext context, Action<string> warn, Func<MetricSchema, int[]> columnsOf, bool withProcesses = false)
+    IHistorySession session, HistoryContext context, Action<string> logWarning, Func<MetricSchema, int[]> selectColumns, bool withProcesses = false)
 {
-    private readonly Dictionary<ulong, int[]> _columns = [];
+    private readonly Dictionary<ulong, int[]> _columnsBySchema = [];
     private SampleBlockReader? _reader;
 
-    /// <summary>The samples within [<paramref name="fromMs"/>, <paramref name="toMs"/>) in the order of time.</summary>
-    public IEnumerable<SampleRun> Read(long fromMs, long toMs, CancellationToken cancel)
+    /// <summary>Returns the samples in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>) in chronological order.</summary>
+    public IEnumerable<SampleRun> Read(long fromMs, long toMs, CancellationToken cancellationToken)
     {
-        // Reading an instant is as quick as finding out whether there is anything.
-        var archived = toMs - fromMs < ArchiveTimes.HourMs ? (fromMs, toMs) : session.Span(context.NodeId, ArchiveTier.Rest);
+        // For short ranges, reading the data is as fast as checking whether it exists.
+        var archivedRange = toMs - fromMs < ArchiveTimes.HourMs ? (fromMs, toMs) : session.GetTimeRange(context.NodeId, ArchiveTier.Rest);
         for (var from = fromMs; from < toMs;)
         {
-            // Windows end with hours of the clock, as the archive's rows do.
+            // Align the windows to hour boundaries to match the archive rows.
             var to = Math.Min(toMs, ArchiveTimes.Floor(from, ArchiveTimes.HourMs) + ArchiveTimes.HourMs);
-            if (MayHave(archived, from, to))
+            if (MayContainSamples(archivedRange, from, to))
             {
-                foreach (var run in SampleRun.Distinct(Archived(from, to), NotArchived(from, to, cancel))
-                    .Select(r => r.Within(from, to))
+                foreach (var run in SampleRun.Deduplicate(ReadArchived(from, to), ReadUnarchived(from, to, cancellationToken))
+                    .Select(r => r.Slice(from, to))
                     .OfType<SampleRun>()
                     .OrderBy(r => r.FirstMs))
                 {
@@ -39,99 +38,99 @@ internal sealed class SampleReader(
     }
 
     /// <summary>
-    /// A machine whose clock was once in 1970 has half a million hours without anything: the database is not asked for each.
+    /// Avoids a database query for each empty hour. A node whose clock was once set to 1970 has about half a million of them.
     /// </summary>
-    private bool MayHave((long First, long Last)? archived, long fromMs, long toMs) =>
-        (archived is { } span && toMs > span.First && fromMs < span.Last + ArchiveTimes.HourMs)
-        || context.Places(fromMs, toMs).Count > 0
-        || Tail(fromMs, toMs).Any();
+    private bool MayContainSamples((long First, long Last)? archivedRange, long fromMs, long toMs) =>
+        (archivedRange is { } span && toMs > span.First && fromMs < span.Last + ArchiveTimes.HourMs)
+        || context.GetSequenceRanges(fromMs, toMs).Count > 0
+        || GetTailEntries(fromMs, toMs).Any();
 
-    private IEnumerable<LiveEntry> Tail(long fromMs, long toMs) =>
+    private IEnumerable<LiveEntry> GetTailEntries(long fromMs, long toMs) =>
         context.Tail.Where(e => e.Sample.TimeMs >= fromMs && e.Sample.TimeMs < toMs);
 
-    /// <summary>The blocks of the journal and the live tail.</summary>
-    private List<SampleRun> NotArchived(long fromMs, long toMs, CancellationToken cancel)
+    /// <summary>Reads samples from the journal and the live tail.</summary>
+    private List<SampleRun> ReadUnarchived(long fromMs, long toMs, CancellationToken cancellationToken)
     {
-        cancel.ThrowIfCancellationRequested();
+        cancellationToken.ThrowIfCancellationRequested();
         var runs = new List<SampleRun>();
-        foreach (var (_, stored) in session.Hot(context.NodeId, context.Places(fromMs, toMs)))
+        foreach (var (_, stored) in session.ReadBlocks(context.NodeId, context.GetSequenceRanges(fromMs, toMs)))
         {
-            cancel.ThrowIfCancellationRequested();
-            if (stored.LastMs < fromMs || stored.FirstMs >= toMs || SchemaOf(stored.SchemaHash) is not { } schema)
+            cancellationToken.ThrowIfCancellationRequested();
+            if (stored.LastMs < fromMs || stored.FirstMs >= toMs || FindSchema(stored.SchemaHash) is not { } schema)
             {
                 continue;
             }
 
             try
             {
-                runs.Add(SampleRun.Of(stored, schema, Columns(schema), withProcesses, ref _reader));
+                runs.Add(SampleRun.Decode(stored, schema, GetColumns(schema), withProcesses, ref _reader));
             }
             catch (InvalidDataException e)
             {
-                warn($"block {stored.Sequence} of {context.PersistenceId} can't be read and is left out: {e.Message}");
+                logWarning($"block {stored.Sequence} of {context.PersistenceId} can't be read and is left out: {e.Message}");
             }
         }
 
-        foreach (var (incarnation, schema, samples) in LiveTail.Runs(Tail(fromMs, toMs)))
+        foreach (var (incarnation, schema, samples) in LiveTail.SplitIntoRuns(GetTailEntries(fromMs, toMs)))
         {
-            var columns = Columns(schema);
-            runs.Add(new SampleRun(incarnation, Sealed: true, schema, SampleColumns.Of(columns, samples), columns));
+            var columns = GetColumns(schema);
+            runs.Add(new SampleRun(incarnation, IsSealedBySeed: true, schema, SampleColumns.Of(columns, samples), columns));
         }
 
         return runs;
     }
 
     /// <summary>
-    /// Out of the archive's rows of one hour: the row of the summary's columns, and the large one only if others are wanted.
+    /// Reads samples from one archived hour. The large tier 1 row is only read if the summary row does not contain all requested data.
     /// </summary>
-    private List<SampleRun> Archived(long fromMs, long toMs)
+    private List<SampleRun> ReadArchived(long fromMs, long toMs)
     {
         var hour = ArchiveTimes.Floor(fromMs, ArchiveTimes.HourMs);
         var runs = new List<SampleRun>();
         try
         {
-            var row = withProcesses ? null : Row(ArchiveTier.Lead, hour, fromMs, toMs);
-            RawHour? other = null;
-            if (row is null || !row.Runs.All(r => Has(r).All(has => has)))
+            var row = withProcesses ? null : ReadRow(ArchiveTier.Lead, hour, fromMs, toMs);
+            RawHour? summaryRow = null;
+            if (row is null || !row.Runs.All(r => GetColumnPresence(r).All(isPresent => isPresent)))
             {
-                // A run of the other row is one chunk, so the part from here must cover the whole run too.
-                other = row?.Runs.Any(r => Has(r).Any(has => has)) == true
-                    ? Row(ArchiveTier.Lead, hour, long.MinValue, long.MaxValue)
+                // A run in the tier 1 row is a single chunk, so the summary row must be read in full to match it.
+                summaryRow = row?.Runs.Any(r => GetColumnPresence(r).Any(isPresent => isPresent)) == true
+                    ? ReadRow(ArchiveTier.Lead, hour, long.MinValue, long.MaxValue)
                     : null;
-                row = Row(ArchiveTier.Rest, hour, fromMs, toMs);
+                row = ReadRow(ArchiveTier.Rest, hour, fromMs, toMs);
             }
 
             foreach (var run in row?.Runs.Where(r => r.Chunks.Count > 0 && r.LastMs >= fromMs && r.FirstMs < toMs) ?? [])
             {
-                if (SchemaOf(run.SchemaHash) is { } schema)
+                if (FindSchema(run.SchemaHash) is { } schema)
                 {
-                    runs.Add(RawHourCodec.Decode(run, other, schema, Columns(schema), withProcesses));
+                    runs.Add(RawHourCodec.Decode(run, summaryRow, schema, GetColumns(schema), withProcesses));
                 }
             }
         }
         catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
         {
-            var text = DateTimeOffset.FromUnixTimeMilliseconds(hour).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
-            warn($"the archived hour {text} of {context.NodeId} can't be read and is left out: {e.Message}");
+            var formattedHour = DateTimeOffset.FromUnixTimeMilliseconds(hour).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
+            logWarning($"the archived hour {formattedHour} of {context.NodeId} can't be read and is left out: {e.Message}");
         }
 
         return runs;
     }
 
-    /// <summary>For each wanted column whether the run has it.</summary>
-    private IEnumerable<bool> Has(RawRun run) =>
-        SchemaOf(run.SchemaHash) is { } schema ? Columns(schema).Select(run.Columns.Contains) : [false];
+    /// <summary>Returns, for each requested column, whether the run contains that column.</summary>
+    private IEnumerable<bool> GetColumnPresence(RawRun run) =>
+        FindSchema(run.SchemaHash) is { } schema ? GetColumns(schema).Select(run.Columns.Contains) : [false];
 
-    private RawHour? Row(ArchiveTier tier, long hourMs, long fromMs, long toMs) =>
-        session.Hour(context.NodeId, tier, hourMs, fromMs, toMs);
+    private RawHour? ReadRow(ArchiveTier tier, long hourMs, long fromMs, long toMs) =>
+        session.ReadHour(context.NodeId, tier, hourMs, fromMs, toMs);
 
-    private MetricSchema? SchemaOf(ulong hash) => context.Schemas.TryGetValue(hash, out var schema) ? schema : session.Schema(hash);
+    private MetricSchema? FindSchema(ulong hash) => context.Schemas.TryGetValue(hash, out var schema) ? schema : session.FindSchema(hash);
 
-    private int[] Columns(MetricSchema schema)
+    private int[] GetColumns(MetricSchema schema)
     {
-        if (!_columns.TryGetValue(schema.Hash, out var columns))
+        if (!_columnsBySchema.TryGetValue(schema.Hash, out var columns))
         {
-            _columns.Add(schema.Hash, columns = columnsOf(schema));
+            _columnsBySchema.Add(schema.Hash, columns = selectColumns(schema));
         }
 
         return columns;

@@ -3,81 +3,83 @@ using ClusterMonitor.Seed.Nodes.Archive;
 
 namespace ClusterMonitor.Seed.Nodes.History;
 
-/// <summary>Puts the samples of one selector into steps: least, mean and most of each. Runs come in the order of time. Pure.</summary>
+/// <summary>
+/// Aggregates the samples of one selector into the minimum, mean and maximum of each step. Runs must be added in chronological order.
+/// </summary>
 internal sealed class SeriesBuilder : IDisposable
 {
-    private readonly Func<MetricSchema, int[]> _columns;
+    private readonly Func<MetricSchema, int[]> _selectColumns;
     private readonly MetricDescriptor _metric;
     private readonly HistoryRange _range;
     private readonly int[] _count;
 
-    // An hour of seconds is a hundred KB. The values of a step with a count of 0 have no meaning.
+    // The arrays are pooled because one hour at one-second resolution takes about 100 KB. Entries with a count of 0 are uninitialized.
     private double[] _min;
     private double[] _max;
     private double[] _sum;
     private readonly double[]? _last;
-    private readonly Dictionary<ulong, int[]> _plans = [];
-    private readonly Dictionary<ulong, Reading> _before = [];
+    private readonly Dictionary<ulong, int[]> _columnsBySchema = [];
+    private readonly Dictionary<ulong, CounterReading> _previousReadings = [];
 
-    /// <summary>Starts an empty series.</summary>
-    /// <param name="metric">A matching metric, for the unit. Columns of another kind are left out: levels and rates do not mix.</param>
-    /// <param name="range">Time and step of the series.</param>
+    /// <summary>Creates a builder for a selector.</summary>
+    /// <param name="metric">
+    /// A matching metric, which determines the unit and kind. Columns of a different kind are ignored, because gauges and rates cannot be
+    /// combined.
+    /// </param>
     public SeriesBuilder(MetricSelector selector, MetricDescriptor metric, HistoryRange range)
-        : this(schema => [.. SeriesPlan.Columns(schema, selector).Where(c => schema.Descriptors[c].Kind == metric.Kind)], metric, range) =>
+        : this(schema => [.. SelectorResolver.ResolveColumns(schema, selector).Where(c => schema.Descriptors[c].Kind == metric.Kind)], metric, range) =>
         Selector = selector;
 
-    /// <summary>The same for columns that somebody else chooses.</summary>
-    /// <param name="columns">Those of a schema, ascending; their sum is the series.</param>
-    /// <param name="metric">One of them.</param>
-    /// <param name="range">The time that is asked for, and how long a step is.</param>
-    /// <param name="withReadings">Keeps the last reading of each step, of a counter in a single column.</param>
-    public SeriesBuilder(Func<MetricSchema, int[]> columns, MetricDescriptor metric, HistoryRange range, bool withReadings = false)
+    /// <summary>Creates a builder for an explicit set of columns.</summary>
+    /// <param name="columns">Returns the column indexes to sum for a schema, in ascending order.</param>
+    /// <param name="metric">The descriptor of any one of the columns.</param>
+    /// <param name="includeLastValue">Whether to keep the last raw value of each step. Only valid for a single counter column.</param>
+    public SeriesBuilder(Func<MetricSchema, int[]> columns, MetricDescriptor metric, HistoryRange range, bool includeLastValue = false)
     {
-        if (withReadings)
+        if (includeLastValue)
         {
-            _last = new double[range.Steps];
+            _last = new double[range.StepCount];
             Array.Fill(_last, double.NaN);
         }
 
-        _columns = columns;
+        _selectColumns = columns;
         _metric = metric;
         _range = range;
         _min = Rent();
         _max = Rent();
         _sum = Rent();
-        _count = new int[range.Steps];
+        _count = new int[range.StepCount];
 
-        double[] Rent() => ArrayPool<double>.Shared.Rent(range.Steps);
+        double[] Rent() => ArrayPool<double>.Shared.Rent(range.StepCount);
     }
 
-    /// <summary>The columns of a schema that are needed.</summary>
-    /// <exception cref="QueryRefusedException">The selector is ambiguous there.</exception>
-    public int[] Columns(MetricSchema schema)
+    /// <summary>Returns the columns that make up the series in a schema.</summary>
+    /// <exception cref="QueryRefusedException">The selector is ambiguous for this schema.</exception>
+    public int[] GetColumns(MetricSchema schema)
     {
-        if (!_plans.TryGetValue(schema.Hash, out var columns))
+        if (!_columnsBySchema.TryGetValue(schema.Hash, out var columns))
         {
-            _plans.Add(schema.Hash, columns = _columns(schema));
+            _columnsBySchema.Add(schema.Hash, columns = _selectColumns(schema));
         }
 
         return columns;
     }
 
-    /// <summary>The columns to read from raw samples: those of <see cref="Columns"/> and their rate columns.</summary>
-    public IEnumerable<int> SampleColumns(MetricSchema schema) =>
-        Columns(schema).Concat(Columns(schema).Select(schema.Rates.Of).Where(rate => rate >= 0));
+    /// <summary>Returns the columns to read from raw samples, which are the series columns and their rate columns.</summary>
+    public IEnumerable<int> GetSampleColumns(MetricSchema schema) =>
+        GetColumns(schema).Concat(GetColumns(schema).Select(schema.Rates.Of).Where(rate => rate >= 0));
 
-    /// <summary>The columns whose rollups make up the series. For slow counters these are the rate columns.</summary>
-    public int[] RollupColumns(MetricSchema schema) => (_last is null ? schema.Rates.OfAll(Columns(schema)) : null) ?? Columns(schema);
+    /// <summary>Returns the columns to read from rollups. For infrequently sampled counters, these are the rate columns.</summary>
+    public int[] GetRollupColumns(MetricSchema schema) => (_last is null ? schema.Rates.OfAll(GetColumns(schema)) : null) ?? GetColumns(schema);
 
-    /// <summary>The requested selector; null when columns were requested.</summary>
+    /// <summary>The selector, or null if the builder was created from explicit columns.</summary>
     public MetricSelector? Selector { get; }
 
-    /// <summary>How long before their first points series need samples: a rate needs the reading before it.</summary>
-    public static long BeforeMs(IReadOnlyList<SeriesBuilder> series) =>
-        series.Any(s => s._metric.Kind == MetricKind.Counter) ? CounterRate.LongestGapMs : 0;
+    /// <summary>Returns how far before the range samples must be read, because calculating a rate requires the preceding sample.</summary>
+    public static long GetLookbackMs(IReadOnlyList<SeriesBuilder> series) =>
+        series.Any(s => s._metric.Kind == MetricKind.Counter) ? CounterRate.MaxGapMs : 0;
 
-    /// <param name="timeMs">Start of its bucket, Unix milliseconds.</param>
-    /// <param name="rollup">Levels or rates.</param>
+    /// <param name="timeMs">The start of the bucket, as Unix time in milliseconds.</param>
     public void Add(long timeMs, in Rollup rollup, MetricDescriptor metric)
     {
         if (timeMs < _range.FromMs || timeMs >= _range.ToMs || rollup.Count == 0)
@@ -85,58 +87,57 @@ internal sealed class SeriesBuilder : IDisposable
             return;
         }
 
-        var rate = metric.Kind == MetricKind.Counter ? 1000 : 1;
-        var least = metric.ToDouble(rollup.Min) / rate;
-        var most = metric.ToDouble(rollup.Max) / rate;
+        var divisor = metric.Kind == MetricKind.Counter ? 1000 : 1;
+        var min = metric.ToDouble(rollup.Min) / divisor;
+        var max = metric.ToDouble(rollup.Max) / divisor;
         var i = (int)((timeMs - _range.FromMs) / _range.StepMs);
-        _min[i] = _count[i] == 0 ? least : Math.Min(_min[i], least);
-        _max[i] = _count[i] == 0 ? most : Math.Max(_max[i], most);
+        _min[i] = _count[i] == 0 ? min : Math.Min(_min[i], min);
+        _max[i] = _count[i] == 0 ? max : Math.Max(_max[i], max);
 
-        // Through the mean of integers: one rounding, and none at all where all levels are the same.
+        // Compute the mean on the raw integers so that it is rounded at most once, and is exact for constant values.
         var mean = rollup.Sum % rollup.Count == 0
             ? metric.ToDouble((long)(rollup.Sum / rollup.Count))
             : (double)rollup.Sum / rollup.Count * Math.Pow(10, metric.Scale);
-        _sum[i] = (_count[i] == 0 ? 0 : _sum[i]) + (mean / rate * rollup.Count);
+        _sum[i] = (_count[i] == 0 ? 0 : _sum[i]) + (mean / divisor * rollup.Count);
         _count[i] += rollup.Count;
         if (_last is not null && rollup.Last != MetricValue.Missing)
         {
-            // Runs of different schemas within one hour may come in any order.
+            // Runs with different schemas can appear in any order within an hour.
             _last[i] = double.MaxNumber(_last[i], metric.ToDouble(rollup.Last));
         }
     }
 
-    /// <summary>Takes the samples of a run.</summary>
-    /// <param name="run">The next in the order of time.</param>
-    /// <param name="countFromMs">Samples before this only serve the rates of those after it.</param>
-    public void Add(SampleRun run, long countFromMs)
+    /// <summary>Adds the next run in chronological order.</summary>
+    /// <param name="includeFromMs">Samples before this time are only used as the baseline for rates.</param>
+    public void Add(SampleRun run, long includeFromMs)
     {
-        var columns = Columns(run.Schema);
+        var columns = GetColumns(run.Schema);
         if (columns.Length == 0)
         {
             return;
         }
 
-        var values = Array.ConvertAll(columns, run.Values);
+        var values = Array.ConvertAll(columns, run.GetValues);
         if (_metric.Kind == MetricKind.Counter)
         {
-            AddRates(run, columns, values, countFromMs);
+            AddRates(run, columns, values, includeFromMs);
             return;
         }
 
         for (var i = 0; i < run.Count; i++)
         {
-            var sum = new LevelSum();
+            var sum = new GaugeSum();
             for (var c = 0; c < columns.Length; c++)
             {
                 sum.Add(run.Schema.Descriptors[columns[c]], values[c][i]);
             }
 
-            Put(run.Samples.Times[i], sum.Value, countFromMs);
+            AddValue(run.Samples.Times[i], sum.Value, includeFromMs);
         }
     }
 
-    /// <summary>All steps that have a point.</summary>
-    public IEnumerable<HistoryPoint> Points()
+    /// <summary>Returns a point for each non-empty step.</summary>
+    public IEnumerable<HistoryPoint> GetPoints()
     {
         for (var i = 0; i < _count.Length; i++)
         {
@@ -150,12 +151,11 @@ internal sealed class SeriesBuilder : IDisposable
         }
     }
 
-    /// <summary>The same as a message.</summary>
     public HistorySeries Build()
     {
-        var series = new HistorySeries { Selector = Selector, Unit = SeriesPlan.Unit(_metric) };
+        var series = new HistorySeries { Selector = Selector, Unit = SelectorResolver.GetDisplayUnit(_metric) };
         series.TimeMs.Capacity = series.Avg.Capacity = _count.Length - _count.AsSpan().Count(0);
-        foreach (var point in Points())
+        foreach (var point in GetPoints())
         {
             series.Add(point.TimeMs, point.Min, point.Mean, point.Max);
         }
@@ -163,7 +163,7 @@ internal sealed class SeriesBuilder : IDisposable
         return series;
     }
 
-    /// <summary>Returns its memory to the pool; it can't be used after this.</summary>
+    /// <summary>Returns the buffers to the pool. The builder must not be used afterward.</summary>
     public void Dispose()
     {
         foreach (var rented in new[] { _min, _max, _sum })
@@ -174,59 +174,59 @@ internal sealed class SeriesBuilder : IDisposable
         _min = _max = _sum = [];
     }
 
-    private void AddRates(SampleRun run, int[] columns, long[][] values, long countFromMs)
+    private void AddRates(SampleRun run, int[] columns, long[][] values, long includeFromMs)
     {
-        var before = Before(run.Incarnation, run.Schema, columns);
+        var previous = GetPreviousReading(run.Incarnation, run.Schema, columns);
         var rateColumns = Array.ConvertAll(columns, run.Schema.Rates.Of);
-        var heldRates = Array.ConvertAll(rateColumns, rate => rate < 0 ? null : run.Values(rate));
+        var storedRates = Array.ConvertAll(rateColumns, rate => rate < 0 ? null : run.GetValues(rate));
         for (var i = 0; i < run.Count; i++)
         {
             var timeMs = run.Samples.Times[i];
             var rates = new RateSum();
             for (var c = 0; c < columns.Length; c++)
             {
-                var now = values[c][i];
-                if (now != MetricValue.Missing)
+                var currentValue = values[c][i];
+                if (currentValue != MetricValue.Missing)
                 {
-                    rates.Add(heldRates[c] is { } held
-                        ? run.Schema.Descriptors[rateColumns[c]].ToDouble(held[i])
-                        : CounterRate.PerSecond(run.Schema.Descriptors[columns[c]], before.Values[c], now, timeMs - before.TimeMs));
+                    rates.Add(storedRates[c] is { } storedRate
+                        ? run.Schema.Descriptors[rateColumns[c]].ToDouble(storedRate[i])
+                        : CounterRate.PerSecond(run.Schema.Descriptors[columns[c]], previous.Values[c], currentValue, timeMs - previous.TimeMs));
                 }
 
-                before.Values[c] = now;
+                previous.Values[c] = currentValue;
             }
 
-            before.TimeMs = timeMs;
-            Put(timeMs, rates.Value, countFromMs);
-            if (_last is not null && timeMs >= _range.FromMs && timeMs < _range.ToMs && before.Values[0] != MetricValue.Missing)
+            previous.TimeMs = timeMs;
+            AddValue(timeMs, rates.Value, includeFromMs);
+            if (_last is not null && timeMs >= _range.FromMs && timeMs < _range.ToMs && previous.Values[0] != MetricValue.Missing)
             {
-                _last[(timeMs - _range.FromMs) / _range.StepMs] = run.Schema.Descriptors[columns[0]].ToDouble(before.Values[0]);
+                _last[(timeMs - _range.FromMs) / _range.StepMs] = run.Schema.Descriptors[columns[0]].ToDouble(previous.Values[0]);
             }
         }
     }
 
-    /// <summary>The last reading of these metrics, whatever the schema was then.</summary>
-    private Reading Before(ulong incarnation, MetricSchema schema, int[] columns)
+    /// <summary>Returns the previous counter values, remapped if the schema has changed.</summary>
+    private CounterReading GetPreviousReading(ulong incarnation, MetricSchema schema, int[] columns)
     {
-        var known = _before.GetValueOrDefault(incarnation);
-        if (known?.Schema.Hash == schema.Hash)
+        var previous = _previousReadings.GetValueOrDefault(incarnation);
+        if (previous?.Schema.Hash == schema.Hash)
         {
-            return known;
+            return previous;
         }
 
         var values = new long[columns.Length];
         for (var c = 0; c < columns.Length; c++)
         {
-            var place = known is null ? -1 : Array.IndexOf(known.Columns, known.Schema.IndexOf(schema.Descriptors[columns[c]]));
-            values[c] = place < 0 ? MetricValue.Missing : known!.Values[place];
+            var index = previous is null ? -1 : Array.IndexOf(previous.Columns, previous.Schema.IndexOf(schema.Descriptors[columns[c]]));
+            values[c] = index < 0 ? MetricValue.Missing : previous!.Values[index];
         }
 
-        return _before[incarnation] = new Reading(schema, columns, values) { TimeMs = known?.TimeMs ?? 0 };
+        return _previousReadings[incarnation] = new CounterReading(schema, columns, values) { TimeMs = previous?.TimeMs ?? 0 };
     }
 
-    private void Put(long timeMs, double value, long countFromMs)
+    private void AddValue(long timeMs, double value, long includeFromMs)
     {
-        if (timeMs < _range.FromMs || timeMs >= _range.ToMs || timeMs < countFromMs || double.IsNaN(value))
+        if (timeMs < _range.FromMs || timeMs >= _range.ToMs || timeMs < includeFromMs || double.IsNaN(value))
         {
             return;
         }
@@ -238,8 +238,8 @@ internal sealed class SeriesBuilder : IDisposable
         _count[i]++;
     }
 
-    /// <summary>The last reading of an incarnation's counters.</summary>
-    private sealed record Reading(MetricSchema Schema, int[] Columns, long[] Values)
+    /// <summary>The last counter values seen for an incarnation.</summary>
+    private sealed record CounterReading(MetricSchema Schema, int[] Columns, long[] Values)
     {
         public long TimeMs { get; set; }
     }

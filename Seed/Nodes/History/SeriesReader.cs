@@ -3,80 +3,80 @@ using ClusterMonitor.Seed.Nodes.Archive;
 namespace ClusterMonitor.Seed.Nodes.History;
 
 /// <summary>
-/// Fills series from rollups where they know all, and from samples where they don't: an hour of which blocks are still in the journal, or
-/// live samples have no block yet, is read sample by sample. So nothing counts twice, and nothing is missed while it waits for compaction.
+/// Populates series from rollups for fully archived hours, and from raw samples for hours that still have data in the journal or live tail.
+/// This avoids both double counting and gaps while compaction is pending.
 /// </summary>
-internal sealed class SeriesReader(IHistorySession session, HistoryContext context, Action<string> warn)
+internal sealed class SeriesReader(IHistorySession session, HistoryContext context, Action<string> logWarning)
 {
     private RollupLayout? _layout;
 
-    /// <summary>Puts all of [<paramref name="fromMs"/>, <paramref name="toMs"/>) into these series.</summary>
-    /// <param name="tier">Minutes, hours, or <see cref="ArchiveTier.Rest"/> for the samples themselves.</param>
-    public void Read(ArchiveTier tier, IReadOnlyList<SeriesBuilder> series, long fromMs, long toMs, CancellationToken cancel)
+    /// <summary>Adds the data in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>) to the series.</summary>
+    /// <param name="tier">The rollup tier, or <see cref="ArchiveTier.Rest"/> for raw samples.</param>
+    public void Read(ArchiveTier tier, IReadOnlyList<SeriesBuilder> series, long fromMs, long toMs, CancellationToken cancellationToken)
     {
         if (tier == ArchiveTier.Rest)
         {
-            ReadSamples(series, fromMs, toMs, cancel);
+            ReadSamples(series, fromMs, toMs, cancellationToken);
             return;
         }
 
-        var open = OpenHours(fromMs, toMs);
-        var rowMs = ArchiveTimes.RowMs(tier);
-        foreach (var row in session.Rows(context.NodeId, tier, ArchiveTimes.Floor(fromMs, rowMs), toMs))
+        var unarchivedHours = GetUnarchivedHours(fromMs, toMs);
+        var rowMs = ArchiveTimes.GetRowDurationMs(tier);
+        foreach (var row in session.ReadRows(context.NodeId, tier, ArchiveTimes.Floor(fromMs, rowMs), toMs))
         {
-            cancel.ThrowIfCancellationRequested();
+            cancellationToken.ThrowIfCancellationRequested();
             try
             {
                 foreach (var run in RollupRow.Parser.ParseFrom(row.Data.Span).Runs)
                 {
-                    Feed(run, series, open);
+                    AddRollups(run, series, unarchivedHours);
                 }
             }
             catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
             {
-                warn(
+                logWarning(
                     $"rollups of {context.NodeId} from {DateTimeOffset.FromUnixTimeMilliseconds(row.StartMs):yyyy-MM-dd HH}h can't be read "
                         + $"and are left out: {e.Message}");
             }
         }
 
-        foreach (var (from, to) in Joined(open, fromMs, toMs))
+        foreach (var (from, to) in MergeConsecutiveHours(unarchivedHours, fromMs, toMs))
         {
-            ReadSamples(series, from, to, cancel);
+            ReadSamples(series, from, to, cancellationToken);
         }
     }
 
-    /// <summary>Hours of which not all is archived.</summary>
-    public SortedSet<long> OpenHours(long fromMs, long toMs)
+    /// <summary>Returns the start time of each hour that is not fully archived.</summary>
+    public SortedSet<long> GetUnarchivedHours(long fromMs, long toMs)
     {
-        var open = new SortedSet<long>();
-        var compacted = session.CompactedTo(context.NodeId);
-        foreach (var run in context.Hot.Where(r => r.Place.To > compacted))
+        var unarchivedHours = new SortedSet<long>();
+        var compactedSequenceNr = session.GetCompactedSequenceNr(context.NodeId);
+        foreach (var run in context.JournalRuns.Where(r => r.Range.To > compactedSequenceNr))
         {
-            Open(Math.Max(run.FirstMs, fromMs), Math.Min(run.LastMs, toMs - 1));
+            AddHours(Math.Max(run.FirstMs, fromMs), Math.Min(run.LastMs, toMs - 1));
         }
 
         foreach (var entry in context.Tail.Where(e => e.Sample.TimeMs >= fromMs && e.Sample.TimeMs < toMs))
         {
-            Open(entry.Sample.TimeMs, entry.Sample.TimeMs);
+            AddHours(entry.Sample.TimeMs, entry.Sample.TimeMs);
         }
 
-        return open;
+        return unarchivedHours;
 
-        void Open(long first, long last)
+        void AddHours(long firstMs, long lastMs)
         {
-            for (var hour = ArchiveTimes.Floor(first, ArchiveTimes.HourMs); hour <= last; hour += ArchiveTimes.HourMs)
+            for (var hour = ArchiveTimes.Floor(firstMs, ArchiveTimes.HourMs); hour <= lastMs; hour += ArchiveTimes.HourMs)
             {
-                open.Add(hour);
+                unarchivedHours.Add(hour);
             }
         }
     }
 
-    private void ReadSamples(IReadOnlyList<SeriesBuilder> series, long fromMs, long toMs, CancellationToken cancel)
+    private void ReadSamples(IReadOnlyList<SeriesBuilder> series, long fromMs, long toMs, CancellationToken cancellationToken)
     {
-        var samples = new SampleReader(
-            session, context, warn, schema => [.. series.SelectMany(s => s.SampleColumns(schema)).Distinct().Order()]);
-        foreach (var run in samples.Read(fromMs - SeriesBuilder.BeforeMs(series), toMs, cancel))
+        var sampleReader = new SampleReader(
+            session, context, logWarning, schema => [.. series.SelectMany(s => s.GetSampleColumns(schema)).Distinct().Order()]);
+        foreach (var run in sampleReader.Read(fromMs - SeriesBuilder.GetLookbackMs(series), toMs, cancellationToken))
         {
             foreach (var builder in series)
             {
@@ -85,23 +85,23 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
         }
     }
 
-    private static IEnumerable<(long From, long To)> Joined(SortedSet<long> hours, long fromMs, long toMs)
+    private static IEnumerable<(long From, long To)> MergeConsecutiveHours(SortedSet<long> hours, long fromMs, long toMs)
     {
-        long? begun = null;
+        long? rangeStartMs = null;
         foreach (var hour in hours)
         {
-            begun ??= hour;
+            rangeStartMs ??= hour;
             if (!hours.Contains(hour + ArchiveTimes.HourMs))
             {
-                yield return (Math.Max(fromMs, begun.Value), Math.Min(toMs, hour + ArchiveTimes.HourMs));
-                begun = null;
+                yield return (Math.Max(fromMs, rangeStartMs.Value), Math.Min(toMs, hour + ArchiveTimes.HourMs));
+                rangeStartMs = null;
             }
         }
     }
 
-    private void Feed(RollupRun run, IReadOnlyList<SeriesBuilder> series, SortedSet<long> open)
+    private void AddRollups(RollupRun run, IReadOnlyList<SeriesBuilder> series, SortedSet<long> unarchivedHours)
     {
-        var schema = context.Schemas.TryGetValue(run.SchemaHash, out var known) ? known : session.Schema(run.SchemaHash);
+        var schema = context.Schemas.TryGetValue(run.SchemaHash, out var cachedSchema) ? cachedSchema : session.FindSchema(run.SchemaHash);
         if (schema is null)
         {
             throw new InvalidDataException($"they name schema {run.SchemaHash:x16}, which is not there");
@@ -110,31 +110,31 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
         RollupRunReader? reader = null;
         foreach (var builder in series)
         {
-            if (builder.RollupColumns(schema) is { Length: > 0 } columns)
+            if (builder.GetRollupColumns(schema) is { Length: > 0 } columns)
             {
                 reader ??= new RollupRunReader(run, schema, _layout);
                 _layout = reader.Layout;
-                Feed(reader, columns, builder, open);
+                AddRollups(reader, columns, builder, unarchivedHours);
             }
         }
     }
 
-    private static void Feed(RollupRunReader reader, int[] columns, SeriesBuilder builder, SortedSet<long> open)
+    private static void AddRollups(RollupRunReader reader, int[] columns, SeriesBuilder builder, SortedSet<long> unarchivedHours)
     {
-        var found = reader.Layout.Find(columns);
-        var rollups = found >= 0 ? reader.Read(found) : SumOf(reader, columns);
-        var metric = reader.Layout.Metric(found >= 0 ? found : columns[0]);
+        var seriesIndex = reader.Layout.IndexOf(columns);
+        var rollups = seriesIndex >= 0 ? reader.Read(seriesIndex) : ApproximateSum(reader, columns);
+        var metric = reader.Layout.GetMetric(seriesIndex >= 0 ? seriesIndex : columns[0]);
         for (var i = 0; i < rollups.Length; i++)
         {
-            if (!open.Contains(ArchiveTimes.Floor(reader.Times[i], ArchiveTimes.HourMs)))
+            if (!unarchivedHours.Contains(ArchiveTimes.Floor(reader.Times[i], ArchiveTimes.HourMs)))
             {
                 builder.Add(reader.Times[i], rollups[i], metric);
             }
         }
     }
 
-    /// <summary>A sum that was not kept as such: its mean is exact, its least and most are bounds.</summary>
-    private static Rollup[] SumOf(RollupRunReader reader, int[] columns)
+    /// <summary>Sums columns for which no sum was precomputed. The mean is exact, but the minimum and maximum are only bounds.</summary>
+    private static Rollup[] ApproximateSum(RollupRunReader reader, int[] columns)
     {
         var sum = reader.Read(columns[0]);
         foreach (var column in columns.AsSpan(1))

@@ -2,42 +2,42 @@ using ClusterMonitor.Seed.Nodes.Archive;
 
 namespace ClusterMonitor.Seed.Nodes.History;
 
-/// <summary>From which tier a query is answered, and in which steps. Pure.</summary>
-/// <param name="Tier">Minutes, hours, or <see cref="ArchiveTier.Rest"/> for the samples themselves.</param>
-/// <param name="StepMs">What was asked for, or more where no finer tier goes back so far.</param>
+/// <summary>The archive tier and step used to execute a query.</summary>
+/// <param name="Tier">The rollup tier, or <see cref="ArchiveTier.Rest"/> for raw samples.</param>
+/// <param name="StepMs">The requested step, or a larger step if finer data is not retained for the range.</param>
 internal readonly record struct TierChoice(ArchiveTier Tier, long StepMs)
 {
-    /// <summary>The resolutions that a question is answered from.</summary>
-    /// <param name="rawFromMs">The oldest sample that is there; <see cref="long.MaxValue"/> for none.</param>
-    /// <param name="minutesFromMs">The oldest row of minutes.</param>
-    /// <param name="hoursFromMs">The oldest row of hours.</param>
-    public static TierChoice Of(HistoryQuery query, long rawFromMs, long minutesFromMs, long hoursFromMs)
+    /// <summary>Selects the tier for a query based on its step and the available data.</summary>
+    /// <param name="rawFromMs">The timestamp of the oldest raw sample, or <see cref="long.MaxValue"/> if there is none.</param>
+    /// <param name="minutesFromMs">The start of the oldest minute rollup row.</param>
+    /// <param name="hoursFromMs">The start of the oldest hourly rollup row.</param>
+    public static TierChoice ForQuery(HistoryQuery query, long rawFromMs, long minutesFromMs, long hoursFromMs)
     {
         var step = query.StepMs;
         var tier = step > 0 && step % ArchiveTimes.HourMs == 0 ? ArchiveTier.Hours
             : step > 0 && step % ArchiveTimes.MinuteMs == 0 ? ArchiveTier.Minutes
             : ArchiveTier.Rest;
 
-        // Rows start before their first bucket: only data older than the whole row is missing in the finer tier.
+        // A row can start before its first bucket, so only fall back if the coarser tier reaches back at least one full row further.
         if (tier == ArchiveTier.Rest && query.FromMs < rawFromMs
-            && Before(rawFromMs, Math.Min(minutesFromMs, hoursFromMs), ArchiveTimes.RowMs(ArchiveTier.Hours)))
+            && HasOlderData(rawFromMs, Math.Min(minutesFromMs, hoursFromMs), ArchiveTimes.GetRowDurationMs(ArchiveTier.Hours)))
         {
             tier = ArchiveTier.Minutes;
         }
 
         if (tier == ArchiveTier.Minutes && query.FromMs < minutesFromMs
-            && Before(minutesFromMs, hoursFromMs, ArchiveTimes.RowMs(ArchiveTier.Hours)))
+            && HasOlderData(minutesFromMs, hoursFromMs, ArchiveTimes.GetRowDurationMs(ArchiveTier.Hours)))
         {
             tier = ArchiveTier.Hours;
         }
 
         return tier == ArchiveTier.Rest || step < 0
             ? new TierChoice(ArchiveTier.Rest, step)
-            : new TierChoice(tier, Up(step, ArchiveTimes.BucketMs(tier)));
+            : new TierChoice(tier, RoundUpToBucket(step, ArchiveTimes.GetBucketDurationMs(tier)));
     }
 
-    private static bool Before(long finer, long coarser, long rowMs) => coarser < long.MaxValue - rowMs && coarser + rowMs <= finer;
+    private static bool HasOlderData(long finerFromMs, long coarserFromMs, long rowMs) => coarserFromMs < long.MaxValue - rowMs && coarserFromMs + rowMs <= finerFromMs;
 
-    private static long Up(long step, long bucketMs) =>
+    private static long RoundUpToBucket(long step, long bucketMs) =>
         step > long.MaxValue / 4 ? long.MaxValue / 4 / bucketMs * bucketMs : Math.Max(1, (step + bucketMs - 1) / bucketMs) * bucketMs;
 }

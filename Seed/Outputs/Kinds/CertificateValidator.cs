@@ -3,13 +3,13 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ClusterMonitor.Seed.Outputs.Kinds;
 
-/// <summary>Checks a server's certificate for a library whose errors do not contain the reason.</summary>
+/// <summary>Validates server certificates for client libraries that do not report why validation failed.</summary>
 internal static class CertificateValidator
 {
-    /// <summary>Why it is not trusted; empty: it is.</summary>
-    /// <param name="sent">Has the certificates between it and its root, as the server sent them.</param>
-    /// <param name="policy">The authorities of <c>tls-ca</c>; null: those of the system, by which it was judged already.</param>
-    public static string Of(X509Certificate2? certificate, X509Chain? sent, SslPolicyErrors errors, X509ChainPolicy? policy)
+    /// <summary>Returns the validation error, or an empty string if the certificate is trusted.</summary>
+    /// <param name="presentedChain">The chain that contains the intermediate certificates sent by the server.</param>
+    /// <param name="policy">The policy with the CAs from <c>tls-ca</c>, or null to use the result of system validation.</param>
+    public static string Validate(X509Certificate2? certificate, X509Chain? presentedChain, SslPolicyErrors errors, X509ChainPolicy? policy)
     {
         if (certificate is null || errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable))
         {
@@ -23,15 +23,15 @@ internal static class CertificateValidator
 
         if (policy is null)
         {
-            return errors == SslPolicyErrors.None ? "" : $"{Distrust(sent)}; tls-ca can name the file of its authority";
+            return errors == SslPolicyErrors.None ? "" : $"{FormatChainErrors(presentedChain)}; tls-ca can name the file of its authority";
         }
 
         using var chain = new X509Chain { ChainPolicy = policy.Clone() };
-        chain.ChainPolicy.ExtraStore.AddRange(sent?.ChainPolicy.ExtraStore ?? []);
-        return chain.Build(certificate) ? "" : Distrust(chain);
+        chain.ChainPolicy.ExtraStore.AddRange(presentedChain?.ChainPolicy.ExtraStore ?? []);
+        return chain.Build(certificate) ? "" : FormatChainErrors(chain);
     }
 
-    private static string Distrust(X509Chain? chain)
+    private static string FormatChainErrors(X509Chain? chain)
     {
         var reasons = (chain?.ChainStatus ?? []).Select(s => s.StatusInformation.Trim()).Distinct();
         return $"its certificate is not trusted: {string.Join(", ", reasons)}";

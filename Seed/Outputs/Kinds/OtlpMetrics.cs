@@ -3,28 +3,28 @@ using static ClusterMonitor.Seed.Outputs.Kinds.Otlp.AggregationTemporality;
 
 namespace ClusterMonitor.Seed.Outputs.Kinds;
 
-/// <summary>Samples as OpenTelemetry's protocol has them: a resource for each node. Pure.</summary>
+/// <summary>Converts samples to OTLP metrics, with one resource per node.</summary>
 internal static class OtlpMetrics
 {
-    /// <summary>Some 2 MB, a tenth of what receivers must take.</summary>
-    private const int MostPoints = 20_000;
+    /// <summary>Limits a request to about 2 MB, one tenth of the size that receivers are required to accept.</summary>
+    private const int MaxPointsPerRequest = 20_000;
 
-    /// <summary>The requests for a round.</summary>
-    public static IEnumerable<ExportMetricsServiceRequest> Requests(IEnumerable<OutputSample> round)
+    /// <summary>Splits a batch of samples into export requests.</summary>
+    public static IEnumerable<ExportMetricsServiceRequest> CreateRequests(IEnumerable<OutputSample> batch)
     {
         var request = new ExportMetricsServiceRequest();
         var points = 0;
-        foreach (var sample in round)
+        foreach (var sample in batch)
         {
-            if (points > 0 && points + sample.Newest.Schema.Count > MostPoints)
+            if (points > 0 && points + sample.Latest.Schema.Count > MaxPointsPerRequest)
             {
                 yield return request;
                 request = new ExportMetricsServiceRequest();
                 points = 0;
             }
 
-            request.ResourceMetrics.Add(Of(sample));
-            points += sample.Newest.Schema.Count;
+            request.ResourceMetrics.Add(CreateResourceMetrics(sample));
+            points += sample.Latest.Schema.Count;
         }
 
         if (points > 0)
@@ -33,70 +33,70 @@ internal static class OtlpMetrics
         }
     }
 
-    private static ResourceMetrics Of(OutputSample sample)
+    private static ResourceMetrics CreateResourceMetrics(OutputSample sample)
     {
         var node = sample.Node;
         var scope = new ScopeMetrics { Scope = new InstrumentationScope { Name = "clustermonitor", Version = node.AgentVersion } };
-        scope.Metrics.Add(MetricsOf(sample));
+        scope.Metrics.Add(CreateMetrics(sample));
         return new ResourceMetrics
         {
             Resource = new Resource
             {
                 Attributes =
                 {
-                    Text("service.name", "clustermonitor"),
-                    Text("service.instance.id", node.Name),
-                    Text("host.name", node.Name),
-                    Text("host.id", sample.Newest.NodeId),
-                    Text("os.description", node.Os),
-                    node.Labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => Text("clustermonitor.label." + l.Key, l.Value)),
+                    CreateStringAttribute("service.name", "clustermonitor"),
+                    CreateStringAttribute("service.instance.id", node.Name),
+                    CreateStringAttribute("host.name", node.Name),
+                    CreateStringAttribute("host.id", sample.Latest.NodeId),
+                    CreateStringAttribute("os.description", node.Os),
+                    node.Labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => CreateStringAttribute("clustermonitor.label." + l.Key, l.Value)),
                 },
             },
             ScopeMetrics = { scope },
         };
     }
 
-    private static IEnumerable<Metric> MetricsOf(OutputSample sample)
+    private static IEnumerable<Metric> CreateMetrics(OutputSample sample)
     {
-        var columns = sample.Newest.Schema.Descriptors;
-        var values = sample.Newest.Sample.Values;
+        var columns = sample.Latest.Schema.Descriptors;
+        var values = sample.Latest.Sample.Values;
 
-        // The average of all cores would count twice in sums over the cores.
-        var hasCores = columns.Any(IsCore);
-        var rates = sample.Newest.Schema.Rates;
+        // Omit the all-core average when per-core series exist, because it would be double counted in sums over cores.
+        var hasPerCoreSeries = columns.Any(IsPerCoreSeries);
+        var rates = sample.Latest.Schema.Rates;
         var metrics = new Dictionary<string, Metric>(StringComparer.Ordinal);
         for (var i = 0; i < columns.Length; i++)
         {
             var column = columns[i];
-            if (values[i] == MetricValue.Missing || rates.IsRate(i) || (hasCores && column.Name == Cpu && !IsCore(column)))
+            if (values[i] == MetricValue.Missing || rates.IsRate(i) || (hasPerCoreSeries && column.Name == CpuMetricName && !IsPerCoreSeries(column)))
             {
                 continue;
             }
 
             if (!metrics.TryGetValue(column.Name, out var metric))
             {
-                metrics.Add(column.Name, metric = Empty(column));
+                metrics.Add(column.Name, metric = CreateMetric(column));
             }
 
             var points = metric.Sum?.DataPoints ?? metric.Gauge.DataPoints;
-            points.Add(Point(sample, column, values[i], hasStart: metric.Sum is not null));
-            if (OtlpNames.LegacyGaugeOf(column.Name) is { } legacy)
+            points.Add(CreateDataPoint(sample, column, values[i], hasStartTime: metric.Sum is not null));
+            if (OtlpNames.GetLegacyGaugeName(column.Name) is { } legacyName)
             {
-                metrics.TryAdd(legacy, new Metric { Name = legacy, Unit = column.Unit, Gauge = new Gauge() });
-                metrics[legacy].Gauge.DataPoints.Add(Point(sample, column, values[i], hasStart: false));
+                metrics.TryAdd(legacyName, new Metric { Name = legacyName, Unit = column.Unit, Gauge = new Gauge() });
+                metrics[legacyName].Gauge.DataPoints.Add(CreateDataPoint(sample, column, values[i], hasStartTime: false));
             }
         }
 
         return metrics.Values;
     }
 
-    private const string Cpu = "system.cpu.utilization";
+    private const string CpuMetricName = "system.cpu.utilization";
 
-    private static bool IsCore(MetricDescriptor column) => column.Name == Cpu && column.Attribute("cpu") is not null;
+    private static bool IsPerCoreSeries(MetricDescriptor column) => column.Name == CpuMetricName && column.Attribute("cpu") is not null;
 
-    private static Metric Empty(MetricDescriptor column)
+    private static Metric CreateMetric(MetricDescriptor column)
     {
-        var metric = new Metric { Name = OtlpNames.OfMetric(column.Name), Unit = column.Unit };
+        var metric = new Metric { Name = OtlpNames.MapMetricName(column.Name), Unit = column.Unit };
         var isCounter = column.Kind == MetricKind.Counter;
         if (isCounter || OtlpNames.IsUpDownCounter(metric.Name))
         {
@@ -110,35 +110,35 @@ internal static class OtlpMetrics
         return metric;
     }
 
-    private static NumberDataPoint Point(OutputSample sample, MetricDescriptor column, long value, bool hasStart)
+    private static NumberDataPoint CreateDataPoint(OutputSample sample, MetricDescriptor column, long value, bool hasStartTime)
     {
         var node = sample.Node;
 
-        // The agent's own counters began with its process, all others with the machine or later.
-        var isOwn = column.Name.StartsWith("actor.", StringComparison.Ordinal) || node.BootedMs == 0;
-        var startMs = isOwn ? node.StartedMs : node.BootedMs;
+        // Agent counters start with the agent process; all other counters start at or after boot.
+        var useAgentStartTime = column.Name.StartsWith("actor.", StringComparison.Ordinal) || node.BootedMs == 0;
+        var startMs = useAgentStartTime ? node.StartedMs : node.BootedMs;
         var point = new NumberDataPoint
         {
-            StartTimeUnixNano = hasStart ? Nanoseconds(Math.Min(startMs, sample.Newest.Sample.TimeMs)) : 0,
-            TimeUnixNano = Nanoseconds(sample.Newest.Sample.TimeMs),
+            StartTimeUnixNano = hasStartTime ? ToNanoseconds(Math.Min(startMs, sample.Latest.Sample.TimeMs)) : 0,
+            TimeUnixNano = ToNanoseconds(sample.Latest.Sample.TimeMs),
             AsDouble = column.ToDouble(value),
         };
         foreach (var (key, text) in column.Attributes)
         {
-            var name = OtlpNames.OfAttribute(column.Name, key);
+            var name = OtlpNames.MapAttributeName(column.Name, key);
             point.Attributes.Add(name == "cpu.logical_number" && long.TryParse(text, CultureInfo.InvariantCulture, out var number)
                 ? new KeyValue { Key = name, Value = new AnyValue { IntValue = number } }
-                : Text(name, OtlpNames.OfValue(name, text)));
-            if (OtlpNames.AliasOfAttribute(column.Name, key) is { } alias && column.Attribute(alias) is null)
+                : CreateStringAttribute(name, OtlpNames.MapAttributeValue(name, text)));
+            if (OtlpNames.GetAttributeAlias(column.Name, key) is { } alias && column.Attribute(alias) is null)
             {
-                point.Attributes.Add(Text(alias, text));
+                point.Attributes.Add(CreateStringAttribute(alias, text));
             }
         }
 
         return point;
     }
 
-    private static KeyValue Text(string key, string value) => new() { Key = key, Value = new AnyValue { StringValue = value } };
+    private static KeyValue CreateStringAttribute(string key, string value) => new() { Key = key, Value = new AnyValue { StringValue = value } };
 
-    private static ulong Nanoseconds(long ms) => (ulong)Math.Max(0, ms) * 1_000_000;
+    private static ulong ToNanoseconds(long ms) => (ulong)Math.Max(0, ms) * 1_000_000;
 }

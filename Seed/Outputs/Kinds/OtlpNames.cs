@@ -1,12 +1,12 @@
 namespace ClusterMonitor.Seed.Outputs.Kinds;
 
 /// <summary>
-/// OpenTelemetry's names where ours are older or shorter (opentelemetry.io/docs/specs/semconv/system/system-metrics). Stored names never
-/// change, so they are translated on the way out.
+/// Maps internal metric and attribute names to the OpenTelemetry semantic conventions
+/// (opentelemetry.io/docs/specs/semconv/system/system-metrics). Stored names never change, so they are translated on export.
 /// </summary>
 internal static class OtlpNames
 {
-    private static readonly Dictionary<string, string> s_metrics = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string> s_metricNames = new(StringComparer.Ordinal)
     {
         ["system.linux.memory.available"] = "system.memory.linux.available",
         ["system.linux.memory.shared"] = "system.memory.linux.shared",
@@ -17,8 +17,8 @@ internal static class OtlpNames
         ["system.processes.created"] = "system.process.created",
     };
 
-    /// <summary>Names of attributes, by the start of the metric's name. The first match counts.</summary>
-    private static readonly (string Metrics, string Key, string Name)[] s_attributes =
+    /// <summary>Attribute name mappings by metric name prefix. The first match wins.</summary>
+    private static readonly (string Metrics, string Key, string Name)[] s_attributeNames =
     [
         ("system.cpu.", "state", "cpu.mode"),
         ("system.cpu.", "cpu", "cpu.logical_number"),
@@ -41,48 +41,55 @@ internal static class OtlpNames
         ("hw.", "state", "hw.state"),
     ];
 
-    /// <summary>Attributes that are sent under a second name too. The first name stays, because existing queries use it.</summary>
+    /// <summary>
+    /// Attributes that are also exported under an alias. The original name is kept for compatibility with existing queries.
+    /// </summary>
     private static readonly (string Metrics, string Key, string Name)[] s_attributeAliases =
     [
         ("container.disk.io", "direction", "disk.io.direction"),
         ("hw.physical_disk.endurance_utilization", "state", "hw.physical_disk.state"),
         ("system.network.packets", "device", "system.device"),
 
-        // Prometheus overwrites job and instance with service.name and service.instance.id. exported_ is its own prefix for scrapes.
+        // Prometheus overwrites job and instance with service.name and service.instance.id, and uses the exported_ prefix for such
+        // conflicts in scrapes.
         ("job.", "job", "job.name"),
         ("", "job", "exported_job"),
         ("", "instance", "exported_instance"),
     ];
 
-    public static string OfMetric(string name) => s_metrics.GetValueOrDefault(name, name);
+    public static string MapMetricName(string name) => s_metricNames.GetValueOrDefault(name, name);
 
-    /// <summary>A second name under which a metric is sent as a gauge, for existing queries; null: none.</summary>
-    public static string? LegacyGaugeOf(string name) => name switch
+    /// <summary>
+    /// Returns the name under which a metric is also exported as a gauge for backward compatibility, or null if there is none.
+    /// </summary>
+    public static string? GetLegacyGaugeName(string name) => name switch
     {
         "system.linux.memory.shared" => "system.memory.shared",
 
-        // Prometheus appends _ratio to a gauge with the unit 1, but not to a sum: this keeps hw_status_ratio.
+        // Prometheus appends _ratio to gauges with unit 1 but not to sums, so this alias preserves hw_status_ratio.
         "hw.status" => "hw.status.ratio",
         _ => null,
     };
 
-    /// <summary>Whether the conventions define a metric that can fall as a sum, because its series may be added up.</summary>
+    /// <summary>
+    /// Returns true if the semantic conventions define the metric as a non-monotonic sum because its series are additive.
+    /// </summary>
     public static bool IsUpDownCounter(string name) => name.Split('.')[^1] is "usage" or "limit" or "count"
         || name is "hw.status" or "container.memory.working_set" or "system.memory.linux.available" or "system.memory.linux.shared";
 
-    /// <summary>The second name of an attribute; null: none.</summary>
-    public static string? AliasOfAttribute(string metric, string key) => Find(s_attributeAliases, metric, key);
+    /// <summary>Returns the alias of an attribute, or null if there is none.</summary>
+    public static string? GetAttributeAlias(string metric, string key) => FindMapping(s_attributeAliases, metric, key);
 
-    public static string OfAttribute(string metric, string key) => Find(s_attributes, metric, key) ?? key;
+    public static string MapAttributeName(string metric, string key) => FindMapping(s_attributeNames, metric, key) ?? key;
 
-    /// <summary>One mode of a processor has another name.</summary>
-    public static string OfValue(string attribute, string value) => (attribute, value) == ("cpu.mode", "irq") ? "interrupt" : value;
+    /// <summary>Maps the CPU mode <c>irq</c> to its name in the semantic conventions. Other values are returned unchanged.</summary>
+    public static string MapAttributeValue(string attribute, string value) => (attribute, value) == ("cpu.mode", "irq") ? "interrupt" : value;
 
-    private static string? Find((string Metrics, string Key, string Name)[] table, string metric, string key)
+    private static string? FindMapping((string Metrics, string Key, string Name)[] table, string metric, string key)
     {
-        foreach (var (metrics, ours, name) in table)
+        foreach (var (metricPrefix, sourceKey, name) in table)
         {
-            if (ours == key && metric.StartsWith(metrics, StringComparison.Ordinal))
+            if (sourceKey == key && metric.StartsWith(metricPrefix, StringComparison.Ordinal))
             {
                 return name;
             }

@@ -5,22 +5,22 @@ using ClusterMonitor.Seed.Outputs.Kinds.Otlp;
 
 namespace ClusterMonitor.Seed.Outputs.Kinds;
 
-/// <summary>Sends samples to a collector of OpenTelemetry, by its protocol over HTTP.</summary>
-/// <param name="Headers">Additional ones, with their values or the places that hold them.</param>
+/// <summary>Exports samples to an OpenTelemetry collector using OTLP over HTTP.</summary>
+/// <param name="Headers">Additional request headers. Each value is either a literal or a secret reference.</param>
 internal sealed record OtlpOutput(
     WebAddress Address,
     ImmutableSortedDictionary<string, string> Headers,
     TlsTrust Tls,
     TimeSpan? SampleEvery,
-    ChannelDependencies Needs) : IOutput
+    ChannelDependencies Dependencies) : IOutput
 {
-    private const string Path = "v1/metrics";
+    private const string MetricsPath = "v1/metrics";
 
-    /// <summary>Header values in the config may be credentials. Shorter ones, such as a tenant's number, are not redacted.</summary>
+    /// <summary>Header values may be credentials. Values shorter than this, such as a tenant ID, are not redacted.</summary>
     private const int MinSecretLength = 8;
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan s_requestTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_maxRetryAfter = TimeSpan.FromMinutes(10);
 
     private enum GzipSupport
     {
@@ -29,122 +29,125 @@ internal sealed record OtlpOutput(
         Unsupported,
     }
 
-    public string Where => $"OTLP to {Address.Shown}";
+    public string Description => $"OTLP to {Address.DisplayText}";
 
-    public static IOutput Read(ReceiverFields fields, ChannelDependencies needs)
+    public static IOutput FromConfig(ReceiverFields fields, ChannelDependencies dependencies)
     {
-        var headers = fields.Map("headers");
-        if (headers.Keys.FirstOrDefault(name => !IsHeader(name)) is { } wrong)
+        var headers = fields.GetDictionary("headers");
+        if (headers.Keys.FirstOrDefault(name => !IsValidHeaderName(name)) is { } invalidName)
         {
-            throw fields.Problem("headers", $"has \"{wrong}\", which can't name a header of HTTP");
+            throw fields.CreateError("headers", $"has \"{invalidName}\", which can't name a header of HTTP");
         }
 
         return new OtlpOutput(
             fields.Address("url"),
             headers,
             TlsTrust.Read(fields),
-            Samples.Every(fields) ?? throw fields.Wrong("samples", "an interval such as 10s: nothing else is sent there"),
-            needs);
+            SampleIntervalSetting.Read(fields) ?? throw fields.InvalidValueError("samples", "an interval such as 10s: nothing else is sent there"),
+            dependencies);
     }
 
-    public async Task RunAsync(OutputRun run, CancellationToken token)
+    public async Task RunAsync(OutputRun run, CancellationToken cancellationToken)
     {
-        using var http = Client(run.Vault);
+        using var http = CreateHttpClient(run.Redactor);
         var gzip = GzipSupport.Unknown;
         while (true)
         {
-            var round = await run.Samples.NextAsync(token).ConfigureAwait(false);
-            var doubts = new List<string>();
-            foreach (var request in OtlpMetrics.Requests(round))
+            var batch = await run.Samples.PeekBatchAsync(cancellationToken).ConfigureAwait(false);
+            var errors = new List<string>();
+            foreach (var request in OtlpMetrics.CreateRequests(batch))
             {
-                (var doubt, gzip) = await SendAsync(http, request, gzip, run, token).ConfigureAwait(false);
-                doubts.Add(doubt);
+                (var error, gzip) = await SendAsync(http, request, gzip, run, cancellationToken).ConfigureAwait(false);
+                errors.Add(error);
             }
 
-            run.Samples.Done(isSent: doubts.Any(d => d.Length == 0));
-            if (doubts.Find(d => d.Length > 0) is { } trouble)
+            run.Samples.CompleteBatch(isSent: errors.Any(d => d.Length == 0));
+            if (errors.Find(d => d.Length > 0) is { } firstError)
             {
-                run.Warn(trouble);
+                run.ReportError(firstError);
             }
             else
             {
-                run.Works();
+                run.ReportSuccess();
             }
         }
     }
 
-    /// <summary>Sends a request without samples, which receivers must accept.</summary>
-    public async Task TryAsync(SecretRedactor vault, CancellationToken token)
+    /// <summary>Sends an empty export request, which OTLP receivers are required to accept.</summary>
+    public async Task TestAsync(SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        using var http = Client(vault);
-        using var answer = await PostAsync(http, [], compress: false, vault, token).ConfigureAwait(false);
-        if (!answer.IsSuccessStatusCode)
+        using var http = CreateHttpClient(redactor);
+        using var response = await PostAsync(http, [], compress: false, redactor, cancellationToken).ConfigureAwait(false);
+        if (!response.IsSuccessStatusCode)
         {
-            throw new OutputException(await RefusalAsync(answer, token).ConfigureAwait(false));
+            throw new OutputException(await FormatErrorAsync(response, cancellationToken).ConfigureAwait(false));
         }
     }
 
-    /// <returns>The reason why some or all of it was refused for good, or empty; and whether the receiver can decompress.</returns>
-    /// <exception cref="OutputException">A temporary failure.</exception>
+    /// <returns>
+    /// An error message if any data was permanently rejected, or an empty string otherwise, along with the detected gzip support.
+    /// </returns>
+    /// <exception cref="OutputException">A transient failure occurred.</exception>
     private async Task<(string Doubt, GzipSupport Gzip)> SendAsync(
-        HttpClient http, ExportMetricsServiceRequest request, GzipSupport gzip, OutputRun run, CancellationToken token)
+        HttpClient http, ExportMetricsServiceRequest request, GzipSupport gzip, OutputRun run, CancellationToken cancellationToken)
     {
         var compress = gzip != GzipSupport.Unsupported;
         var body = request.ToByteArray();
-        using var answer = await PostAsync(http, body, compress, run.Vault, token).ConfigureAwait(false);
-        if (answer.IsSuccessStatusCode)
+        using var response = await PostAsync(http, body, compress, run.Redactor, cancellationToken).ConfigureAwait(false);
+        if (response.IsSuccessStatusCode)
         {
-            return (await PartOfAsync(answer, token).ConfigureAwait(false), compress ? GzipSupport.Supported : gzip);
+            return (await ReadPartialSuccessAsync(response, cancellationToken).ConfigureAwait(false), compress ? GzipSupport.Supported : gzip);
         }
 
-        var refusal = await RefusalAsync(answer, token).ConfigureAwait(false);
-        if (answer.StatusCode is HttpStatusCode.TooManyRequests or HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable
+        var errorMessage = await FormatErrorAsync(response, cancellationToken).ConfigureAwait(false);
+        if (response.StatusCode is HttpStatusCode.TooManyRequests or HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable
             or HttpStatusCode.GatewayTimeout)
         {
-            if (HttpPost.Pause(answer.Headers, run.Time) is { } pause)
+            if (HttpPost.GetRetryAfter(response.Headers, run.Time) is { } retryAfter)
             {
-                run.Warn($"{Where}: {refusal}; it asks for a pause of {pause.TotalSeconds:0} s");
-                await Task.Delay(pause < s_longestPause ? pause : s_longestPause, run.Time, token).ConfigureAwait(false);
+                run.ReportError($"{Description}: {errorMessage}; it asks for a pause of {retryAfter.TotalSeconds:0} s");
+                await Task.Delay(retryAfter < s_maxRetryAfter ? retryAfter : s_maxRetryAfter, run.Time, cancellationToken).ConfigureAwait(false);
             }
 
-            throw new OutputException(refusal);
+            throw new OutputException(errorMessage);
         }
 
         if (gzip == GzipSupport.Unknown)
         {
-            // Some receivers can't decompress, and answer with various errors. Otherwise OTLP forbids retrying after these.
-            using var plain = await PostAsync(http, body, compress: false, run.Vault, token).ConfigureAwait(false);
-            if (plain.IsSuccessStatusCode)
+            // OTLP forbids retrying these status codes, but receivers without gzip support return a variety of errors, so retry once
+            // without compression.
+            using var uncompressedResponse = await PostAsync(http, body, compress: false, run.Redactor, cancellationToken).ConfigureAwait(false);
+            if (uncompressedResponse.IsSuccessStatusCode)
             {
-                return (await PartOfAsync(plain, token).ConfigureAwait(false), GzipSupport.Unsupported);
+                return (await ReadPartialSuccessAsync(uncompressedResponse, cancellationToken).ConfigureAwait(false), GzipSupport.Unsupported);
             }
         }
 
-        return ($"{Where}: {refusal}", gzip);
+        return ($"{Description}: {errorMessage}", gzip);
     }
 
-    private async Task<HttpResponseMessage> PostAsync(HttpClient http, byte[] body, bool compress, SecretRedactor vault, CancellationToken token)
+    private async Task<HttpResponseMessage> PostAsync(HttpClient http, byte[] body, bool compress, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        var uri = Address.Reveal(vault);
-        using var content = new ByteArrayContent(compress ? Compressed(body) : body);
+        var uri = Address.Resolve(redactor);
+        using var content = new ByteArrayContent(compress ? Compress(body) : body);
         content.Headers.ContentType = new("application/x-protobuf");
         if (compress)
         {
             content.Headers.ContentEncoding.Add("gzip");
         }
 
-        if (!uri.AbsolutePath.EndsWith(Path, StringComparison.Ordinal))
+        if (!uri.AbsolutePath.EndsWith(MetricsPath, StringComparison.Ordinal))
         {
-            uri = new UriBuilder(uri) { Path = $"{uri.AbsolutePath.TrimEnd('/')}/{Path}" }.Uri;
+            uri = new UriBuilder(uri) { Path = $"{uri.AbsolutePath.TrimEnd('/')}/{MetricsPath}" }.Uri;
         }
 
         using var request = new HttpRequestMessage(HttpMethod.Post, uri) { Content = content };
         foreach (var (name, value) in Headers)
         {
-            var text = Secret.TryParse(value) is { } secret ? vault.Reveal(secret) : value;
+            var text = Secret.TryParse(value) is { } secret ? redactor.Resolve(secret) : value;
             if (text.Length >= MinSecretLength || name.Equals("Authorization", StringComparison.OrdinalIgnoreCase))
             {
-                vault.Hide(text);
+                redactor.Register(text);
             }
 
             if (!request.Headers.TryAddWithoutValidation(name, text))
@@ -155,46 +158,46 @@ internal sealed record OtlpOutput(
 
         try
         {
-            return await http.SendAsync(request, token).ConfigureAwait(false);
+            return await http.SendAsync(request, cancellationToken).ConfigureAwait(false);
         }
-        catch (OperationCanceledException e) when (!token.IsCancellationRequested)
+        catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new OutputException($"no answer within {s_patience.TotalSeconds} s", e);
+            throw new OutputException($"no answer within {s_requestTimeout.TotalSeconds} s", e);
         }
     }
 
-    private HttpClient Client(SecretRedactor vault) => new(new SocketsHttpHandler
+    private HttpClient CreateHttpClient(SecretRedactor redactor) => new(new SocketsHttpHandler
     {
         AllowAutoRedirect = false,
         UseCookies = false,
-        SslOptions = Tls.Client(Address.Reveal(vault).Host),
-        Proxy = new WebProxies(Needs.Environment),
+        SslOptions = Tls.CreateClientOptions(Address.Resolve(redactor).Host),
+        Proxy = new WebProxies(Dependencies.GetEnvironmentVariable),
     })
     {
-        Timeout = s_patience,
+        Timeout = s_requestTimeout,
         MaxResponseContentBufferSize = 1 << 20,
     };
 
-    /// <summary>Describes refused values; empty: there are none.</summary>
-    private async Task<string> PartOfAsync(HttpResponseMessage answer, CancellationToken token)
+    /// <summary>Returns a message that describes the rejected data points, or an empty string if all were accepted.</summary>
+    private async Task<string> ReadPartialSuccessAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
-        var part = Parse(ExportMetricsServiceResponse.Parser, await answer.Content.ReadAsByteArrayAsync(token).ConfigureAwait(false))
+        var partialSuccess = ParseOrDefault(ExportMetricsServiceResponse.Parser, await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false))
             ?.PartialSuccess;
-        return part is { RejectedDataPoints: > 0 } ? $"{Where}: it refused {part.RejectedDataPoints} values: {part.ErrorMessage}" : "";
+        return partialSuccess is { RejectedDataPoints: > 0 } ? $"{Description}: it refused {partialSuccess.RejectedDataPoints} values: {partialSuccess.ErrorMessage}" : "";
     }
 
-    private static async Task<string> RefusalAsync(HttpResponseMessage answer, CancellationToken token)
+    private static async Task<string> FormatErrorAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
-        var body = await answer.Content.ReadAsByteArrayAsync(token).ConfigureAwait(false);
-        var said = Parse(Otlp.Status.Parser, body)?.Message is { Length: > 0 } message ? message : Encoding.UTF8.GetString(body);
-        return answer.Headers.Location is { } location
-            ? $"the server answered {(int)answer.StatusCode}, a redirect to {location.OriginalString.Split('?')[0]}: "
+        var body = await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
+        var detail = ParseOrDefault(Otlp.Status.Parser, body)?.Message is { Length: > 0 } message ? message : Encoding.UTF8.GetString(body);
+        return response.Headers.Location is { } location
+            ? $"the server answered {(int)response.StatusCode}, a redirect to {location.OriginalString.Split('?')[0]}: "
                 + "write the new address into url"
-            : $"the server answered {(int)answer.StatusCode}: {(said.Length > 0 ? said : answer.ReasonPhrase)}";
+            : $"the server answered {(int)response.StatusCode}: {(detail.Length > 0 ? detail : response.ReasonPhrase)}";
     }
 
-    /// <summary>Null: the body is something else, such as the page of a proxy.</summary>
-    private static T? Parse<T>(MessageParser<T> parser, byte[] body)
+    /// <summary>Returns null if the body is not the expected message, for example if it is an error page from a proxy.</summary>
+    private static T? ParseOrDefault<T>(MessageParser<T> parser, byte[] body)
         where T : class, IMessage<T>
     {
         try
@@ -207,7 +210,7 @@ internal sealed record OtlpOutput(
         }
     }
 
-    private static byte[] Compressed(byte[] body)
+    private static byte[] Compress(byte[] body)
     {
         using var buffer = new MemoryStream();
         using (var gzip = new GZipStream(buffer, CompressionLevel.Fastest))
@@ -218,7 +221,7 @@ internal sealed record OtlpOutput(
         return buffer.ToArray();
     }
 
-    /// <summary>A token of RFC 9110, 5.6.2.</summary>
-    private static bool IsHeader(string name) =>
+    /// <summary>Returns true if the name is a token as defined in RFC 9110, section 5.6.2.</summary>
+    private static bool IsValidHeaderName(string name) =>
         name.Length > 0 && name.All(c => char.IsAsciiLetterOrDigit(c) || "!#$%&'*+-.^_`|~".Contains(c, StringComparison.Ordinal));
 }

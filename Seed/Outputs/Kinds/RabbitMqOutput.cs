@@ -4,12 +4,12 @@ using ClusterMonitor.Seed.Alerts.Notify;
 namespace ClusterMonitor.Seed.Outputs.Kinds;
 
 /// <summary>
-/// Sends to a topic exchange of RabbitMQ, and answers questions that programs send through a queue. The client library is loaded with the
-/// first connection, so none of its types may be used here.
+/// Publishes to a RabbitMQ topic exchange and optionally serves RPC requests from a queue. This type must not reference the client library,
+/// which is loaded on first connection.
 /// </summary>
-/// <param name="Servers">One of them is used, in any order.</param>
-/// <param name="Password">Null: the one of RabbitMQ's default user, who may connect only from the same machine.</param>
-/// <param name="Answers">Answers questions from the queue.</param>
+/// <param name="Servers">The servers to choose from, in no particular order.</param>
+/// <param name="Password">The password, or null for the default RabbitMQ user, which can only connect from localhost.</param>
+/// <param name="IsRpcEnabled">Whether to serve RPC requests.</param>
 internal sealed record RabbitMqOutput(
     ImmutableArray<HostPort> Servers,
     TlsTrust? Tls,
@@ -18,96 +18,96 @@ internal sealed record RabbitMqOutput(
     Secret? Password,
     string Exchange,
     TimeSpan? SampleEvery,
-    bool Answers) : IOutput
+    bool IsRpcEnabled) : IOutput
 {
-    /// <summary>Interval of readings of the ledgers.</summary>
-    private static readonly TimeSpan s_pace = TimeSpan.FromSeconds(0.5);
+    /// <summary>The interval at which the history is polled for new events.</summary>
+    private static readonly TimeSpan s_eventPollInterval = TimeSpan.FromSeconds(0.5);
 
     private static readonly TimeSpan s_queueRetryDelay = TimeSpan.FromSeconds(30);
 
-    public string Where => $"RabbitMQ at {string.Join(", ", Servers)}";
+    public string Description => $"RabbitMQ at {string.Join(", ", Servers)}";
 
-    public static IOutput Read(ReceiverFields fields, ChannelDependencies needs)
+    public static IOutput FromConfig(ReceiverFields fields, ChannelDependencies dependencies)
     {
-        var secure = fields.Flag("tls", ifAbsent: true);
+        var useTls = fields.GetBoolean("tls", defaultValue: true);
         var trust = TlsTrust.Read(fields);
-        var user = fields.OptionalText("user");
-        var servers = fields.Servers("server", secure ? 5671 : 5672);
+        var user = fields.GetOptionalString("user");
+        var servers = fields.GetEndpoints("server", useTls ? 5671 : 5672);
         return new RabbitMqOutput(
-            servers.IsEmpty ? throw fields.Wrong("server", HostPort.Hint) : servers,
-            secure ? trust : null,
-            fields.OptionalText("vhost") ?? "/",
+            servers.IsEmpty ? throw fields.InvalidValueError("server", HostPort.Hint) : servers,
+            useTls ? trust : null,
+            fields.GetOptionalString("vhost") ?? "/",
             user ?? "guest",
             user is null ? null : fields.Secret("password"),
-            fields.OptionalText("exchange") ?? "clustermonitor",
-            Samples.Every(fields),
-            fields.Flag("questions", ifAbsent: false));
+            fields.GetOptionalString("exchange") ?? "clustermonitor",
+            SampleIntervalSetting.Read(fields),
+            fields.GetBoolean("questions", defaultValue: false));
     }
 
-    public async Task RunAsync(OutputRun run, CancellationToken token)
+    public async Task RunAsync(OutputRun run, CancellationToken cancellationToken)
     {
-        await using var session = await RabbitMqSession.OpenAsync(this, run.Vault, token).ConfigureAwait(false);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(token);
+        await using var session = await RabbitMqSession.OpenAsync(this, run.Redactor, cancellationToken).ConfigureAwait(false);
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
 
-        // A server that is short of memory or disk accepts connections but no messages.
-        session.Blocked = why => run.Warn($"{Where}: it takes nothing: {why}");
-        await SendTestAsync(session, token).ConfigureAwait(false);
-        run.Works();
-        Task[] loops = [session.EndAsync(end.Token), SendEventsAsync(run, session, end.Token), SendSamplesAsync(run, session, end.Token)];
-        var answering = Answers ? StartAnsweringAsync(run, session, end.Token) : Task.CompletedTask;
+        // A broker that is low on memory or disk space accepts connections but blocks publishers.
+        session.OnBlocked = reason => run.ReportError($"{Description}: it takes nothing: {reason}");
+        await SendTestAsync(session, cancellationToken).ConfigureAwait(false);
+        run.ReportSuccess();
+        Task[] loops = [session.WaitForShutdownAsync(linkedSource.Token), SendEventsAsync(run, session, linkedSource.Token), SendSamplesAsync(run, session, linkedSource.Token)];
+        var rpcTask = IsRpcEnabled ? StartRpcConsumerAsync(run, session, linkedSource.Token) : Task.CompletedTask;
         try
         {
-            await foreach (var ended in Task.WhenEach([.. loops, answering]).ConfigureAwait(false))
+            await foreach (var completed in Task.WhenEach([.. loops, rpcTask]).ConfigureAwait(false))
             {
-                await ended.ConfigureAwait(false);
+                await completed.ConfigureAwait(false);
             }
         }
         finally
         {
-            await end.CancelAsync().ConfigureAwait(false);
-            await Task.WhenAll([.. loops, answering]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await linkedSource.CancelAsync().ConfigureAwait(false);
+            await Task.WhenAll([.. loops, rpcTask]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    public async Task TryAsync(SecretRedactor vault, CancellationToken token)
+    public async Task TestAsync(SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        await using var session = await RabbitMqSession.OpenAsync(this, vault, token).ConfigureAwait(false);
-        await SendTestAsync(session, token).ConfigureAwait(false);
-        if (Answers)
+        await using var session = await RabbitMqSession.OpenAsync(this, redactor, cancellationToken).ConfigureAwait(false);
+        await SendTestAsync(session, cancellationToken).ConfigureAwait(false);
+        if (IsRpcEnabled)
         {
-            await session.DeclareQuestionsAsync(token).ConfigureAwait(false);
+            await session.DeclareRequestQueueAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Retries until the queue can be consumed. Events and samples are sent in the meantime.</summary>
-    private async Task StartAnsweringAsync(OutputRun run, RabbitMqSession session, CancellationToken token)
+    /// <summary>Retries until the request queue can be consumed. Events and samples are published in the meantime.</summary>
+    private async Task StartRpcConsumerAsync(OutputRun run, RabbitMqSession session, CancellationToken cancellationToken)
     {
         while (true)
         {
             try
             {
-                await session.AnswerAsync(question => RpcRequestHandler.AnswerAsync(question, run, token), token).ConfigureAwait(false);
+                await session.StartConsumerAsync(request => RpcRequestHandler.HandleAsync(request, run, cancellationToken), cancellationToken).ConfigureAwait(false);
                 run.SetDegraded("");
                 return;
             }
             catch (OutputException e)
             {
-                run.SetDegraded($"{Where}: questions are not answered: {e.Message}");
+                run.SetDegraded($"{Description}: questions are not answered: {e.Message}");
             }
 
-            await Task.Delay(s_queueRetryDelay, run.Time, token).ConfigureAwait(false);
+            await Task.Delay(s_queueRetryDelay, run.Time, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private static Task SendTestAsync(RabbitMqSession session, CancellationToken token) =>
-        session.SendAsync(["test"], "", """{"test":true}"""u8.ToArray(), isKept: false, token);
+    private static Task SendTestAsync(RabbitMqSession session, CancellationToken cancellationToken) =>
+        session.SendAsync(["test"], "", """{"test":true}"""u8.ToArray(), isPersistent: false, cancellationToken);
 
-    private static async Task SendEventsAsync(OutputRun run, RabbitMqSession session, CancellationToken token)
+    private static async Task SendEventsAsync(OutputRun run, RabbitMqSession session, CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(s_pace, run.Time);
+        using var timer = new PeriodicTimer(s_eventPollInterval, run.Time);
         do
         {
-            foreach (var batch in Batches(await run.Events.NextAsync(token).ConfigureAwait(false)))
+            foreach (var batch in CreateBatches(await run.Events.ReadPendingAsync(cancellationToken).ConfigureAwait(false)))
             {
                 try
                 {
@@ -115,29 +115,31 @@ internal sealed record RabbitMqOutput(
                 }
                 finally
                 {
-                    run.Save();
+                    run.SaveProgress();
                 }
 
-                run.Works();
+                run.ReportSuccess();
             }
         }
-        while (await timer.WaitForNextTickAsync(token).ConfigureAwait(false));
+        while (await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false));
 
         async Task SendAsync(OutputEvent e)
         {
-            await session.SendAsync(e.Topic, e.Id, e.Json, isKept: true, token).ConfigureAwait(false);
+            await session.SendAsync(e.Topic, e.Id, e.Json, isPersistent: true, cancellationToken).ConfigureAwait(false);
             run.Events.Confirm(e);
         }
     }
 
-    /// <summary>Groups of events that can be sent at the same time: each is about another subject.</summary>
-    private static IEnumerable<IReadOnlyCollection<OutputEvent>> Batches(IReadOnlyList<OutputEvent> events)
+    /// <summary>
+    /// Splits events into batches that can be sent concurrently. A batch has at most one event per subject to preserve ordering.
+    /// </summary>
+    private static IEnumerable<IReadOnlyCollection<OutputEvent>> CreateBatches(IReadOnlyList<OutputEvent> events)
     {
-        const int most = 100;
+        const int maxBatchSize = 100;
         var batch = new Dictionary<string, OutputEvent>(StringComparer.Ordinal);
         foreach (var e in events)
         {
-            if (batch.Count == most || batch.ContainsKey(e.Subject))
+            if (batch.Count == maxBatchSize || batch.ContainsKey(e.Subject))
             {
                 yield return batch.Values;
                 batch = new Dictionary<string, OutputEvent>(StringComparer.Ordinal);
@@ -152,22 +154,22 @@ internal sealed record RabbitMqOutput(
         }
     }
 
-    private static async Task SendSamplesAsync(OutputRun run, RabbitMqSession session, CancellationToken token)
+    private static async Task SendSamplesAsync(OutputRun run, RabbitMqSession session, CancellationToken cancellationToken)
     {
         while (true)
         {
-            foreach (var some in (await run.Samples.NextAsync(token).ConfigureAwait(false)).Chunk(100))
+            foreach (var chunk in (await run.Samples.PeekBatchAsync(cancellationToken).ConfigureAwait(false)).Chunk(100))
             {
-                await Task.WhenAll(some.Select(s => session.SendAsync(
+                await Task.WhenAll(chunk.Select(s => session.SendAsync(
                     ["sample", s.Node.Name],
-                    $"sample:{s.Newest.NodeId}:{s.Newest.Sample.TimeMs}",
+                    $"sample:{s.Latest.NodeId}:{s.Latest.Sample.TimeMs}",
                     SampleJson.Write(s),
-                    isKept: false,
-                    token))).ConfigureAwait(false);
+                    isPersistent: false,
+                    cancellationToken))).ConfigureAwait(false);
             }
 
-            run.Samples.Done();
-            run.Works();
+            run.Samples.CompleteBatch();
+            run.ReportSuccess();
         }
     }
 }

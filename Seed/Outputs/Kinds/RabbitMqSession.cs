@@ -9,24 +9,23 @@ using RabbitMQ.Client;
 
 namespace ClusterMonitor.Seed.Outputs.Kinds;
 
-/// <summary>A connection to RabbitMQ. The library's own recovery is off, as it would hide failures from operators.</summary>
+/// <summary>A connection to RabbitMQ. Automatic recovery is disabled because it would hide failures from operators.</summary>
 internal sealed class RabbitMqSession : IAsyncDisposable
 {
-    /// <summary>The queue of questions.</summary>
-    private const string Questions = "clustermonitor.ask";
+    private const string RequestQueueName = "clustermonitor.ask";
 
-    /// <summary>Bytes of a routing key (AMQP 0-9-1, 4.2.5.3).</summary>
-    private const int LongestKey = 255;
+    /// <summary>The maximum length of a routing key, from AMQP 0-9-1, section 4.2.5.3.</summary>
+    private const int MaxRoutingKeyBytes = 255;
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan s_greeting = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan s_confirmTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(15);
 
     private readonly IConnection _connection;
     private readonly string _exchange;
-    private readonly TaskCompletionSource<string> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private IChannel _kept = null!;
-    private IChannel _fleeting = null!;
-    private string? _blocked;
+    private readonly TaskCompletionSource<string> _shutdownReason = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private IChannel _persistentChannel = null!;
+    private IChannel _transientChannel = null!;
+    private string? _blockedReason;
 
     private RabbitMqSession(IConnection connection, string exchange)
     {
@@ -34,34 +33,34 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         _exchange = exchange;
         connection.ConnectionShutdownAsync += (_, e) =>
         {
-            _ended.TrySetResult(e.ReplyText);
+            _shutdownReason.TrySetResult(e.ReplyText);
             return Task.CompletedTask;
         };
         connection.ConnectionBlockedAsync += (_, e) =>
         {
-            _blocked = e.Reason;
-            Blocked(e.Reason);
+            _blockedReason = e.Reason;
+            OnBlocked(e.Reason);
             return Task.CompletedTask;
         };
         connection.ConnectionUnblockedAsync += (_, _) =>
         {
-            _blocked = null;
+            _blockedReason = null;
             return Task.CompletedTask;
         };
     }
 
-    /// <summary>Called when the server accepts no messages, as it is short of memory or disk.</summary>
-    public Action<string> Blocked { get; set; } = _ => { };
+    /// <summary>Invoked when the broker blocks publishing because it is low on memory or disk space.</summary>
+    public Action<string> OnBlocked { get; set; } = _ => { };
 
-    /// <exception cref="OutputException">It is refused, or there is no answer.</exception>
-    public static async Task<RabbitMqSession> OpenAsync(RabbitMqOutput output, SecretRedactor vault, CancellationToken token)
+    /// <exception cref="OutputException">The connection was rejected or timed out.</exception>
+    public static async Task<RabbitMqSession> OpenAsync(RabbitMqOutput output, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        var doubt = "";
+        var certificateError = "";
         var factory = new ConnectionFactory
         {
             VirtualHost = output.Vhost,
             UserName = output.User,
-            Password = output.Password is null ? ConnectionFactory.DefaultPass : vault.Reveal(output.Password),
+            Password = output.Password is null ? ConnectionFactory.DefaultPass : redactor.Resolve(output.Password),
             ClientProvidedName = "ClusterMonitor",
             AutomaticRecoveryEnabled = false,
             RequestedHeartbeat = TimeSpan.FromSeconds(10),
@@ -69,16 +68,16 @@ internal sealed class RabbitMqSession : IAsyncDisposable
             HandshakeContinuationTimeout = TimeSpan.FromSeconds(10),
             ContinuationTimeout = TimeSpan.FromSeconds(10),
         };
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(token);
-        patience.CancelAfter(s_greeting);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(s_connectTimeout);
         try
         {
-            var endpoints = output.Servers.Select(Endpoint).ToList();
-            var connection = await factory.CreateConnectionAsync(endpoints, patience.Token).ConfigureAwait(false);
+            var endpoints = output.Servers.Select(CreateEndpoint).ToList();
+            var connection = await factory.CreateConnectionAsync(endpoints, timeoutSource.Token).ConfigureAwait(false);
             var session = new RabbitMqSession(connection, output.Exchange);
             try
             {
-                await session.BeginAsync(token).ConfigureAwait(false);
+                await session.InitializeAsync(cancellationToken).ConfigureAwait(false);
                 return session;
             }
             catch
@@ -87,136 +86,139 @@ internal sealed class RabbitMqSession : IAsyncDisposable
                 throw;
             }
         }
-        catch (Exception e) when (doubt.Length > 0 && !token.IsCancellationRequested)
+        catch (Exception e) when (certificateError.Length > 0 && !cancellationToken.IsCancellationRequested)
         {
-            throw new OutputException(doubt, e);
+            throw new OutputException(certificateError, e);
         }
-        catch (OperationCanceledException e) when (!token.IsCancellationRequested)
+        catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
             var hint = output.Tls is null ? "does it want TLS at this port? Then tls = on" : "does it speak AMQP at this port?";
-            throw new OutputException($"no answer within {s_greeting.TotalSeconds} s: {hint}", e);
+            throw new OutputException($"no answer within {s_connectTimeout.TotalSeconds} s: {hint}", e);
         }
         catch (Exception e) when (e.GetBaseException() is AuthenticationException tls)
         {
             throw new OutputException($"no TLS at this port, which is usually 5671; tls = off is for one without ({tls.Message})", e);
         }
-        catch (Exception e) when (Reason(e) is { } why)
+        catch (Exception e) when (GetErrorMessage(e) is { } reason)
         {
-            throw new OutputException(why, e);
+            throw new OutputException(reason, e);
         }
 
-        AmqpTcpEndpoint Endpoint(HostPort server)
+        AmqpTcpEndpoint CreateEndpoint(HostPort server)
         {
             if (output.Tls is not { } trust)
             {
                 return new AmqpTcpEndpoint(server.Host, server.Port);
             }
 
-            var policy = trust.Client(server.Host).CertificateChainPolicy;
+            var policy = trust.CreateClientOptions(server.Host).CertificateChainPolicy;
             return new AmqpTcpEndpoint(server.Host, server.Port, new SslOption(server.Host, enabled: true)
             {
-                CertificateValidationCallback = (_, certificate, sent, errors) =>
-                    (doubt = CertificateValidator.Of(certificate as X509Certificate2, sent, errors, policy)).Length == 0,
+                CertificateValidationCallback = (_, certificate, chain, errors) =>
+                    (certificateError = CertificateValidator.Validate(certificate as X509Certificate2, chain, errors, policy)).Length == 0,
             });
         }
     }
 
-    /// <summary>Sends a message, and waits for its confirmation.</summary>
-    /// <param name="isKept">It survives a restart of the server in queues that do.</param>
-    public async Task SendAsync(ImmutableArray<string> topic, string id, byte[] json, bool isKept, CancellationToken token)
+    /// <summary>Publishes a message and waits for the publisher confirmation.</summary>
+    /// <param name="isPersistent">Whether the message survives a broker restart in durable queues.</param>
+    public async Task SendAsync(ImmutableArray<string> topic, string id, byte[] json, bool isPersistent, CancellationToken cancellationToken)
     {
-        // Dots part the words of a key; only the last one, a name, may have some.
-        var words = topic.Select((word, i) => i == topic.Length - 1 ? word : word.Replace('.', '-'));
+        // Dots separate the segments of a routing key, so they are only allowed in the last segment, which is a name.
+        var segments = topic.Select((segment, i) => i == topic.Length - 1 ? segment : segment.Replace('.', '-'));
         var properties = new BasicProperties
         {
             MessageId = id,
             Type = topic[0],
             ContentType = "application/json",
             AppId = "clustermonitor",
-            Persistent = isKept,
+            Persistent = isPersistent,
         };
         try
         {
-            var key = TextSanitizer.ShortUtf8(string.Join('.', words), LongestKey);
-            await (isKept ? _kept : _fleeting)
-                .BasicPublishAsync(_exchange, key, mandatory: false, properties, json, token)
+            var routingKey = TextSanitizer.TruncateUtf8(string.Join('.', segments), MaxRoutingKeyBytes);
+            await (isPersistent ? _persistentChannel : _transientChannel)
+                .BasicPublishAsync(_exchange, routingKey, mandatory: false, properties, json, cancellationToken)
                 .AsTask()
-                .WaitAsync(s_patience, token)
+                .WaitAsync(s_confirmTimeout, cancellationToken)
                 .ConfigureAwait(false);
         }
         catch (TimeoutException e)
         {
             throw new OutputException(
-                _blocked is { } why ? $"it takes nothing: {why}" : $"it did not confirm a message within {s_patience.TotalSeconds} s", e);
+                _blockedReason is { } reason ? $"it takes nothing: {reason}" : $"it did not confirm a message within {s_confirmTimeout.TotalSeconds} s", e);
         }
-        catch (Exception e) when (Reason(e) is { } why)
+        catch (Exception e) when (GetErrorMessage(e) is { } reason)
         {
-            throw new OutputException(why, e);
+            throw new OutputException(reason, e);
         }
     }
 
-    /// <summary>Creates the queue of questions. An existing one is kept: an older seed may have declared it with other arguments.</summary>
-    /// <exception cref="OutputException">The server refuses it.</exception>
-    public async Task DeclareQuestionsAsync(CancellationToken token)
+    /// <summary>
+    /// Declares the request queue. An existing queue is left unchanged, because an older seed may have declared it with different
+    /// arguments.
+    /// </summary>
+    /// <exception cref="OutputException">The broker rejected the declaration.</exception>
+    public async Task DeclareRequestQueueAsync(CancellationToken cancellationToken)
     {
         try
         {
-            if (await ExistsAsync(c => c.QueueDeclarePassiveAsync(Questions, token), token).ConfigureAwait(false))
+            if (await ExistsAsync(c => c.QueueDeclarePassiveAsync(RequestQueueName, cancellationToken), cancellationToken).ConfigureAwait(false))
             {
                 return;
             }
 
-            // RabbitMQ 4.3 refuses queues that are neither durable nor exclusive. x-expires removes one that never gets a consumer.
-            var limits = new Dictionary<string, object?> { ["x-message-ttl"] = 5_000, ["x-max-length"] = 1_000, ["x-expires"] = 60_000 };
-            await using var channel = await _connection.CreateChannelAsync(cancellationToken: token).ConfigureAwait(false);
+            // RabbitMQ 4.3 rejects queues that are neither durable nor exclusive. x-expires removes the queue if it never gets a consumer.
+            var queueArguments = new Dictionary<string, object?> { ["x-message-ttl"] = 5_000, ["x-max-length"] = 1_000, ["x-expires"] = 60_000 };
+            await using var channel = await _connection.CreateChannelAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
             await channel.QueueDeclareAsync(
-                Questions, durable: true, exclusive: false, autoDelete: true, limits, cancellationToken: token).ConfigureAwait(false);
+                RequestQueueName, durable: true, exclusive: false, autoDelete: true, queueArguments, cancellationToken: cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (Reason(e) is { } why)
+        catch (Exception e) when (GetErrorMessage(e) is { } reason)
         {
-            throw new OutputException($"the queue {Questions}: {why}", e);
+            throw new OutputException($"the queue {RequestQueueName}: {reason}", e);
         }
     }
 
-    /// <summary>Answers questions until the session ends.</summary>
-    public async Task AnswerAsync(Func<ReadOnlyMemory<byte>, Task<byte[]>> answer, CancellationToken token)
+    /// <summary>Starts consuming RPC requests. The consumer runs until the session is closed.</summary>
+    public async Task StartConsumerAsync(Func<ReadOnlyMemory<byte>, Task<byte[]>> handler, CancellationToken cancellationToken)
     {
-        await DeclareQuestionsAsync(token).ConfigureAwait(false);
-        var channel = await _connection.CreateChannelAsync(cancellationToken: token).ConfigureAwait(false);
+        await DeclareRequestQueueAsync(cancellationToken).ConfigureAwait(false);
+        var channel = await _connection.CreateChannelAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
         try
         {
-            await channel.BasicQosAsync(0, prefetchCount: 10, global: false, token).ConfigureAwait(false);
+            await channel.BasicQosAsync(0, prefetchCount: 10, global: false, cancellationToken).ConfigureAwait(false);
             var consumer = new AsyncEventingBasicConsumer(channel);
-            consumer.ReceivedAsync += async (_, question) =>
+            consumer.ReceivedAsync += async (_, delivery) =>
             {
-                // The library keeps the body only until the first await.
-                var body = question.Body.ToArray();
-                if (question.BasicProperties.ReplyTo is { Length: > 0 } to)
+                // Copy the body, because the client library only guarantees it until the first await.
+                var body = delivery.Body.ToArray();
+                if (delivery.BasicProperties.ReplyTo is { Length: > 0 } replyTo)
                 {
                     var properties = new BasicProperties
                     {
-                        CorrelationId = question.BasicProperties.CorrelationId,
+                        CorrelationId = delivery.BasicProperties.CorrelationId,
                         ContentType = "application/json",
                         AppId = "clustermonitor",
                     };
                     await channel.BasicPublishAsync(
-                        "", to, mandatory: false, properties, await answer(body).ConfigureAwait(false), token).ConfigureAwait(false);
+                        "", replyTo, mandatory: false, properties, await handler(body).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
                 }
 
-                await channel.BasicAckAsync(question.DeliveryTag, multiple: false, token).ConfigureAwait(false);
+                await channel.BasicAckAsync(delivery.DeliveryTag, multiple: false, cancellationToken).ConfigureAwait(false);
             };
-            await channel.BasicConsumeAsync(Questions, autoAck: false, consumer, token).ConfigureAwait(false);
+            await channel.BasicConsumeAsync(RequestQueueName, autoAck: false, consumer, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (Reason(e) is { } why)
+        catch (Exception e) when (GetErrorMessage(e) is { } reason)
         {
-            throw new OutputException($"the queue {Questions}: {why}", e);
+            throw new OutputException($"the queue {RequestQueueName}: {reason}", e);
         }
     }
 
-    /// <summary>Waits until the connection ends.</summary>
-    /// <exception cref="OutputException">The reason.</exception>
-    public async Task EndAsync(CancellationToken token) =>
-        throw new OutputException(await _ended.Task.WaitAsync(token).ConfigureAwait(false));
+    /// <summary>Waits for the connection to close.</summary>
+    /// <exception cref="OutputException">Thrown with the shutdown reason when the connection closes.</exception>
+    public async Task WaitForShutdownAsync(CancellationToken cancellationToken) =>
+        throw new OutputException(await _shutdownReason.Task.WaitAsync(cancellationToken).ConfigureAwait(false));
 
     public async ValueTask DisposeAsync()
     {
@@ -226,29 +228,29 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         }
         catch (Exception e) when (e is RabbitMQClientException or IOException or TimeoutException or OperationCanceledException)
         {
-            // It has ended already.
+            // The connection is already closed.
         }
 
         await _connection.DisposeAsync().ConfigureAwait(false);
     }
 
-    private async Task BeginAsync(CancellationToken token)
+    private async Task InitializeAsync(CancellationToken cancellationToken)
     {
-        // A user who may not make exchanges may use one that an administrator has made.
-        if (!await ExistsAsync(c => c.ExchangeDeclarePassiveAsync(_exchange, token), token).ConfigureAwait(false))
+        // Check passively first, so that a user without configure permission can use an exchange created by an administrator.
+        if (!await ExistsAsync(c => c.ExchangeDeclarePassiveAsync(_exchange, cancellationToken), cancellationToken).ConfigureAwait(false))
         {
-            await using var maker = await _connection.CreateChannelAsync(cancellationToken: token).ConfigureAwait(false);
-            await maker.ExchangeDeclareAsync(_exchange, ExchangeType.Topic, durable: true, cancellationToken: token).ConfigureAwait(false);
+            await using var declareChannel = await _connection.CreateChannelAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+            await declareChannel.ExchangeDeclareAsync(_exchange, ExchangeType.Topic, durable: true, cancellationToken: cancellationToken).ConfigureAwait(false);
         }
 
-        var confirmed = new CreateChannelOptions(publisherConfirmationsEnabled: true, publisherConfirmationTrackingEnabled: true);
-        _kept = await _connection.CreateChannelAsync(confirmed, token).ConfigureAwait(false);
-        _fleeting = await _connection.CreateChannelAsync(confirmed, token).ConfigureAwait(false);
+        var channelOptions = new CreateChannelOptions(publisherConfirmationsEnabled: true, publisherConfirmationTrackingEnabled: true);
+        _persistentChannel = await _connection.CreateChannelAsync(channelOptions, cancellationToken).ConfigureAwait(false);
+        _transientChannel = await _connection.CreateChannelAsync(channelOptions, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<bool> ExistsAsync(Func<IChannel, Task> declarePassive, CancellationToken token)
+    private async Task<bool> ExistsAsync(Func<IChannel, Task> declarePassive, CancellationToken cancellationToken)
     {
-        await using var channel = await _connection.CreateChannelAsync(cancellationToken: token).ConfigureAwait(false);
+        await using var channel = await _connection.CreateChannelAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
         try
         {
             await declarePassive(channel).ConfigureAwait(false);
@@ -260,17 +262,17 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         }
     }
 
-    /// <summary>The server's own text in an exception of the library; null: there is none.</summary>
-    private static string? Reason(Exception e) => e switch
+    /// <summary>Returns a user-facing message for a client library exception, or null if the exception is not recognized.</summary>
+    private static string? GetErrorMessage(Exception e) => e switch
     {
         AuthenticationFailureException => $"it refuses the user or the password ({e.Message})",
         PossibleAuthenticationFailureException => "it ended the connection at the login: is the user allowed to use this vhost?",
         OperationInterruptedException { ShutdownReason.ReplyText: { Length: > 0 } text } => text,
         PublishException => "it refused a message",
         BrokerUnreachableException { InnerException: AggregateException { InnerExceptions: [var first, ..] } } =>
-            Reason(first) ?? Receiver.Reason(first),
-        BrokerUnreachableException { InnerException: { } inner } => Reason(inner) ?? Receiver.Reason(inner),
-        ConnectFailureException { InnerException: { } inner } => Receiver.Reason(inner),
+            GetErrorMessage(first) ?? Receiver.GetErrorMessage(first),
+        BrokerUnreachableException { InnerException: { } inner } => GetErrorMessage(inner) ?? Receiver.GetErrorMessage(inner),
+        ConnectFailureException { InnerException: { } inner } => Receiver.GetErrorMessage(inner),
         _ => null,
     };
 }

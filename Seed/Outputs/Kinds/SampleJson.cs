@@ -3,54 +3,54 @@ using System.Text.Json;
 
 namespace ClusterMonitor.Seed.Outputs.Kinds;
 
-/// <summary>A sample as JSON, its metrics as the HTTP API has those of a node.</summary>
+/// <summary>Serializes a sample as JSON, using the same metric format as the HTTP API.</summary>
 internal static class SampleJson
 {
     public static byte[] Write(OutputSample sample)
     {
         var buffer = new ArrayBufferWriter<byte>(16_384);
-        using (var json = new Utf8JsonWriter(buffer))
+        using (var writer = new Utf8JsonWriter(buffer))
         {
-            json.WriteStartObject();
-            json.WriteString(
+            writer.WriteStartObject();
+            writer.WriteString(
                 "time",
-                TimestampFormat.Instant(sample.Newest.Sample.TimeMs).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture));
-            json.WriteString("node", sample.Node.Name);
-            json.WriteString("id", sample.Newest.NodeId);
-            json.WriteStartArray("metrics");
-            foreach (var (i, metric) in sample.Newest.Schema.Descriptors.Index().Where(c => !sample.Newest.Schema.Rates.IsRate(c.Index)))
+                TimestampFormat.ToDateTimeOffset(sample.Latest.Sample.TimeMs).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture));
+            writer.WriteString("node", sample.Node.Name);
+            writer.WriteString("id", sample.Latest.NodeId);
+            writer.WriteStartArray("metrics");
+            foreach (var (i, metric) in sample.Latest.Schema.Descriptors.Index().Where(c => !sample.Latest.Schema.Rates.IsRate(c.Index)))
             {
-                Write(json, metric, sample.ValueOf(i));
+                Write(writer, metric, sample.GetValue(i));
             }
 
-            json.WriteEndArray();
-            json.WriteEndObject();
+            writer.WriteEndArray();
+            writer.WriteEndObject();
         }
 
         return buffer.WrittenSpan.ToArray();
     }
 
-    private static void Write(Utf8JsonWriter json, MetricDescriptor metric, double value)
+    private static void Write(Utf8JsonWriter writer, MetricDescriptor metric, double value)
     {
-        json.WriteStartObject();
-        json.WriteString("name", metric.Name);
-        json.WriteStartObject("attributes");
+        writer.WriteStartObject();
+        writer.WriteString("name", metric.Name);
+        writer.WriteStartObject("attributes");
         foreach (var (key, text) in metric.Attributes.DistinctBy(a => a.Key))
         {
-            json.WriteString(key, text);
+            writer.WriteString(key, text);
         }
 
-        json.WriteEndObject();
-        json.WriteString("unit", metric.Unit);
+        writer.WriteEndObject();
+        writer.WriteString("unit", metric.Unit);
         if (double.IsFinite(value))
         {
-            json.WriteNumber("value", value);
+            writer.WriteNumber("value", value);
         }
         else
         {
-            json.WriteNull("value");
+            writer.WriteNull("value");
         }
 
-        json.WriteEndObject();
+        writer.WriteEndObject();
     }
 }

@@ -1,33 +1,33 @@
 namespace ClusterMonitor.Seed.Trust.Enrolment;
 
-/// <summary>Limits refused attempts per minute and address: a guesser gets nowhere and costs nothing. Thread-safe.</summary>
+/// <summary>Limits failed enrollment attempts per address and minute to mitigate brute-force attacks. This type is thread-safe.</summary>
 internal sealed class AttemptLimiter(TimeProvider time)
 {
-    public const int MostPerMinute = 20;
-    private const int MostAddresses = 4096;
-    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
+    public const int MaxFailuresPerMinute = 20;
+    private const int MaxTrackedAddresses = 4096;
+    private static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
 
-    private readonly Dictionary<IPAddress, (long Since, int Count)> _failed = [];
+    private readonly Dictionary<IPAddress, (long Since, int Count)> _failures = [];
 
-    public bool MayTry(IPAddress from)
+    public bool IsAllowed(IPAddress address)
     {
-        lock (_failed)
+        lock (_failures)
         {
-            return !_failed.TryGetValue(from, out var f) || time.GetElapsedTime(f.Since) > Minute || f.Count < MostPerMinute;
+            return !_failures.TryGetValue(address, out var entry) || time.GetElapsedTime(entry.Since) > Window || entry.Count < MaxFailuresPerMinute;
         }
     }
 
-    public void Failed(IPAddress from)
+    public void RecordFailure(IPAddress address)
     {
-        lock (_failed)
+        lock (_failures)
         {
-            if (_failed.Count >= MostAddresses)
+            if (_failures.Count >= MaxTrackedAddresses)
             {
-                _failed.Clear();
+                _failures.Clear();
             }
 
-            var fresh = !_failed.TryGetValue(from, out var f) || time.GetElapsedTime(f.Since) > Minute;
-            _failed[from] = fresh ? (time.GetTimestamp(), 1) : (f.Since, f.Count + 1);
+            var isNewWindow = !_failures.TryGetValue(address, out var entry) || time.GetElapsedTime(entry.Since) > Window;
+            _failures[address] = isNewWindow ? (time.GetTimestamp(), 1) : (entry.Since, entry.Count + 1);
         }
     }
 }

@@ -5,61 +5,61 @@ using ClusterMonitor.Seed.Nodes;
 namespace ClusterMonitor.Seed.Trust.Enrolment;
 
 /// <summary>
-/// Issues certificates: to newcomers for a token, to peers for the one they have. It has no sockets; whatever a stranger sends,
-/// the answer is a certificate or one line with the reason for the refusal.
+/// Issues certificates to joining peers in exchange for a token, and renews the certificates of existing peers. This type is independent of
+/// the transport. Every request, including a malformed one, results in a certificate or a single-line rejection reason.
 /// </summary>
-/// <param name="refused">Called for each refused one: name, address, reason.</param>
+/// <param name="onRejected">Called with the name, address and reason for each rejected request.</param>
 internal sealed class EnrollmentHandler(
     CertificateAuthority authority,
-    EnrolmentStore store,
+    EnrollmentStore store,
     TimeProvider time,
-    Action<string> note,
-    Action<string, string, string> refused) : ICertificateIssuer
+    Action<string> log,
+    Action<string, string, string> onRejected) : ICertificateIssuer
 {
-    private readonly AttemptLimiter _attempts = new(time);
+    private readonly AttemptLimiter _attemptLimiter = new(time);
 
-    public byte[] Greeting => Greet(authority.Certificate, time);
+    public byte[] Greeting => CreateGreeting(authority.Certificate, time);
 
-    public static byte[] Greet(X509Certificate2 authority, TimeProvider time) => new EnrolmentGreeting
+    public static byte[] CreateGreeting(X509Certificate2 authority, TimeProvider time) => new EnrolmentGreeting
     {
         Version = 1,
         Authority = ByteString.CopyFrom(authority.RawData),
         ClockMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
     }.ToByteArray();
 
-    public async Task<byte[]> AnswerAsync(ReadOnlyMemory<byte> request, IPAddress from)
+    public async Task<byte[]> HandleRequestAsync(ReadOnlyMemory<byte> request, IPAddress remoteAddress)
     {
-        var answer = await DecideAsync(request, from).ConfigureAwait(false);
-        return answer.ToByteArray();
+        var response = await ProcessRequestAsync(request, remoteAddress).ConfigureAwait(false);
+        return response.ToByteArray();
     }
 
-    public async Task<CertificateIssued> RenewAsync(PeerIdentity peer, CertificateWanted wanted)
+    public async Task<CertificateIssued> RenewAsync(PeerIdentity peer, CertificateWanted request)
     {
-        bool IsRevoked(EnrollmentRegistry book) => book.IsRevoked(peer.Serial) || (wanted.Serial.Length > 0 && book.IsRevoked(wanted.Serial));
+        bool IsRevoked(EnrollmentRegistry registry) => registry.IsRevoked(peer.Serial) || (request.Serial.Length > 0 && registry.IsRevoked(request.Serial));
 
-        var revoked = new CertificateIssued { Refusal = "the certificate was revoked" };
+        var revokedResponse = new CertificateIssued { Refusal = "the certificate was revoked" };
         if (IsRevoked(store.Read()))
         {
-            return revoked;
+            return revokedResponse;
         }
 
         try
         {
-            // Another seed asks for its machine's programs, and for the peers that asked it.
-            var (name, role, nodeId) = peer.Role == PeerRoles.Seed && wanted.Role.Length > 0
-                ? (wanted.Name, wanted.Role, wanted.NodeId)
+            // A seed can request certificates on behalf of its local programs and of the peers connected to it.
+            var (name, role, nodeId) = peer.Role == PeerRoles.Seed && request.Role.Length > 0
+                ? (request.Name, request.Role, request.NodeId)
                 : (peer.Name, peer.Role, peer.NodeId);
             using var certificate = authority.Issue(
-                wanted.CertificateRequest.ToByteArray(), name, role, CertificateAuthority.LeafLifetime, nodeId);
-            var entry = Entry(certificate, role, nodeId, peer.Role == PeerRoles.Seed ? "seed " + peer.Name : "renewal");
-            if (!await store.UpdateAsync(book => IsRevoked(book) ? (book, false) : (book.Record(entry), true)).ConfigureAwait(false))
+                request.CertificateRequest.ToByteArray(), name, role, CertificateAuthority.LeafLifetime, nodeId);
+            var entry = CreateEntry(certificate, role, nodeId, peer.Role == PeerRoles.Seed ? "seed " + peer.Name : "renewal");
+            if (!await store.UpdateAsync(registry => IsRevoked(registry) ? (registry, false) : (registry.AddCertificate(entry), true)).ConfigureAwait(false))
             {
-                // In this very moment: what was not written down was not given.
-                return revoked;
+                // The certificate was revoked concurrently. Discard the new certificate, which has not been recorded.
+                return revokedResponse;
             }
 
-            note(
-                $"gave {name} ({role}) a new certificate, asked by {peer.Name} ({peer.Who}), valid until "
+            log(
+                $"gave {name} ({role}) a new certificate, asked by {peer.Name} ({peer.Description}), valid until "
                     + $"{certificate.NotAfter.ToUniversalTime():u}");
             return new CertificateIssued
             {
@@ -73,11 +73,11 @@ internal sealed class EnrollmentHandler(
         }
     }
 
-    private async Task<EnrolmentAnswer> DecideAsync(ReadOnlyMemory<byte> bytes, IPAddress from)
+    private async Task<EnrolmentAnswer> ProcessRequestAsync(ReadOnlyMemory<byte> bytes, IPAddress remoteAddress)
     {
-        if (!_attempts.MayTry(from))
+        if (!_attemptLimiter.IsAllowed(remoteAddress))
         {
-            return Refuse("", from, "too many refused attempts from this address; wait a minute");
+            return Reject("", remoteAddress, "too many refused attempts from this address; wait a minute");
         }
 
         EnrolmentRequest request;
@@ -87,62 +87,62 @@ internal sealed class EnrollmentHandler(
         }
         catch (InvalidProtocolBufferException)
         {
-            return Refuse("", from, "the request can't be read: is the program of another version?");
+            return Reject("", remoteAddress, "the request can't be read: is the program of another version?");
         }
 
-        // A name goes to logs and events only once it is one.
+        // The name is untrusted input, so it is written to logs and events only if it is valid.
         var name = NodeName.IsValid(request.Name) ? request.Name : "";
-        if (Problem(request) is { } problem)
+        if (ValidateRequest(request) is { } error)
         {
-            return Refuse(name, from, problem);
+            return Reject(name, remoteAddress, error);
         }
 
         try
         {
-            var (redeemed, issued) = await RedeemAsync(request).ConfigureAwait(false);
+            var (redemption, issued) = await RedeemAsync(request).ConfigureAwait(false);
             if (issued is null)
             {
-                return Refuse(name, from, redeemed.Text!);
+                return Reject(name, remoteAddress, redemption.ErrorMessage!);
             }
 
             using var certificate = issued;
-            var token = redeemed.Token!;
-            note(
-                $"{name} at {from} joined as {token.Role} with token {token.Id}, certificate {certificate.SerialNumber} until "
+            var token = redemption.Token!;
+            log(
+                $"{name} at {remoteAddress} joined as {token.Role} with token {token.Id}, certificate {certificate.SerialNumber} until "
                     + $"{certificate.NotAfter.ToUniversalTime():u}");
             return new EnrolmentAnswer { Certificate = ByteString.CopyFrom(certificate.RawData), Role = token.Role };
         }
         catch (UserError e)
         {
-            // The seed's own trouble; its operator reads the details.
-            note($"{name} at {from} could not join: {e.Message}");
+            // This is a server-side failure. Log the details instead of returning them to the client.
+            log($"{name} at {remoteAddress} could not join: {e.Message}");
             return new EnrolmentAnswer { Refusal = "the seed can't record who joins; the reason is in its log" };
         }
     }
 
-    /// <summary>Checks the request itself, before any token. Null: it is valid.</summary>
-    private string? Problem(EnrolmentRequest request)
+    /// <summary>Validates the request without checking the token. Returns an error message, or null if the request is valid.</summary>
+    private string? ValidateRequest(EnrolmentRequest request)
     {
         var now = time.GetUtcNow();
-        var theirs = DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(request.ClockMs, 0, 4_000_000_000_000));
-        if ((now - theirs).Duration() > SeedEnrolment.LargestSkew)
+        var clientTime = DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(request.ClockMs, 0, 4_000_000_000_000));
+        if ((now - clientTime).Duration() > EnrollmentClient.MaxClockSkew)
         {
-            return $"the newcomer's clock shows {theirs.UtcDateTime:yyyy-MM-dd HH:mm} UTC "
+            return $"the newcomer's clock shows {clientTime.UtcDateTime:yyyy-MM-dd HH:mm} UTC "
                 + $"and the seed's {now.UtcDateTime:yyyy-MM-dd HH:mm} UTC; "
                 + "set the one that is wrong and join again, the token is not spent";
         }
 
-        if (request.Role == PeerRoles.Agent && !HelloValidator.IsNodeId(request.NodeId))
+        if (request.Role == PeerRoles.Agent && !HelloValidator.IsValidNodeId(request.NodeId))
         {
             return "the request names no valid node id: remove the file node-id from the agent's folder";
         }
 
-        return IsSigned(request.CertificateRequest.ToByteArray())
+        return IsValidSigningRequest(request.CertificateRequest.ToByteArray())
             ? null
             : "the certificate request is malformed or not signed by its own key (ECDSA, P-256)";
     }
 
-    private static bool IsSigned(byte[] certificateRequest)
+    private static bool IsValidSigningRequest(byte[] certificateRequest)
     {
         try
         {
@@ -160,56 +160,57 @@ internal sealed class EnrollmentHandler(
     {
         var hash = SHA256.HashData(request.Secret.Span);
         var now = time.GetUtcNow();
-        var nodeId = NodeIdOf(request);
+        var nodeId = GetNodeId(request);
 
-        // A guess must not cost a write, nor the lock.
-        var (_, expected) = store.Read().Redeem(hash, request.Name, now, nodeId);
-        if (expected.Text is not null)
+        // Validate against a read-only snapshot first so that invalid tokens cannot cause a write or acquire the lock.
+        var (_, preview) = store.Read().Redeem(hash, request.Name, now, nodeId);
+        if (preview.ErrorMessage is not null)
         {
-            return (expected, null);
+            return (preview, null);
         }
 
-        if (!Fits(expected.Token!.Role, request.Role))
+        if (!IsRoleAllowed(preview.Token!.Role, request.Role))
         {
             var text =
-                $"token {expected.Token.Id} is for the role {expected.Token.Role}; paste the line that Seed token create printed for it";
-            return (expected with { Refusal = Refusal.BadName, Text = text }, null);
+                $"token {preview.Token.Id} is for the role {preview.Token.Role}; paste the line that Seed token create printed for it";
+            return (preview with { Refusal = Refusal.InvalidName, ErrorMessage = text }, null);
         }
 
-        // Spent and issued in one write: whoever asks at the same time for the same name comes after, and a crash loses no use.
-        return await store.UpdateAsync(book =>
+        // Redeem the token and record the certificate in one write. This serializes concurrent requests for the same name and prevents a
+        // crash from consuming a token use.
+        return await store.UpdateAsync(registry =>
         {
-            var (after, result) = book.Redeem(hash, request.Name, now, nodeId);
-            if (result.Text is not null)
+            var (updated, result) = registry.Redeem(hash, request.Name, now, nodeId);
+            if (result.ErrorMessage is not null)
             {
-                return (book, (result, (X509Certificate2?)null));
+                return (registry, (result, (X509Certificate2?)null));
             }
 
             var certificate = authority.Issue(
                 request.CertificateRequest.ToByteArray(), request.Name, result.Token!.Role, CertificateAuthority.LeafLifetime, nodeId);
-            return (after.Record(Entry(certificate, result.Token.Role, nodeId, result.Token.Id)), (result, certificate));
+            return (updated.AddCertificate(CreateEntry(certificate, result.Token.Role, nodeId, result.Token.Id)), (result, certificate));
         }).ConfigureAwait(false);
     }
 
-    private static bool Fits(string tokens, string wanted) =>
-        tokens == wanted || (tokens == PeerRoles.Operator && wanted == PeerRoles.Dashboard);
+    private static bool IsRoleAllowed(string tokenRole, string requestedRole) =>
+        tokenRole == requestedRole || (tokenRole == PeerRoles.Operator && requestedRole == PeerRoles.Dashboard);
 
-    private static string NodeIdOf(EnrolmentRequest request) => request.Role == PeerRoles.Agent ? request.NodeId : "";
+    private static string GetNodeId(EnrolmentRequest request) => request.Role == PeerRoles.Agent ? request.NodeId : "";
 
-    private CertificateEntry Entry(X509Certificate2 certificate, string role, string nodeId, string by) => new(
+    private CertificateEntry CreateEntry(X509Certificate2 certificate, string role, string nodeId, string source) => new(
         certificate.SerialNumber,
-        CertificateNames.Name(certificate)!,
+        CertificateNames.GetName(certificate)!,
         role,
-        by,
+        source,
         time.GetUtcNow(),
         certificate.NotAfter.ToUniversalTime(),
         null,
         nodeId);
 
-    private EnrolmentAnswer Refuse(string name, IPAddress from, string why)
+    private EnrolmentAnswer Reject(string name, IPAddress remoteAddress, string reason)
     {
-        _attempts.Failed(from);
-        refused(name, $"newcomer at {from}", why);
-        return new EnrolmentAnswer { Refusal = why };
+        _attemptLimiter.RecordFailure(remoteAddress);
+        onRejected(name, $"newcomer at {remoteAddress}", reason);
+        return new EnrolmentAnswer { Refusal = reason };
     }
 }

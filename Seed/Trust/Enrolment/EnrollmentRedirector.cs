@@ -3,34 +3,34 @@ using System.Security.Cryptography.X509Certificates;
 namespace ClusterMonitor.Seed.Trust.Enrolment;
 
 /// <summary>
-/// The desk of a seed that has no authority: it sends newcomers to the first seed, which made their tokens, and passes on to it what peers
-/// ask.
+/// Handles enrollment on a seed that does not hold the CA. Redirects joining peers to the first seed, which created their tokens, and
+/// forwards renewal requests to that seed.
 /// </summary>
-/// <param name="refused">Hears who was sent on: name, from where, why.</param>
+/// <param name="onRejected">Called with the name, address and reason for each redirected request.</param>
 internal sealed class EnrollmentRedirector(
-    X509Certificate2 authority, FirstSeed first, TimeProvider time, Action<string, string, string> refused) : ICertificateIssuer
+    X509Certificate2 authority, IssuingSeedClient issuingSeed, TimeProvider time, Action<string, string, string> onRejected) : ICertificateIssuer
 {
-    public byte[] Greeting => EnrollmentHandler.Greet(authority, time);
+    public byte[] Greeting => EnrollmentHandler.CreateGreeting(authority, time);
 
-    public Task<byte[]> AnswerAsync(ReadOnlyMemory<byte> request, IPAddress from)
+    public Task<byte[]> HandleRequestAsync(ReadOnlyMemory<byte> request, IPAddress remoteAddress)
     {
-        var why = $"this seed gives no certificates, {first.Name} does: join by {first.Address}, with the same token";
-        refused("", $"newcomer at {from}", why);
-        return Task.FromResult(new EnrolmentAnswer { Refusal = why }.ToByteArray());
+        var reason = $"this seed gives no certificates, {issuingSeed.Name} does: join by {issuingSeed.Address}, with the same token";
+        onRejected("", $"newcomer at {remoteAddress}", reason);
+        return Task.FromResult(new EnrolmentAnswer { Refusal = reason }.ToByteArray());
     }
 
-    public async Task<CertificateIssued> RenewAsync(PeerIdentity peer, CertificateWanted wanted)
+    public async Task<CertificateIssued> RenewAsync(PeerIdentity peer, CertificateWanted request)
     {
-        if (wanted.Role.Length > 0)
+        if (request.Role.Length > 0)
         {
-            // Another seed has passed it on; it asks the next one.
+            // The request was already forwarded by another seed. Reject it so that the sender tries the next seed.
             return new CertificateIssued { Refusal = "this seed gives no certificates" };
         }
 
-        return await first
-            .AskAsync(new CertificateWanted
+        return await issuingSeed
+            .RequestCertificateAsync(new CertificateWanted
             {
-                CertificateRequest = wanted.CertificateRequest,
+                CertificateRequest = request.CertificateRequest,
                 Role = peer.Role,
                 Name = peer.Name,
                 NodeId = peer.NodeId,

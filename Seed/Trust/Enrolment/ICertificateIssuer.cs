@@ -2,6 +2,6 @@ namespace ClusterMonitor.Seed.Trust.Enrolment;
 
 internal interface ICertificateIssuer : IEnrollmentHandler
 {
-    /// <summary>A new certificate for a peer that has one; for another seed, also one for a program of its machine.</summary>
-    Task<CertificateIssued> RenewAsync(PeerIdentity peer, CertificateWanted wanted);
+    /// <summary>Issues a new certificate to an authenticated peer. A seed can also request certificates for its local programs.</summary>
+    Task<CertificateIssued> RenewAsync(PeerIdentity peer, CertificateWanted request);
 }

@@ -2,18 +2,18 @@ using System.Text.Encodings.Web;
 
 namespace ClusterMonitor.Seed.Web.Public;
 
-/// <summary>A small picture for other websites: a name with a state or an availability.</summary>
+/// <summary>Renders SVG badges that show a state or an availability percentage, for embedding in other websites.</summary>
 internal static class Badge
 {
-    /// <summary>Pixels. The letters are 11 high in a font where all have the same width.</summary>
-    private const double Column = 6.65;
+    /// <summary>The width of one character in pixels, for an 11-pixel monospace font.</summary>
+    private const double CharacterWidth = 6.65;
     private const int Margin = 7;
 
     /// <summary>
-    /// White is readable on each of them, and they are visible on light and on dark pages. They are attributes and no style, which some
-    /// websites forbid.
+    /// These colors contrast with white text and with both light and dark backgrounds. They are applied as attributes because some sites
+    /// block inline styles.
     /// </summary>
-    private static readonly Dictionary<string, string> s_colours = new()
+    private static readonly Dictionary<string, string> s_colors = new()
     {
         ["up"] = "#0b6e62",
         ["suspect"] = "#855700",
@@ -22,47 +22,46 @@ internal static class Badge
         ["unknown"] = "#5a6280",
     };
 
-    /// <summary>The state of a service.</summary>
-    /// <param name="service">Null: of the whole page.</param>
-    public static byte[] OfState(PublicState state, PublicService? service)
+    /// <param name="component">The component, or null for the overall status.</param>
+    public static byte[] RenderState(StatusPageSnapshot state, StatusComponent? component)
     {
-        var (now, text) = service is null ? state.Summary() : (state.StateOf(service), PublicState.Shown(state.StateOf(service)).Word);
-        return Write(service?.Name ?? state.Page.Title, text, s_colours[PublicState.Shown(now).Look]);
+        var (currentState, text) = component is null ? state.GetShortSummary() : (state.GetState(component), StatusPageSnapshot.GetDisplayInfo(state.GetState(component)).Word);
+        return RenderSvg(component?.Name ?? state.Settings.Title, text, s_colors[StatusPageSnapshot.GetDisplayInfo(currentState).Look]);
     }
 
-    /// <summary>The availability of a service in the last days.</summary>
-    /// <param name="service">Null: the mean of all services.</param>
-    public static byte[] OfAvailability(PublicState state, PublicService? service, int days)
+    /// <summary>Renders the availability over the last <paramref name="days"/> days.</summary>
+    /// <param name="component">The component, or null for the mean of all components.</param>
+    public static byte[] RenderAvailability(StatusPageSnapshot state, StatusComponent? component, int days)
     {
-        var shares = (service is null ? state.Page.Services : [service])
-            .Select(s => state.Availability(state.Of(s), days))
+        var availabilities = (component is null ? state.Settings.Components : [component])
+            .Select(s => state.GetAvailability(state.GetHistory(s), days))
             .Where(double.IsFinite)
             .ToList();
-        var text = shares.Count == 0 ? "not watched" : $"{PublicStateNames.Percent(shares.Average())} in {days} days";
-        return Write(service?.Name ?? state.Page.Title, text, "#2a5bc8");
+        var text = availabilities.Count == 0 ? "not watched" : $"{PublicStateNames.FormatPercent(availabilities.Average())} in {days} days";
+        return RenderSvg(component?.Name ?? state.Settings.Title, text, "#2a5bc8");
     }
 
-    private static byte[] Write(string name, string text, string colour)
+    private static byte[] RenderSvg(string name, string text, string color)
     {
-        var left = Columns(name);
-        var right = Columns(text);
-        var begin = left + (2 * Margin);
-        var all = left + right + (4 * Margin);
+        var labelWidth = MeasureText(name);
+        var valueWidth = MeasureText(text);
+        var valueOffset = labelWidth + (2 * Margin);
+        var totalWidth = labelWidth + valueWidth + (4 * Margin);
         return Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"""
-            <svg xmlns="http://www.w3.org/2000/svg" width="{all:0.#}" height="20" role="img" aria-label="{Say(name)}: {Say(text)}">
-              <title>{Say(name)}: {Say(text)}</title>
-              <rect width="{all:0.#}" height="20" rx="3" fill="{colour}"/>
-              <path d="M3 0h{begin - 3:0.#}v20H3a3 3 0 0 1-3-3V3a3 3 0 0 1 3-3z" fill="#3b4261"/>
+            <svg xmlns="http://www.w3.org/2000/svg" width="{totalWidth:0.#}" height="20" role="img" aria-label="{Encode(name)}: {Encode(text)}">
+              <title>{Encode(name)}: {Encode(text)}</title>
+              <rect width="{totalWidth:0.#}" height="20" rx="3" fill="{color}"/>
+              <path d="M3 0h{valueOffset - 3:0.#}v20H3a3 3 0 0 1-3-3V3a3 3 0 0 1 3-3z" fill="#3b4261"/>
               <g fill="#fff" font-family="ui-monospace,Menlo,Consolas,'DejaVu Sans Mono',monospace" font-size="11">
-                <text x="{Margin}" y="14" textLength="{left:0.#}">{Say(name)}</text>
-                <text x="{begin + Margin:0.#}" y="14" textLength="{right:0.#}">{Say(text)}</text>
+                <text x="{Margin}" y="14" textLength="{labelWidth:0.#}">{Encode(name)}</text>
+                <text x="{valueOffset + Margin:0.#}" y="14" textLength="{valueWidth:0.#}">{Encode(text)}</text>
               </g>
             </svg>
 
             """));
     }
 
-    private static double Columns(string text) => Math.Max(1, Width.OfText(text)) * Column;
+    private static double MeasureText(string text) => Math.Max(1, DisplayWidth.GetTextWidth(text)) * CharacterWidth;
 
-    private static string Say(string text) => HtmlEncoder.Default.Encode(AtomFeed.Text(text));
+    private static string Encode(string text) => HtmlEncoder.Default.Encode(AtomFeed.SanitizeText(text));
 }

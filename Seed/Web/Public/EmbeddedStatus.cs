@@ -1,12 +1,14 @@
 namespace ClusterMonitor.Seed.Web.Public;
 
-/// <summary>The answer of the public page in a line, for a frame on another website. It loads itself again each minute.</summary>
+/// <summary>Renders a one-line status summary for embedding in an iframe. The page reloads every minute.</summary>
 internal static class EmbeddedStatus
 {
-    /// <param name="theme"><c>light</c> or <c>dark</c>, as the website around it; empty: as the reader's system has it.</param>
-    public static byte[] Write(PublicState state, string theme)
+    /// <param name="theme">
+    /// <c>light</c> or <c>dark</c> to match the embedding site, or an empty string to use the system preference.
+    /// </param>
+    public static byte[] Render(StatusPageSnapshot state, string theme)
     {
-        var (worst, title) = state.Answer();
+        var (worstState, title) = state.GetHeadline();
         return Encoding.UTF8.GetBytes($"""
             <!doctype html>
             <html lang="en" class="{theme}">
@@ -14,11 +16,11 @@ internal static class EmbeddedStatus
               <meta charset="utf-8">
               <meta name="viewport" content="width=device-width, initial-scale=1">
               <meta http-equiv="refresh" content="60">
-              <title>{PublicHtml.Say(title)} - {PublicHtml.Say(state.Page.Title)}</title>
+              <title>{StatusPageRenderer.Encode(title)} - {StatusPageRenderer.Encode(state.Settings.Title)}</title>
               <link rel="stylesheet" href="look.css">
             </head>
             <body class="embedded">
-              <a href="status" target="_blank" rel="noopener">{PublicHtml.Sign(worst)}{state.Answer(PublicHtml.Name).Text}</a>
+              <a href="status" target="_blank" rel="noopener">{StatusPageRenderer.RenderIcon(worstState)}{state.GetHeadline(StatusPageRenderer.RenderName).Text}</a>
             </body>
             </html>
 

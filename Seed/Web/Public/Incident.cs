@@ -2,17 +2,17 @@ using System.Text.Json.Serialization;
 
 namespace ClusterMonitor.Seed.Web.Public;
 
-/// <param name="Text">For everybody to read.</param>
-/// <param name="Who">The operator; not public.</param>
+/// <param name="Text">The public text of the update.</param>
+/// <param name="Who">The operator who posted the update. This value is never published.</param>
 internal sealed record IncidentUpdate(DateTimeOffset Time, string Text, string Who);
 
-/// <summary>A public incident, or a maintenance, which has an end from its start.</summary>
-/// <param name="Id">Short, for people.</param>
-/// <param name="Services">Names of the affected services; may be empty.</param>
-/// <param name="Alert">Id of the alert that it was opened from and ends with; empty: none.</param>
-/// <param name="From">Its start, which may be in the future.</param>
-/// <param name="Until">The announced end of a maintenance; null: it is an incident.</param>
-/// <param name="Updates">Oldest first.</param>
+/// <summary>A status page incident, or a maintenance window if it has a planned end time.</summary>
+/// <param name="Id">A short, human-readable ID.</param>
+/// <param name="Services">The names of the affected components. May be empty.</param>
+/// <param name="Alert">The ID of the alert whose resolution also resolves the incident, or an empty string if there is none.</param>
+/// <param name="From">The start time, which may be in the future.</param>
+/// <param name="Until">The planned end of a maintenance window, or null for an incident.</param>
+/// <param name="Updates">The updates in chronological order.</param>
 internal sealed record Incident(
     int Id,
     string Title,
@@ -23,51 +23,55 @@ internal sealed record Incident(
     DateTimeOffset? Ended,
     ImmutableArray<IncidentUpdate> Updates)
 {
-    /// <summary>The end, which may be in the future; null: unknown.</summary>
+    /// <summary>Gets the actual or planned end time, or null if the end is unknown.</summary>
     [JsonIgnore]
-    public DateTimeOffset? End => Ended ?? Until;
+    public DateTimeOffset? EndTime => Ended ?? Until;
 
-    public IncidentPhase Phase(DateTimeOffset now) =>
-        End <= now ? IncidentPhase.Over : From > now ? IncidentPhase.Announced : IncidentPhase.Open;
+    public IncidentPhase GetPhase(DateTimeOffset now) =>
+        EndTime <= now ? IncidentPhase.Resolved : From > now ? IncidentPhase.Scheduled : IncidentPhase.Open;
 }
 
 internal enum IncidentPhase
 {
-    Announced,
+    Scheduled,
     Open,
-    Over,
+    Resolved,
 }
 
-/// <summary>Identifies the feed of this monitor among others (RFC 4287, 4.2.6).</summary>
-/// <param name="Id">Part of the ids of the feed and of its entries.</param>
-/// <param name="After">Up to this incident entries keep ids without it, or feed readers would show them as new.</param>
+/// <summary>Uniquely identifies the Atom feed of this installation (RFC 4287, section 4.2.6).</summary>
+/// <param name="Id">The value included in the IDs of the feed and its entries.</param>
+/// <param name="After">
+/// The last incident whose entry ID omits the feed ID. Changing existing entry IDs would make feed readers show them as new.
+/// </param>
 internal sealed record FeedName(string Id, int After);
 
-/// <summary>The page of the seed that runs, for verbs: their process may have other settings, and another time zone.</summary>
+/// <summary>
+/// The status page settings of the running seed, saved for CLI commands, which may run with different settings or in a different time zone.
+/// </summary>
 internal sealed record StatusPageInfo(ImmutableArray<string> Services, string Zone);
 
-/// <summary>All public incidents, <c>DATA/seed/incidents.json</c>. Pure.</summary>
-/// <param name="Incidents">Oldest first.</param>
+/// <summary>An immutable list of all status page incidents, stored in <c>DATA/seed/incidents.json</c>.</summary>
+/// <param name="Incidents">The incidents, oldest first.</param>
 internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incidents) : IVersionedDocument
 {
-    private const int LongestTitle = 200;
-    private const int LongestText = 4_000;
-    private static readonly TimeSpan s_kept = TimeSpan.FromDays(91);
+    private const int MaxTitleLength = 200;
+    private const int MaxTextLength = 4_000;
+    private static readonly TimeSpan s_retention = TimeSpan.FromDays(91);
 
     public int Version { get; init; } = 1;
 
-    /// <summary>Null: it has no name yet.</summary>
+    /// <summary>Gets the feed identity, or null if none has been assigned yet.</summary>
     public FeedName? Feed { get; init; }
 
-    /// <summary>Null: no seed had one yet.</summary>
+    /// <summary>Gets the saved status page settings, or null if no seed has served a status page yet.</summary>
     public StatusPageInfo? Page { get; init; }
 
     public static StatusIncidents Empty { get; } = new(0, []);
 
-    public static JsonFileStore<StatusIncidents> In(DataFolder folder) =>
-        new(Path.Combine(folder.Seed, "incidents.json"), WebJsonContext.Default.StatusIncidents, Empty, "move it away, and inform the public again");
+    public static JsonFileStore<StatusIncidents> OpenStore(DataFolder folder) =>
+        new(Path.Combine(folder.SeedDirectory, "incidents.json"), WebJsonContext.Default.StatusIncidents, Empty, "move it away, and inform the public again");
 
-    /// <summary>Opens one. Its id is given here.</summary>
+    /// <summary>Adds an incident and assigns its ID.</summary>
     public (StatusIncidents Book, Incident Opened) Open(Incident incident, DateTimeOffset now)
     {
         if (incident.Until <= incident.From)
@@ -78,29 +82,30 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
         var opened = incident with
         {
             Id = Last + 1,
-            Title = Read(incident.Title.ReplaceLineEndings(" ").Trim(), "title", LongestTitle),
-            Updates = [.. incident.Updates.Select(Read)],
+            Title = Normalize(incident.Title.ReplaceLineEndings(" ").Trim(), "title", MaxTitleLength),
+            Updates = [.. incident.Updates.Select(Normalize)],
         };
-        var kept = Incidents.Where(i => i.End is not { } end || end > now - s_kept);
-        return (this with { Last = opened.Id, Incidents = [.. kept, opened] }, opened);
+        var retained = Incidents.Where(i => i.EndTime is not { } end || end > now - s_retention);
+        return (this with { Last = opened.Id, Incidents = [.. retained, opened] }, opened);
     }
 
-    /// <summary>Names the feed once and for all.</summary>
-    /// <param name="id">No other monitor has it.</param>
-    public StatusIncidents NameFeed(string id) => Feed is null ? this with { Feed = new FeedName(id, Last) } : this;
+    /// <summary>Assigns the feed ID unless one is already set.</summary>
+    /// <param name="id">A globally unique ID.</param>
+    public StatusIncidents EnsureFeedId(string id) => Feed is null ? this with { Feed = new FeedName(id, Last) } : this;
 
-    public StatusIncidents On(StatusPageInfo page) =>
+    public StatusIncidents WithPageInfo(StatusPageInfo page) =>
         Page?.Zone == page.Zone && Page.Services.SequenceEqual(page.Services) ? this : this with { Page = page };
 
     /// <summary>
-    /// The same for readers, with the current or next time of each maintenance that comes back and is announced. It is not stored.
+    /// Returns a copy for display that includes the current or next window of each public recurring maintenance schedule. The result is not
+    /// persisted.
     /// </summary>
-    public StatusIncidents With(IEnumerable<PlannedMaintenance> plans) => this with
+    public StatusIncidents WithRecurringMaintenance(IEnumerable<PlannedMaintenance> schedules) => this with
     {
         Incidents =
         [
             .. Incidents,
-            .. plans.Where(p => p.Announcement.Length > 0 && p.FromMs > 0).Select((p, i) =>
+            .. schedules.Where(p => p.Announcement.Length > 0 && p.FromMs > 0).Select((p, i) =>
             {
                 var from = DateTimeOffset.FromUnixTimeMilliseconds(p.FromMs);
                 var to = DateTimeOffset.FromUnixTimeMilliseconds(p.ToMs);
@@ -109,36 +114,36 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
         ],
     };
 
-    /// <summary>Tells more of one that is not over.</summary>
-    public (StatusIncidents Book, Incident Changed) Update(int id, IncidentUpdate update)
+    /// <summary>Adds an update to an unresolved incident.</summary>
+    public (StatusIncidents Book, Incident Changed) AddUpdate(int id, IncidentUpdate update)
     {
-        var read = Read(update);
-        return Change(id, update.Time, incident => incident with { Updates = incident.Updates.Add(read) });
+        var normalized = Normalize(update);
+        return ModifyActive(id, update.Time, incident => incident with { Updates = incident.Updates.Add(normalized) });
     }
 
-    public (StatusIncidents Book, Incident Changed) End(int id, IncidentUpdate update) => Change(id, update.Time, incident => incident with
+    public (StatusIncidents Book, Incident Changed) Resolve(int id, IncidentUpdate update) => ModifyActive(id, update.Time, incident => incident with
     {
         Ended = update.Time,
-        Updates = update.Text.Length > 0 ? incident.Updates.Add(Read(update)) : incident.Updates,
+        Updates = update.Text.Length > 0 ? incident.Updates.Add(Normalize(update)) : incident.Updates,
     });
 
-    private (StatusIncidents Book, Incident Changed) Change(int id, DateTimeOffset now, Func<Incident, Incident> change)
+    private (StatusIncidents Book, Incident Changed) ModifyActive(int id, DateTimeOffset now, Func<Incident, Incident> modify)
     {
-        var incident = Incidents.FirstOrDefault(i => i.Id == id && i.Phase(now) != IncidentPhase.Over)
+        var incident = Incidents.FirstOrDefault(i => i.Id == id && i.GetPhase(now) != IncidentPhase.Resolved)
             ?? throw new UserError($"no incident {id} is open; see Seed web incident list");
-        var changed = change(incident);
+        var changed = modify(incident);
         return (this with { Incidents = Incidents.Replace(incident, changed) }, changed);
     }
 
-    /// <summary>Takes the line ends of all systems.</summary>
-    private static IncidentUpdate Read(IncidentUpdate update) =>
-        update with { Text = Read(update.Text.ReplaceLineEndings("\n"), "text", LongestText) };
+    /// <summary>Normalizes line endings and validates the update text.</summary>
+    private static IncidentUpdate Normalize(IncidentUpdate update) =>
+        update with { Text = Normalize(update.Text.ReplaceLineEndings("\n"), "text", MaxTextLength) };
 
-    private static string Read(string text, string name, int longest)
+    private static string Normalize(string text, string name, int maxLength)
     {
-        var read = text.Replace('\t', ' ');
-        return read.Trim().Length == 0 || read.Length > longest ? throw new UserError($"the {name} must have 1 to {longest} letters")
-            : read.Any(c => char.IsControl(c) && c != '\n') ? throw new UserError($"the {name} has a control character: leave it out")
-            : read;
+        var normalized = text.Replace('\t', ' ');
+        return normalized.Trim().Length == 0 || normalized.Length > maxLength ? throw new UserError($"the {name} must have 1 to {maxLength} letters")
+            : normalized.Any(c => char.IsControl(c) && c != '\n') ? throw new UserError($"the {name} has a control character: leave it out")
+            : normalized;
     }
 }

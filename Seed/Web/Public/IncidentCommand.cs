@@ -2,23 +2,26 @@ using System.CommandLine;
 
 namespace ClusterMonitor.Seed.Web.Public;
 
-/// <summary><c>Seed web incident</c>: manages public incidents. It changes the data folder; a running seed follows at once.</summary>
+/// <summary>
+/// Implements <c>Seed web incident</c>, which manages status page incidents. Changes are written to the data directory and apply to a
+/// running seed immediately.
+/// </summary>
 internal static class IncidentCommand
 {
-    public static void AddTo(ProgramCommand web)
+    public static void Register(ProgramCommand web)
     {
-        var verb = web.Verb("incident", "Manages public incidents and maintenance");
-        AddOpen(verb.Verb("open", "Opens an incident, and prints its number"));
-        AddWord(verb.Verb("update", "Adds an update to an incident"), isEnd: false);
-        AddWord(verb.Verb("end", "Ends an incident"), isEnd: true);
-        verb.Verb("list", "Lists the incidents of the last three months").OnRun(ListAsync);
+        var command = web.AddCommand("incident", "Manages public incidents and maintenance");
+        ConfigureOpenCommand(command.AddCommand("open", "Opens an incident, and prints its number"));
+        ConfigureUpdateCommand(command.AddCommand("update", "Adds an update to an incident"), resolves: false);
+        ConfigureUpdateCommand(command.AddCommand("end", "Ends an incident"), resolves: true);
+        command.AddCommand("list", "Lists the incidents of the last three months").SetHandler(ListAsync);
     }
 
-    private static void AddOpen(ProgramCommand verb)
+    private static void ConfigureOpenCommand(ProgramCommand command)
     {
         var title = new Argument<string>("TITLE") { Description = "Public title in one line" };
         var text = new Option<string>("--text") { HelpName = "TEXT", Description = "Public text about it", Required = true };
-        var services = new Option<string[]>("--service")
+        var components = new Option<string[]>("--service")
         {
             HelpName = "NAME",
             Description = "An affected service of the page (may be repeated)",
@@ -29,82 +32,84 @@ internal static class IncidentCommand
             Description = $"Start of the incident: {TimeParser.Hint}",
             DefaultValueFactory = _ => "now",
         };
-        var length = new Option<string?>("--for") { HelpName = "TIME", Description = "Duration of a maintenance: 30m, 2h, …" };
+        var durationOption = new Option<string?>("--for") { HelpName = "TIME", Description = "Duration of a maintenance: 30m, 2h, …" };
         var alert = new Option<string?>("--alert") { HelpName = "ID", Description = "Ends when this alert ends" };
-        verb.Add(title, text, services, from, length, alert);
-        verb.OnRun(async run =>
+        command.Add(title, text, components, from, durationOption, alert);
+        command.SetHandler(async run =>
         {
             var arguments = run.Arguments;
             var time = run.Context.Time;
-            var page = new PageTime(time, Book(run).Read().Page?.Zone);
-            if (!TimeParser.TryParse(arguments.GetValue(from)!, page, out var begin))
+            var pageTime = new StatusPageTimeProvider(time, OpenStore(run).Read().Page?.Zone);
+            if (!TimeParser.TryParse(arguments.GetValue(from)!, pageTime, out var start))
             {
                 throw new UsageError($"--from is \"{arguments.GetValue(from)}\"; it must be {TimeParser.Hint}");
             }
 
-            var lasts = TimeSpan.Zero;
-            if (arguments.GetValue(length) is { } given && !HoconUnits.TryDuration(given, out lasts))
+            var duration = TimeSpan.Zero;
+            if (arguments.GetValue(durationOption) is { } durationText && !HoconUnits.TryDuration(durationText, out duration))
             {
-                throw new UsageError($"--for is \"{given}\"; it must be a time such as 2h");
+                throw new UsageError($"--for is \"{durationText}\"; it must be a time such as 2h");
             }
 
             var now = time.GetUtcNow();
-            var affected = PublicSettings.Known(arguments.GetValue(services) ?? [], Shown(run));
-            DateTimeOffset? until = lasts > TimeSpan.Zero ? begin + lasts : null;
-            var first = new IncidentUpdate(now, arguments.GetRequiredValue(text), Environment.UserName);
+            var affected = StatusPageSettings.ValidateComponentNames(arguments.GetValue(components) ?? [], GetComponentNames(run));
+            DateTimeOffset? until = duration > TimeSpan.Zero ? start + duration : null;
+            var initialUpdate = new IncidentUpdate(now, arguments.GetRequiredValue(text), Environment.UserName);
             var incident = new Incident(
-                0, arguments.GetRequiredValue(title), affected, arguments.GetValue(alert) ?? "", begin, until, null, [first]);
-            return await run.PrintAsync($"{Book(run).Update(book => book.Open(incident, now)).Id}").ConfigureAwait(false);
+                0, arguments.GetRequiredValue(title), affected, arguments.GetValue(alert) ?? "", start, until, null, [initialUpdate]);
+            return await run.PrintAsync($"{OpenStore(run).Update(incidents => incidents.Open(incident, now)).Id}").ConfigureAwait(false);
         });
     }
 
-    private static void AddWord(ProgramCommand verb, bool isEnd)
+    private static void ConfigureUpdateCommand(ProgramCommand command, bool resolves)
     {
         var id = new Argument<int>("ID") { Description = "Number of the incident, from Seed web incident list" };
         var text = new Argument<string>("TEXT")
         {
             Description = "Public text",
-            Arity = isEnd ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
+            Arity = resolves ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
         };
-        verb.Add(id, text);
-        verb.OnRun(async run =>
+        command.Add(id, text);
+        command.SetHandler(async run =>
         {
             var update = new IncidentUpdate(run.Context.Time.GetUtcNow(), run.Arguments.GetValue(text) ?? "", Environment.UserName);
             var number = run.Arguments.GetValue(id);
-            var incident = Book(run).Update(book => isEnd ? book.End(number, update) : book.Update(number, update));
-            return await run.PrintAsync($"{incident.Id}  {incident.Title}  {(isEnd ? "is over" : "is updated")}").ConfigureAwait(false);
+            var incident = OpenStore(run).Update(incidents => resolves ? incidents.Resolve(number, update) : incidents.AddUpdate(number, update));
+            return await run.PrintAsync($"{incident.Id}  {incident.Title}  {(resolves ? "is over" : "is updated")}").ConfigureAwait(false);
         });
     }
 
     private static async Task<int> ListAsync(ProgramRun run)
     {
         var now = run.Context.Time.GetUtcNow();
-        foreach (var incident in Book(run).Read().Incidents)
+        foreach (var incident in OpenStore(run).Read().Incidents)
         {
-            var state = PublicStateNames.Of(incident.Phase(now));
+            var state = PublicStateNames.GetName(incident.GetPhase(now));
             await run.PrintAsync($"{incident.Id}  {state}  {incident.From.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z  {incident.Title}")
                 .ConfigureAwait(false);
         }
 
-        return ExitCodes.Done;
+        return ExitCodes.Success;
     }
 
-    /// <summary>Services of the public page: by the settings, or else as the running seed noted them in its data folder.</summary>
-    private static ImmutableArray<string> Shown(ProgramRun run) =>
-        PublicSettings.From(run.Settings)?.Names
-        ?? Book(run).Read().Page?.Services
+    /// <summary>
+    /// Returns the component names from the settings, falling back to the names that the running seed saved in its data directory.
+    /// </summary>
+    private static ImmutableArray<string> GetComponentNames(ProgramRun run) =>
+        StatusPageSettings.From(run.Settings)?.ComponentNames
+        ?? OpenStore(run).Read().Page?.Services
         ?? throw new UserError(
             "there is no public page: monitor.seed.web.public.enabled switches it on. If the seed was started with --config FILE, give "
                 + "that here too");
 
-    private static JsonFileStore<StatusIncidents> Book(ProgramRun run) => StatusIncidents.In(WebCommand.Folder(run));
+    private static JsonFileStore<StatusIncidents> OpenStore(ProgramRun run) => StatusIncidents.OpenStore(WebCommand.GetSeedDataFolder(run));
 
-    /// <summary>Reads times as the page shows them.</summary>
-    /// <param name="zone">Time zone of the seed; null or unknown here: that of this program.</param>
-    private sealed class PageTime(TimeProvider time, string? zone) : TimeProvider
+    /// <summary>Provides the time zone of the status page for parsing times.</summary>
+    /// <param name="zone">The time zone ID of the seed. The local time zone is used if the ID is null or unknown.</param>
+    private sealed class StatusPageTimeProvider(TimeProvider time, string? zone) : TimeProvider
     {
         public override TimeZoneInfo LocalTimeZone { get; } =
-            zone is not null && TimeZoneInfo.TryFindSystemTimeZoneById(zone, out var known) ? known : time.LocalTimeZone;
+            zone is not null && TimeZoneInfo.TryFindSystemTimeZoneById(zone, out var timeZone) ? timeZone : time.LocalTimeZone;
 
         public override DateTimeOffset GetUtcNow() => time.GetUtcNow();
     }

@@ -1,9 +1,11 @@
 namespace ClusterMonitor.Seed.Web.Public;
 
-/// <summary>States as programs read them, in JSON and in lists; their words never change.</summary>
+/// <summary>
+/// Provides the machine-readable state names used in JSON and CLI output. These names are a stable contract and must not change.
+/// </summary>
 internal static class PublicStateNames
 {
-    public static string Of(ServiceState state) => state switch
+    public static string GetName(ServiceState state) => state switch
     {
         ServiceState.Works => "works",
         ServiceState.Maintenance => "maintenance",
@@ -12,14 +14,14 @@ internal static class PublicStateNames
         _ => "unknown",
     };
 
-    public static string Of(IncidentPhase phase) => phase switch
+    public static string GetName(IncidentPhase phase) => phase switch
     {
-        IncidentPhase.Announced => "announced",
+        IncidentPhase.Scheduled => "announced",
         IncidentPhase.Open => "open",
         _ => "over",
     };
 
-    /// <summary>Never 100% after an outage.</summary>
-    /// <param name="share">0 to 1.</param>
-    public static string Percent(double share) => share >= 1 ? "100%" : $"{Math.Floor(share * 10_000) / 100:0.00}%";
+    /// <summary>Formats a percentage, rounding down so that any downtime results in less than 100%.</summary>
+    /// <param name="ratio">A ratio from 0 to 1.</param>
+    public static string FormatPercent(double ratio) => ratio >= 1 ? "100%" : $"{Math.Floor(ratio * 10_000) / 100:0.00}%";
 }

@@ -1,77 +1,77 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>Asks before something is done on a machine. It offers only what the machine's owner allows.</summary>
+/// <summary>Prompts for confirmation before an action runs on a node. Only the actions that the node allows are offered.</summary>
 internal sealed class ActionForm : Form
 {
-    private static readonly FormAction Leave = new("no", state => state.Form = null) { Letters = "nN" };
+    private static readonly FormAction CancelAction = new("no", state => state.Form = null) { ShortcutKeys = "nN" };
 
-    private readonly ActionTarget _subject;
-    private readonly bool _isAsking;
+    private readonly ActionTarget _target;
+    private readonly bool _isLoading;
 
-    public ActionForm(ActionTarget subject)
+    public ActionForm(ActionTarget target)
     {
-        _subject = subject;
-        _isAsking = true;
-        Acts = [Leave];
-        Word = new FormMessage($"asking {subject.Node.Name} for what its owner allows");
+        _target = target;
+        _isLoading = true;
+        Actions = [CancelAction];
+        Message = new FormMessage($"asking {target.Node.Name} for what its owner allows");
     }
 
-    /// <param name="actions">All of this subject.</param>
-    public ActionForm(ActionTarget subject, params IReadOnlyList<AllowedAction> actions)
+    /// <param name="actions">The actions allowed for the target.</param>
+    public ActionForm(ActionTarget target, params IReadOnlyList<AllowedAction> actions)
     {
-        _subject = subject;
+        _target = target;
 
-        // Enter alone does nothing.
-        Acts = [Leave, .. actions.Select((a, i) => new FormAction(a.Verb, state => OutputView.Begin(state, subject, a.Verb))
+        // Cancel is listed first so that pressing Enter does not run an action by accident.
+        Actions = [CancelAction, .. actions.Select((a, i) => new FormAction(a.Verb, state => OutputView.Start(state, target, a.Verb))
         {
-            Letters = i == 0 ? "yY" : "",
+            ShortcutKeys = i == 0 ? "yY" : "",
         })];
-        var state = subject.Process is null && actions[0].State.Length > 0 ? $": {actions[0].State}" : "";
-        Word = new FormMessage($"{subject.Name} on {subject.Node.Name}{state}\n{actions[0].Verb} it? y or n");
+        var state = target.Process is null && actions[0].State.Length > 0 ? $": {actions[0].State}" : "";
+        Message = new FormMessage($"{target.Name} on {target.Node.Name}{state}\n{actions[0].Verb} it? y or n");
     }
 
-    private ActionForm(ActionTarget subject, string refusal)
+    private ActionForm(ActionTarget target, string error)
     {
-        _subject = subject;
-        Acts = [Leave];
-        Word = new FormMessage(refusal, false);
+        _target = target;
+        Actions = [CancelAction];
+        Message = new FormMessage(error, false);
     }
 
     public override string Title => "act on a machine";
 
     public override IReadOnlyList<FormField> Fields => [];
 
-    public override IReadOnlyList<FormAction> Acts { get; }
+    public override IReadOnlyList<FormAction> Actions { get; }
 
-    public override IEnumerable<SeedRequest> Questions(AppState state)
+    public override IEnumerable<SeedRequest> GetRequests(AppState state)
     {
-        if (_isAsking)
+        if (_isLoading)
         {
-            yield return new SeedRequest($"actions for {_subject.Target}", new ActionsQuery { Node = _subject.Node.Id }, answer =>
+            yield return new SeedRequest($"actions for {_target.Target}", new ActionsQuery { Node = _target.Node.Id }, response =>
             {
                 if (state.Form == this)
                 {
-                    state.Form = Answered(answer);
+                    state.Form = CreateFromResponse(response);
                 }
             })
-            { Patience = ActionSession.Patience };
+            { Timeout = ActionSession.RequestTimeout };
         }
     }
 
-    private ActionForm Answered(object answer)
+    private ActionForm CreateFromResponse(object response)
     {
-        var allowed = (answer as ActionsAllowed)?.Actions.Where(Fits).ToList() ?? [];
-        return allowed.Count > 0 ? new ActionForm(_subject, allowed) : new ActionForm(_subject, answer switch
+        var allowed = (response as ActionsAllowed)?.Actions.Where(MatchesTarget).ToList() ?? [];
+        return allowed.Count > 0 ? new ActionForm(_target, allowed) : new ActionForm(_target, response switch
         {
-            ActionsAllowed { Problem.Length: > 0 } none => none.Problem,
-            ActionsAllowed => $"{_subject.Node.Name} allows other actions, but none on {_subject.Name}. "
+            ActionsAllowed { Problem.Length: > 0 } denied => denied.Problem,
+            ActionsAllowed => $"{_target.Node.Name} allows other actions, but none on {_target.Name}. "
                 + ":actions lists them, and monitor.agent.deeds in its agent.conf allows more.",
             QueryRefused refused => refused.Text,
             _ => "the seed does not answer",
         });
     }
 
-    private bool Fits(AllowedAction action) => _subject.Process is null
-        ? action.Target == _subject.Target && action.Verb != OutputView.Log
+    private bool MatchesTarget(AllowedAction action) => _target.Process is null
+        ? action.Target == _target.Target && action.Verb != OutputView.LogCommand
         : action.Verb == "end";
 }

@@ -1,28 +1,28 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>The keys that act on what is selected, and show its log.</summary>
+/// <summary>Creates the key bindings that run an action on the selected item or show its log.</summary>
 internal static class ActionKeys
 {
-    /// <param name="selected">Returns null where there is nothing to act on.</param>
-    public static PageKey Act(Func<AppState, ActionTarget?> selected, int place) =>
-        new('x', "act", place, state => Open(state, selected(state), Ask)) { NeedsOperator = true };
+    /// <param name="getTarget">Returns the selected target, or null if nothing is selected.</param>
+    public static PageKey CreateActionKey(Func<AppState, ActionTarget?> getTarget, int position) =>
+        new('x', "act", position, state => Open(state, getTarget(state), ShowConfirmation)) { RequiresOperator = true };
 
-    public static PageKey Log(Func<AppState, ActionTarget?> selected, int place) =>
-        new('l', "log", place, state => Open(state, selected(state), ShowLog)) { NeedsOperator = true };
+    public static PageKey CreateLogKey(Func<AppState, ActionTarget?> getTarget, int position) =>
+        new('l', "log", position, state => Open(state, getTarget(state), ShowLog)) { RequiresOperator = true };
 
-    private static void Ask(AppState state, ActionTarget subject) => state.Form = new ActionForm(subject);
+    private static void ShowConfirmation(AppState state, ActionTarget target) => state.Form = new ActionForm(target);
 
-    private static void ShowLog(AppState state, ActionTarget subject) => OutputView.Begin(state, subject, OutputView.Log);
+    private static void ShowLog(AppState state, ActionTarget target) => OutputView.Start(state, target, OutputView.LogCommand);
 
-    private static void Open(AppState state, ActionTarget? subject, Action<AppState, ActionTarget> act)
+    private static void Open(AppState state, ActionTarget? target, Action<AppState, ActionTarget> handler)
     {
-        if (subject is { Target: "", Process: null })
+        if (target is { Target: "", Process: null })
         {
-            state.Views.OfType<ActionsView>().First().Open(state, subject);
+            state.Views.OfType<ActionsView>().First().Open(state, target);
         }
-        else if (subject is not null)
+        else if (target is not null)
         {
-            act(state, subject);
+            handler(state, target);
         }
     }
 }

@@ -1,36 +1,36 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>A thing on a machine that operators may act on.</summary>
-/// <param name="Target">As in <see cref="AllowedAction"/>; empty: not known, so that all of the machine's are listed.</param>
+/// <summary>A unit, container or process on which an operator can run an action.</summary>
+/// <param name="Target">The target in the format used by <see cref="AllowedAction"/>. If empty, all targets on the node are listed.</param>
 internal sealed record ActionTarget(FleetRow Node, string Target)
 {
-    /// <summary>Id of the alert that it is done for; empty: none.</summary>
-    public string Alert { get; init; } = "";
+    /// <summary>The ID of the alert that the action is run for, or an empty string if there is none.</summary>
+    public string AlertId { get; init; } = "";
 
-    /// <summary>Null: it is no process.</summary>
+    /// <summary>The target process, or null if the target is not a process.</summary>
     public ProcessLine? Process { get; init; }
 
     public string Name => Process is { } process ? $"process {process.Pid} ({process.Name}) of {process.User}" : Target;
 
-    /// <summary>The unit or container that an alert is about, on its machine; null: the seed doesn't know the machine.</summary>
-    public static ActionTarget? Of(AlertInfo alert, AppState state)
+    /// <summary>Returns the unit or container that an alert refers to, or null if the alert's node is unknown to the seed.</summary>
+    public static ActionTarget? From(AlertInfo alert, AppState state)
     {
         var target = alert.Attributes.TryGetValue("unit", out var unit) ? unit
-            : alert.Attributes.TryGetValue("container", out var container) ? Container(container)
+            : alert.Attributes.TryGetValue("container", out var container) ? FormatContainerTarget(container)
             : "";
-        var machine = state.Live.Find(alert.MachineId.Length > 0 ? alert.MachineId : alert.NodeId);
-        return machine is null ? null : new ActionTarget(machine, target) { Alert = alert.Id };
+        var node = state.LiveFleet.Find(alert.MachineId.Length > 0 ? alert.MachineId : alert.NodeId);
+        return node is null ? null : new ActionTarget(node, target) { AlertId = alert.Id };
     }
 
-    public static ActionTarget? Of(WorkloadLine workload, AppState state) =>
-        state.Live.FindByName(workload.Node) is { } node ? new ActionTarget(node, TargetOf(workload)) : null;
+    public static ActionTarget? From(WorkloadLine workload, AppState state) =>
+        state.LiveFleet.FindByName(workload.Node) is { } node ? new ActionTarget(node, GetTarget(workload)) : null;
 
-    private static string TargetOf(WorkloadLine workload) => workload.Engine switch
+    private static string GetTarget(WorkloadLine workload) => workload.Engine switch
     {
         "systemd" => workload.Name,
-        "" => "", // a job
-        _ => Container(workload.Name),
+        "" => "", // Jobs have no target.
+        _ => FormatContainerTarget(workload.Name),
     };
 
-    private static string Container(string name) => "container:" + name;
+    private static string FormatContainerTarget(string name) => "container:" + name;
 }

@@ -3,33 +3,33 @@ namespace ClusterMonitor.Tui;
 /// <summary>Lists the actions that are allowed on the open node.</summary>
 internal sealed class ActionsView : IView
 {
-    /// <summary>Each look starts the machine's helper.</summary>
-    private static readonly TimeSpan Every = TimeSpan.FromSeconds(10);
+    /// <summary>The interval is long because each poll starts the helper process on the node.</summary>
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10);
 
-    private readonly RowList<AllowedAction> _rows = new(static (a, b) => (a.Verb, a.Target) == (b.Verb, b.Target)) { StaysFirst = true };
+    private readonly RowList<AllowedAction> _rows = new(static (a, b) => (a.Verb, a.Target) == (b.Verb, b.Target)) { PinsFirstRow = true };
     private readonly PageTable<AllowedAction> _table;
     private ActionsAllowed? _allowed;
     private AlertInfo? _alert;
-    private string _answered = "?";
+    private string _loadedNodeId = "?";
     private string _filter = "";
-    private string _refusal = "";
+    private string _error = "";
 
     public ActionsView()
     {
         Keys = new KeyMap
         {
-            { "", PageKey.Rows(_ => _rows), new PageKey(Key.Enter, "do it", 1, Choose) { NeedsOperator = true } },
-            { "", new('/', "filter", 2, BeginFilter), new(Key.Esc, "back", 3, Leave) },
-            { "", PageKeys.Help.At(4), PageKeys.Quit.At(5) },
+            { "", PageKey.ForRowSelection(_ => _rows), new PageKey(Key.Enter, "do it", 1, RunSelected) { RequiresOperator = true } },
+            { "", new('/', "filter", 2, BeginFilter), new(Key.Esc, "back", 3, GoBack) },
+            { "", PageKeys.Help.WithPosition(4), PageKeys.Quit.WithPosition(5) },
         };
         _table = new PageTable<AllowedAction>
         {
-            { new("ACTION", 8, 10, 12, 0), (cell, action, _) => cell.Text(action.Verb, cell.Name) },
+            { new("ACTION", 8, 10, 12, 0), (cell, action, _) => cell.DrawText(action.Verb, cell.NameStyle) },
             {
                 new("ON", 16, 32, 60, 0),
-                (cell, action, _) => cell.Text(action.Target.Length > 0 ? action.Target : action.State, cell.Plain)
+                (cell, action, _) => cell.DrawText(action.Target.Length > 0 ? action.Target : action.State, cell.DefaultStyle)
             },
-            { new("STATE", 8, 24, 80, 1), (cell, action, _) => cell.Text(action.Target.Length > 0 ? action.State : "", cell.Muted) },
+            { new("STATE", 8, 24, 80, 1), (cell, action, _) => cell.DrawText(action.Target.Length > 0 ? action.State : "", cell.MutedStyle) },
         };
     }
 
@@ -37,57 +37,57 @@ internal sealed class ActionsView : IView
 
     public bool IsTab => false;
 
-    public string Argument => "NODE";
+    public string ArgumentName => "NODE";
 
     public KeyMap Keys { get; }
 
-    public IEnumerable<string> Choices(AppState state, string[] done) => done.Length == 0 ? PaletteCommands.NodeNames(state) : [];
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
 
-    public string? Ask(AppState state, string argument)
+    public string? ApplyArgument(AppState state, string argument)
     {
         _alert = null;
-        return NodeView.OpenNamed(state, argument);
+        return NodeView.OpenByName(state, argument);
     }
 
-    /// <summary>Lists the actions of the subject's machine.</summary>
-    public void Open(AppState state, ActionTarget subject)
+    /// <summary>Shows the actions that are allowed on the target's node.</summary>
+    public void Open(AppState state, ActionTarget actionTarget)
     {
-        state.Node.Open(subject.Node.Id);
-        _alert = state.Alerts.Alerts.FirstOrDefault(a => a.Id.Length > 0 && a.Id == subject.Alert);
-        _answered = "?"; // for an alert the order is another
+        state.Node.Open(actionTarget.Node.Id);
+        _alert = state.Alerts.Alerts.FirstOrDefault(a => a.Id.Length > 0 && a.Id == actionTarget.AlertId);
+        _loadedNodeId = "?"; // Reload: order depends on the alert.
         state.Show(this);
     }
 
-    public bool IsReady(AppState state) => _answered == state.Node.Id;
+    public bool IsReady(AppState state) => _loadedNodeId == state.Node.Id;
 
-    public IEnumerable<SeedRequest> Questions(AppState state)
+    public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
         if (state.Node.Id is { } id)
         {
-            yield return new SeedRequest($"actions of {id}", new ActionsQuery { Node = id }, answer => Take(id, answer))
+            yield return new SeedRequest($"actions of {id}", new ActionsQuery { Node = id }, response => HandleResponse(id, response))
             {
-                Every = Every,
-                Patience = ActionSession.Patience,
+                Interval = PollInterval,
+                Timeout = ActionSession.RequestTimeout,
             };
         }
     }
 
     public void OnMouse(AppState state, Mouse mouse)
     {
-        if (_rows.OnMouse(mouse) && state.MayOperate)
+        if (_rows.OnMouse(mouse) && state.IsOperator)
         {
-            Choose(state);
+            RunSelected(state);
         }
     }
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
-        var node = state.Live.Find(state.Node.Id)?.Name ?? "";
-        var title = $"actions on {node}{(_filter.Length > 0 ? $": {_filter}" : "")}";
+        var nodeName = state.LiveFleet.Find(state.Node.Id)?.Name ?? "";
+        var title = $"actions on {nodeName}{(_filter.Length > 0 ? $": {_filter}" : "")}";
         var inner = Panel.Draw(screen, area, theme, title, _rows.Rows.Count > 0 && IsReady(state) ? $"{_rows.Rows.Count}" : "");
         if (_alert is { } alert)
         {
-            Panel.Foot(screen, area, $"for {alert.Id}: {alert.Text}", theme.Muted, theme);
+            Panel.DrawFooter(screen, area, $"for {alert.Id}: {alert.Text}", theme.Muted, theme);
         }
 
         if (IsReady(state) && _rows.Rows.Count > 0)
@@ -97,55 +97,55 @@ internal sealed class ActionsView : IView
         }
 
         var text = state.Node.Id is null ? "no node is open: choose one in the nodes view (1)"
-            : !IsReady(state) ? $"asking {node} {theme.Ellipsis}"
-            : _refusal.Length > 0 ? _refusal
+            : !IsReady(state) ? $"asking {nodeName} {theme.Ellipsis}"
+            : _error.Length > 0 ? _error
             : "no action matches the filter";
-        Panel.Say(screen, inner, text, theme);
+        Panel.DrawMessage(screen, inner, text, theme);
     }
 
-    private void Take(string node, object answer)
+    private void HandleResponse(string nodeId, object response)
     {
-        if (answer is RequestFailed && _answered == node && _allowed is not null)
+        if (response is RequestFailed && _loadedNodeId == nodeId && _allowed is not null)
         {
-            return; // what was seen last stays in sight
+            return; // Keep the last result.
         }
 
-        _answered = node;
-        (_allowed, _refusal) = answer switch
+        _loadedNodeId = nodeId;
+        (_allowed, _error) = response switch
         {
             ActionsAllowed allowed => (allowed, allowed.Problem),
             QueryRefused refused => (null, refused.Text),
             _ => (null, "the seed did not answer"),
         };
-        Arrange();
+        UpdateRows();
     }
 
-    /// <summary>The target that the alert names comes first.</summary>
-    private void Arrange() => _rows.Show(
+    /// <summary>Filters the actions and sorts those whose target is mentioned in the alert to the top.</summary>
+    private void UpdateRows() => _rows.Show(
     [
         .. (_allowed?.Actions ?? [])
             .Where(a => $"{a.Verb} {a.Target} {a.State}".Contains(_filter, StringComparison.OrdinalIgnoreCase))
-            .OrderBy(a => _alert is { } alert && Names(alert, a.Target) ? 0 : 1),
+            .OrderBy(a => _alert is { } alert && MentionsTarget(alert, a.Target) ? 0 : 1),
     ]);
 
-    private static bool Names(AlertInfo alert, string target)
+    private static bool MentionsTarget(AlertInfo alert, string target)
     {
         var name = target[(target.IndexOf(':', StringComparison.Ordinal) + 1)..].Split('.')[0];
         return name.Length > 0 && alert.Attributes.Values.Append(alert.Rule).Append(alert.Node).Append(alert.Text)
             .Any(text => text.Contains(name, StringComparison.OrdinalIgnoreCase));
     }
 
-    private void Choose(AppState state)
+    private void RunSelected(AppState state)
     {
-        if (_rows.Selected is not { } action || state.Live.Find(state.Node.Id) is not { } node)
+        if (_rows.Selected is not { } action || state.LiveFleet.Find(state.Node.Id) is not { } node)
         {
             return;
         }
 
-        var subject = new ActionTarget(node, action.Target) { Alert = _alert?.Id ?? "" };
-        if (action.Verb == OutputView.Log)
+        var actionTarget = new ActionTarget(node, action.Target) { AlertId = _alert?.Id ?? "" };
+        if (action.Verb == OutputView.LogCommand)
         {
-            OutputView.Begin(state, subject, action.Verb);
+            OutputView.Start(state, actionTarget, action.Verb);
         }
         else if (action.Target.Length == 0)
         {
@@ -153,15 +153,15 @@ internal sealed class ActionsView : IView
         }
         else
         {
-            state.Form = new ActionForm(subject, action);
+            state.Form = new ActionForm(actionTarget, action);
         }
     }
 
-    private void Leave(AppState state)
+    private void GoBack(AppState state)
     {
         if (_filter.Length > 0)
         {
-            FilterBy("");
+            SetFilter("");
         }
         else if (_alert is null)
         {
@@ -173,12 +173,12 @@ internal sealed class ActionsView : IView
         }
     }
 
-    private void FilterBy(string text)
+    private void SetFilter(string text)
     {
         _filter = text;
-        Arrange();
+        UpdateRows();
     }
 
     private void BeginFilter(AppState state) =>
-        state.Type(new Prompt("filter", "part of an action, a unit or a state") { Typed = FilterBy }, _filter);
+        state.ShowPrompt(new Prompt("filter", "part of an action, a unit or a state") { OnTextChanged = SetFilter }, _filter);
 }

@@ -1,23 +1,24 @@
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// The output of an action and its outcome, or a log. An action goes on when the page is left, and <c>:output</c> shows it again.
+/// Shows a log, or the output and result of an action. An action keeps running when the view is closed, and <c>:output</c> reopens the
+/// view.
 /// </summary>
 internal sealed class OutputView : IView
 {
-    public const string Log = "log";
+    public const string LogCommand = "log";
 
-    private ActionTarget? _subject;
-    private ActionSession? _talk;
-    private IView? _before;
-    private long _seen;
-    private int _back;
+    private ActionTarget? _target;
+    private ActionSession? _session;
+    private IView? _previousView;
+    private long _lastPrintedCount;
+    private int _scrollOffset;
     private int _height;
 
     public OutputView() => Keys = new KeyMap
     {
-        { "", new(Key.Esc, "back", 1, Leave), new('/', "filter a log", 3, BeginFilter) },
-        { "", PageKey.Scroll(Scroll, () => _height, 2), PageKeys.Help.At(4), PageKeys.Quit.At(5) },
+        { "", new(Key.Esc, "back", 1, GoBack), new('/', "filter a log", 3, BeginFilter) },
+        { "", PageKey.ForScrolling(Scroll, () => _height, 2), PageKeys.Help.WithPosition(4), PageKeys.Quit.WithPosition(5) },
     };
 
     public string Name => "output";
@@ -26,93 +27,93 @@ internal sealed class OutputView : IView
 
     public KeyMap Keys { get; }
 
-    /// <summary>Begins an action, or reads a log, and shows the output.</summary>
-    public static void Begin(AppState state, ActionTarget subject, string verb)
+    /// <summary>Starts an action or a log stream and switches to the output view.</summary>
+    public static void Start(AppState state, ActionTarget target, string command)
     {
         var view = state.Views.OfType<OutputView>().First();
-        view._before = state.View is OutputView ? view._before : state.View;
-        view._subject = subject;
-        view.Talk(state, new DoAction
+        view._previousView = state.View is OutputView ? view._previousView : state.View;
+        view._target = target;
+        view.StartSession(state, new DoAction
         {
-            Node = subject.Node.Id,
-            Verb = verb,
-            Target = subject.Process?.Pid.ToString(CultureInfo.InvariantCulture) ?? subject.Target,
-            StartedMs = subject.Process?.StartedMs ?? 0,
-            Alert = subject.Alert,
-            Who = state.Who,
-            Follow = verb == Log,
+            Node = target.Node.Id,
+            Verb = command,
+            Target = target.Process?.Pid.ToString(CultureInfo.InvariantCulture) ?? target.Target,
+            StartedMs = target.Process?.StartedMs ?? 0,
+            Alert = target.AlertId,
+            Who = state.User,
+            Follow = command == LogCommand,
         });
         state.Form = null;
         state.Show(view);
     }
 
-    public bool IsReady(AppState state) => _talk is null or { HasBegun: true } or { Problem.Length: > 0 };
+    public bool IsReady(AppState state) => _session is null or { HasStarted: true } or { Error.Length: > 0 };
 
-    public IEnumerable<SeedRequest> Questions(AppState state)
+    public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
-        if (_talk?.Question() is { } question)
+        if (_session?.CreateRequest() is { } request)
         {
-            yield return question;
+            yield return request;
         }
     }
 
-    public void OnMouse(AppState state, Mouse mouse) => Scroll(Math.Sign(mouse.Wheel) * 3);
+    public void OnMouse(AppState state, Mouse mouse) => Scroll(Math.Sign(mouse.WheelDelta) * 3);
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
-        if (_talk is not { } talk || _subject is not { } subject)
+        if (_session is not { } session || _target is not { } target)
         {
-            Panel.Say(screen, Panel.Draw(screen, area, theme, Name), "nothing was begun here: x acts on what is selected", theme);
+            Panel.DrawMessage(screen, Panel.Draw(screen, area, theme, Name), "nothing was begun here: x acts on what is selected", theme);
             return;
         }
 
-        var order = talk.Order;
-        var filter = order.Filter.Length > 0 ? $": {order.Filter}" : "";
-        var inner = Panel.Draw(screen, area, theme, $"{order.Verb} {subject.Name} on {subject.Node.Name}{filter}", Progress(talk));
+        var action = session.Command;
+        var filter = action.Filter.Length > 0 ? $": {action.Filter}" : "";
+        var inner = Panel.Draw(screen, area, theme, $"{action.Verb} {target.Name} on {target.Node.Name}{filter}", GetStatusLabel(session));
         _height = inner.Height;
-        if (_back > 0)
+        if (_scrollOffset > 0)
         {
-            _back += (int)(talk.Printed - _seen); // what is read stays where it is
+            _scrollOffset += (int)(session.TotalLineCount - _lastPrintedCount); // Keep the scroll position.
         }
 
-        _seen = talk.Printed;
-        _back = Math.Clamp(_back, 0, Math.Max(0, talk.Lines.Count - 1));
-        var outcome = _back > 0 ? [] : Outcome(talk, state, theme).ToList();
-        var rows = outcome.AsEnumerable().Reverse()
-            .Concat(talk.Lines.AsEnumerable().Reverse().Skip(_back).Select(line => (Text: line, Colour: theme.Text)))
-            .SelectMany(line => Rows(line.Text, inner.Width - 2).AsEnumerable().Reverse().Select(part => line with { Text = part }))
+        _lastPrintedCount = session.TotalLineCount;
+        _scrollOffset = Math.Clamp(_scrollOffset, 0, Math.Max(0, session.Lines.Count - 1));
+        var resultLines = _scrollOffset > 0 ? [] : GetResultLines(session, state, theme).ToList();
+        var rows = resultLines.AsEnumerable().Reverse()
+            .Concat(session.Lines.AsEnumerable().Reverse().Skip(_scrollOffset).Select(line => (Text: line, Colour: theme.Text)))
+            .SelectMany(line => WrapLine(line.Text, inner.Width - 2).AsEnumerable().Reverse().Select(part => line with { Text = part }))
             .Take(inner.Height)
             .Reverse();
         foreach (var (i, row) in rows.Index())
         {
-            screen.Text(inner.X + 1, inner.Y + i, row.Text, new Style(row.Colour), inner.Width - 2);
+            screen.DrawText(inner.X + 1, inner.Y + i, row.Text, new Style(row.Colour), inner.Width - 2);
         }
     }
 
-    private static string Progress(ActionSession talk) => talk switch
+    private static string GetStatusLabel(ActionSession session) => session switch
     {
-        { End: not null } or { Problem.Length: > 0 } => "ended",
-        { HasBegun: false } => "asking",
-        { Order.Verb: Log } => "live",
+        { Result: not null } or { Error.Length: > 0 } => "ended",
+        { HasStarted: false } => "asking",
+        { Command.Verb: LogCommand } => "live",
         _ => "goes on",
     };
 
-    /// <summary>How it ended, and what has become of the alert.</summary>
-    private static IEnumerable<(string Text, uint Colour)> Outcome(ActionSession talk, AppState state, Theme theme)
+    /// <summary>Returns the lines that describe the result of the action and the state of the related alert.</summary>
+    private static IEnumerable<(string Text, uint Colour)> GetResultLines(ActionSession session, AppState state, Theme theme)
     {
-        if (talk.Problem.Length > 0)
+        if (session.Error.Length > 0)
         {
-            yield return (talk.Problem, theme.Bad);
+            yield return (session.Error, theme.Bad);
         }
 
-        if (talk.End is not { } end)
+        if (session.Result is not { } end)
         {
             yield break;
         }
 
-        var isDone = end.ExitCode == 0;
-        yield return (isDone ? $"done: {end.Text}" : $"failed with exit code {end.ExitCode}: {end.Text}", isDone ? theme.Good : theme.Bad);
-        if (state.Alerts.Alerts.FirstOrDefault(a => a.Id.Length > 0 && a.Id == talk.Order.Alert) is { } alert)
+        var succeeded = end.ExitCode == 0;
+        yield return (succeeded ? $"done: {end.Text}" : $"failed with exit code {end.ExitCode}: {end.Text}", succeeded ? theme.Good : theme.Bad);
+        if (state.Alerts.Alerts.FirstOrDefault(a => a.Id.Length > 0 && a.Id == session.Command.Alert) is { } alert)
         {
             yield return alert.State == AlertState.Resolved
                 ? ($"{alert.Id} is over: {alert.Text}", theme.Good)
@@ -120,55 +121,55 @@ internal sealed class OutputView : IView
         }
     }
 
-    /// <summary>A line in pieces that are no wider than this.</summary>
-    private static List<string> Rows(string line, int width)
+    /// <summary>Splits a line into rows of at most the given width in columns.</summary>
+    private static List<string> WrapLine(string line, int width)
     {
         var rows = new List<string>();
-        var from = 0;
-        var used = 0;
+        var start = 0;
+        var usedWidth = 0;
         for (var i = 0; i < line.Length && width > 1;)
         {
             var length = StringInfo.GetNextTextElementLength(line, i);
-            var columns = Math.Max(0, Width.OfText(line.AsSpan(i, length)));
-            if (used + columns > width)
+            var columns = Math.Max(0, DisplayWidth.GetTextWidth(line.AsSpan(i, length)));
+            if (usedWidth + columns > width)
             {
-                rows.Add(line[from..i]);
-                from = i;
-                used = 0;
+                rows.Add(line[start..i]);
+                start = i;
+                usedWidth = 0;
             }
 
-            used += columns;
+            usedWidth += columns;
             i += length;
         }
 
-        rows.Add(line[from..]);
+        rows.Add(line[start..]);
         return rows;
     }
 
-    private void Talk(AppState state, DoAction order)
+    private void StartSession(AppState state, DoAction action)
     {
-        _talk = new ActionSession(order, state.Clock.Time);
-        _seen = 0;
-        _back = 0;
+        _session = new ActionSession(action, state.Clock.Time);
+        _lastPrintedCount = 0;
+        _scrollOffset = 0;
     }
 
-    /// <param name="by">Lines down.</param>
-    private void Scroll(int by) => _back = Math.Max(0, _back - by);
+    /// <param name="lineCount">The number of lines to scroll down. Negative values scroll up.</param>
+    private void Scroll(int lineCount) => _scrollOffset = Math.Max(0, _scrollOffset - lineCount);
 
     private void BeginFilter(AppState state)
     {
-        if (_talk?.Order is { Verb: Log } order)
+        if (_session?.Command is { Verb: LogCommand } action)
         {
-            var prompt = new Prompt("filter", "only lines with these words") { Entered = text => Filter(state, order, text) };
-            state.Type(prompt, order.Filter);
+            var prompt = new Prompt("filter", "only lines with these words") { OnSubmit = text => ApplyFilter(state, action, text) };
+            state.ShowPrompt(prompt, action.Filter);
         }
     }
 
-    private string? Filter(AppState state, DoAction order, string text)
+    private string? ApplyFilter(AppState state, DoAction action, string text)
     {
-        Talk(state, new DoAction(order) { Ticket = 0, Filter = text });
+        StartSession(state, new DoAction(action) { Ticket = 0, Filter = text });
         return null;
     }
 
-    private void Leave(AppState state) => state.Show(_before ?? state.Views[0]);
+    private void GoBack(AppState state) => state.Show(_previousView ?? state.Views[0]);
 }

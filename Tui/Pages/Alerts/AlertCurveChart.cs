@@ -2,47 +2,47 @@ namespace ClusterMonitor.Tui;
 
 internal static class AlertCurveChart
 {
-    private const int Least = 100;
-    private const int Widest = 72;
+    private const int MinAreaWidth = 100;
+    private const int MaxChartWidth = 72;
 
-    /// <summary>Draws it on the right, when there is room and something to show.</summary>
-    /// <returns>What is left for words.</returns>
+    /// <summary>Draws the alert's metric on the right side of the area, if there is enough room and data is available.</summary>
+    /// <returns>The area that remains for text.</returns>
     public static Rect Draw(Screen screen, Rect area, AlertInfo alert, AppState state, Theme theme)
     {
         var curve = state.AlertCurve;
-        if (area.Width < Least || area.Height < 5 || !curve.IsOf(alert))
+        if (area.Width < MinAreaWidth || area.Height < 5 || !curve.HasDataFor(alert))
         {
             return area;
         }
 
-        var (words, chart) = area.CutLeft(area.Width - Math.Min(Widest, area.Width * 2 / 5));
-        Span<double> columns = stackalloc double[AreaChart.ColumnsFor(chart.Width)];
+        var (textArea, chartArea) = area.CutLeft(area.Width - Math.Min(MaxChartWidth, area.Width * 2 / 5));
+        Span<double> columns = stackalloc double[AreaChart.GetColumnCount(chartArea.Width)];
         curve.Sample(columns);
-        var unit = AreaChart.UnitOf(curve.Unit);
-        Span<char> end = stackalloc char[Quantity.BufferSize];
-        var colour = unit == ChartUnit.Percent ? Rgb.Default : AlertColours.Of(alert.Severity, theme);
+        var unit = AreaChart.ParseUnit(curve.Unit);
+        Span<char> endLabelBuffer = stackalloc char[Quantity.BufferSize];
+        var color = unit == ChartUnit.Percent ? Rgb.Default : AlertColors.GetColor(alert.Severity, theme);
         AreaChart.Draw(
             screen,
-            chart,
+            chartArea,
             theme,
-            new ChartStyle(alert.Metric, unit, colour),
+            new ChartStyle(alert.Metric, unit, color),
             columns,
-            Newest(columns),
+            GetLatestValue(columns),
             curve.Span,
-            state.Clock.TimeOfDay(curve.EndMs, end),
-            state.Stale);
-        AlertMarks.Put(screen, chart, alert, curve.EndMs, (long)curve.Span.TotalMilliseconds, theme);
-        return words;
+            state.Clock.FormatTimeOfDay(curve.EndMs, endLabelBuffer),
+            state.IsStale);
+        AlertMarks.DrawMarkers(screen, chartArea, alert, curve.EndMs, (long)curve.Span.TotalMilliseconds, theme);
+        return textArea;
     }
 
-    private static double Newest(ReadOnlySpan<double> columns)
+    private static double GetLatestValue(ReadOnlySpan<double> columns)
     {
-        var at = columns.Length - 1;
-        while (at > 0 && double.IsNaN(columns[at]))
+        var index = columns.Length - 1;
+        while (index > 0 && double.IsNaN(columns[index]))
         {
-            at--;
+            index--;
         }
 
-        return at < 0 ? double.NaN : columns[at];
+        return index < 0 ? double.NaN : columns[index];
     }
 }

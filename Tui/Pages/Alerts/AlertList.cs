@@ -8,12 +8,12 @@ internal enum AlertOrder
     Rule,
 }
 
-/// <summary>The alerts of one shelf that match the filter, in order, with one of them selected.</summary>
-internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertListState.KeyOf(a) == AlertListState.KeyOf(b))
+/// <summary>A sorted, selectable list of the alerts in one category that match the filter.</summary>
+internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertListState.GetKey(a) == AlertListState.GetKey(b))
 {
-    private (int Version, AlertCategory Shelf, AlertOrder Order, string Filter) _made = (-1, 0, 0, "");
+    private (int Version, AlertCategory Shelf, AlertOrder Order, string Filter) _cacheKey = (-1, 0, 0, "");
 
-    public AlertCategory Shelf { get; private set; }
+    public AlertCategory Category { get; private set; }
 
     public AlertOrder Order { get; private set; }
 
@@ -26,35 +26,35 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
 
     public string Filter { get; set; } = "";
 
-    public void Show(AlertCategory shelf)
+    public void Show(AlertCategory category)
     {
-        Shelf = shelf;
+        Category = category;
         Show([]);
         Select(0);
     }
 
-    public void Step(int by)
+    public void CycleCategory(int offset)
     {
         var count = Enum.GetValues<AlertCategory>().Length;
-        Show((AlertCategory)(((int)Shelf + by + count) % count));
+        Show((AlertCategory)(((int)Category + offset + count) % count));
     }
 
-    public void SortByNext() => Order = (AlertOrder)(((int)Order + 1) % Enum.GetValues<AlertOrder>().Length);
+    public void CycleSortOrder() => Order = (AlertOrder)(((int)Order + 1) % Enum.GetValues<AlertOrder>().Length);
 
-    /// <summary>Rebuilds the list if something has changed; the selected alert stays selected.</summary>
-    public void Refresh(AlertListState board)
+    /// <summary>Rebuilds the list if the alerts, category, sort order or filter changed. The selection is preserved.</summary>
+    public void Refresh(AlertListState alertState)
     {
-        if (_made == (board.Version, Shelf, Order, Filter))
+        if (_cacheKey == (alertState.Version, Category, Order, Filter))
         {
             return;
         }
 
-        _made = (board.Version, Shelf, Order, Filter);
-        var all = Shelf == AlertCategory.History && board.PastLoaded ? board.Past : (IEnumerable<AlertInfo>)board.Alerts;
-        var rows = all.Where(a => (Shelf == AlertCategory.History || AlertListState.ShelfOf(a) == Shelf) && Matches(a)).ToList();
-        if (Shelf == AlertCategory.History && !board.PastLoaded)
+        _cacheKey = (alertState.Version, Category, Order, Filter);
+        var all = Category == AlertCategory.History && alertState.IsHistoryLoaded ? alertState.History : (IEnumerable<AlertInfo>)alertState.Alerts;
+        var rows = all.Where(a => (Category == AlertCategory.History || AlertListState.GetCategory(a) == Category) && Matches(a)).ToList();
+        if (Category == AlertCategory.History && !alertState.IsHistoryLoaded)
         {
-            rows.RemoveAll(a => AlertListState.ShelfOf(a) != AlertCategory.History);
+            rows.RemoveAll(a => AlertListState.GetCategory(a) != AlertCategory.History);
         }
 
         rows.Sort(Compare);
@@ -62,27 +62,30 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
     }
 
     private bool Matches(AlertInfo alert) => Filter.Length == 0
-        || Has(alert.Node) || Has(alert.Rule) || Has(alert.Text) || Has(alert.Id) || Has(alert.Severity.Word()) || Has(alert.State.Word())
-        || alert.Labels.Any(l => Has($"{l.Key}={l.Value}")) || alert.Attributes.Any(l => Has($"{l.Key}={l.Value}"));
+        || ContainsFilter(alert.Node) || ContainsFilter(alert.Rule) || ContainsFilter(alert.Text) || ContainsFilter(alert.Id) || ContainsFilter(alert.Severity.Word()) || ContainsFilter(alert.State.Word())
+        || alert.Labels.Any(l => ContainsFilter($"{l.Key}={l.Value}")) || alert.Attributes.Any(l => ContainsFilter($"{l.Key}={l.Value}"));
 
-    private bool Has(string text) => text.Contains(Filter, StringComparison.OrdinalIgnoreCase);
+    private bool ContainsFilter(string text) => text.Contains(Filter, StringComparison.OrdinalIgnoreCase);
 
     private int Compare(AlertInfo a, AlertInfo b)
     {
-        var newest = SinceMs(b).CompareTo(SinceMs(a));
-        var worst = (b.State != AlertState.Pending ? (int)b.Severity : 0).CompareTo(a.State != AlertState.Pending ? (int)a.Severity : 0);
-        var node = NaturalOrder.Compare(a.Node, b.Node);
-        var first = Order switch
+        var byTime = GetStartMs(b).CompareTo(GetStartMs(a));
+        var bySeverity = (b.State != AlertState.Pending ? (int)b.Severity : 0).CompareTo(a.State != AlertState.Pending ? (int)a.Severity : 0);
+        var byNode = NaturalOrder.Compare(a.Node, b.Node);
+        var primary = Order switch
         {
-            AlertOrder.Severity => Shelf == AlertCategory.History ? newest : worst,
-            AlertOrder.Newest => newest,
-            AlertOrder.Node => node,
+            AlertOrder.Severity => Category == AlertCategory.History ? byTime : bySeverity,
+            AlertOrder.Newest => byTime,
+            AlertOrder.Node => byNode,
             _ => string.CompareOrdinal(a.Rule, b.Rule),
         };
-        var second = Order switch { AlertOrder.Severity => newest, AlertOrder.Node => worst, _ => node };
-        return first != 0 ? first : second != 0 ? second : string.CompareOrdinal(AlertListState.KeyOf(a), AlertListState.KeyOf(b));
+        var secondary = Order switch { AlertOrder.Severity => byTime, AlertOrder.Node => bySeverity, _ => byNode };
+        return primary != 0 ? primary : secondary != 0 ? secondary : string.CompareOrdinal(AlertListState.GetKey(a), AlertListState.GetKey(b));
     }
 
-    /// <summary>When it fired, Unix milliseconds; of a pending one, since when its condition holds.</summary>
-    public static long SinceMs(AlertInfo alert) => alert.FiredMs > 0 ? alert.FiredMs : alert.SinceMs;
+    /// <summary>
+    /// Returns the time at which the alert fired or, for a pending alert, the time at which its condition became true, in Unix
+    /// milliseconds.
+    /// </summary>
+    public static long GetStartMs(AlertInfo alert) => alert.FiredMs > 0 ? alert.FiredMs : alert.SinceMs;
 }

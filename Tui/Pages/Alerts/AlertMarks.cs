@@ -2,51 +2,51 @@ namespace ClusterMonitor.Tui;
 
 internal static class AlertMarks
 {
-    public static void Draw(Screen screen, Rect area, ChartDefinition chart, bool first, AppState state, Theme theme)
+    public static void Draw(Screen screen, Rect area, ChartDefinition chart, bool isFirstChart, AppState state, Theme theme)
     {
-        var plot = area.Width - 2 - AreaChart.AxisWidth;
-        if (plot < 4 || area.Height < 3 || !state.Alerts.IsKnown)
+        var plotWidth = area.Width - 2 - AreaChart.AxisWidth;
+        if (plotWidth < 4 || area.Height < 3 || !state.Alerts.IsLoaded)
         {
             return;
         }
 
-        // Two loops, as one over either collection would box its enumerator in each frame.
+        // Use two loops, because a single loop over either collection would box the enumerator on every frame.
         foreach (var alert in state.Alerts.Alerts)
         {
-            Mark(alert);
+            DrawIfRelevant(alert);
         }
 
-        if (state.Past.Active)
+        if (state.History.IsActive)
         {
-            foreach (var alert in state.Alerts.Past)
+            foreach (var alert in state.Alerts.History)
             {
-                Mark(alert);
+                DrawIfRelevant(alert);
             }
         }
 
-        void Mark(AlertInfo alert)
+        void DrawIfRelevant(AlertInfo alert)
         {
-            // Alerts about the node as a whole are under the first chart.
+            // Alerts that have no chart of their own are marked on the first chart.
             if (alert.NodeId == state.Node.Id && alert.FiredMs > 0
-                && (alert.Metric == chart.Column.Metric || (first && !IsCharted(alert.Metric, state))))
+                && (alert.Metric == chart.Column.Metric || (isFirstChart && !IsCharted(alert.Metric, state))))
             {
-                Put(screen, area, alert, state.Clock.ViewMs, (long)state.Node.Range.Span.TotalMilliseconds, theme);
+                DrawMarkers(screen, area, alert, state.Clock.ViewTimeMs, (long)state.Node.Range.Span.TotalMilliseconds, theme);
             }
         }
     }
 
-    public static void Put(Screen screen, Rect area, AlertInfo alert, long endMs, long spanMs, Theme theme)
+    public static void DrawMarkers(Screen screen, Rect area, AlertInfo alert, long endMs, long spanMs, Theme theme)
     {
-        At(alert.FiredMs, AlertColours.Glyph(alert.Severity), AlertColours.Of(alert.Severity, theme));
-        At(alert.ResolvedMs, 'o', theme.Good);
+        DrawMarker(alert.FiredMs, AlertColors.GetGlyph(alert.Severity), AlertColors.GetColor(alert.Severity, theme));
+        DrawMarker(alert.ResolvedMs, 'o', theme.Good);
 
-        void At(long ms, char glyph, uint colour)
+        void DrawMarker(long timeMs, char glyph, uint color)
         {
-            var ago = endMs - ms;
-            if (ms > 0 && ago >= 0 && ago < spanMs)
+            var ageMs = endMs - timeMs;
+            if (timeMs > 0 && ageMs >= 0 && ageMs < spanMs)
             {
-                var x = area.Right - 2 - (int)(ago * (area.Width - 2 - AreaChart.AxisWidth) / spanMs);
-                screen.Put(x, area.Bottom - 1, glyph, new Style(colour).Bold);
+                var x = area.Right - 2 - (int)(ageMs * (area.Width - 2 - AreaChart.AxisWidth) / spanMs);
+                screen.Put(x, area.Bottom - 1, glyph, new Style(color).Bold);
             }
         }
     }

@@ -3,25 +3,25 @@ using Terminal.Gui.Drawing;
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// Alerts: firing, acknowledged, silenced and ended ones. Here people acknowledge and silence them, and follow them to their node.
+/// Lists firing, acknowledged, silenced and resolved alerts. Users can acknowledge or silence an alert and navigate to its node.
 /// </summary>
 internal sealed class AlertsView : IView
 {
-    // Precedes the name of a service in place of a node's id.
-    private const string ServicePrefix = "service:";
+    // For check alerts, the node ID consists of this prefix and the check name.
+    private const string CheckIdPrefix = "service:";
 
     private const int DetailHeight = 6;
-    private const int LeastForDetail = 16;
+    private const int MinHeightForDetail = 16;
 
-    /// <summary>With this many rows there is room for a chart beside the text.</summary>
-    private const int LeastForChart = 28;
+    /// <summary>The minimum number of rows required to show a chart next to the alert details.</summary>
+    private const int MinHeightForChart = 28;
     private const int ChartHeight = 11;
 
-    /// <summary>A part of the time after the event is shown too.</summary>
-    private const long Aftermath = 10_000;
+    /// <summary>The amount of time after the event to include when navigating to it.</summary>
+    private const long PostEventMarginMs = 10_000;
     private const long HistoryMs = 7L * 86_400_000;
-    private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Recently = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RecentAlertAge = TimeSpan.FromSeconds(90);
 
     private readonly AlertList _list = new();
     private readonly AlertsTable _table;
@@ -33,79 +33,79 @@ internal sealed class AlertsView : IView
         {
             {
                 "add a receiver of alerts, with a test message",
-                new PageKey('n', "new receiver", 4, static state => state.Form = new ReceiverForm(state)) { NeedsOperator = true }
+                new PageKey('n', "new receiver", 4, static state => state.Form = new ReceiverForm(state)) { RequiresOperator = true }
             },
             {
                 "firing, acknowledged, silenced, history",
-                new PageKey("←→", "list", 1, (Key.CursorLeft, _ => _list.Step(-1)), (Key.CursorRight, _ => _list.Step(1)))
+                new PageKey("←→", "list", 1, (Key.CursorLeft, _ => _list.CycleCategory(-1)), (Key.CursorRight, _ => _list.CycleCategory(1)))
             },
             {
                 "acknowledge, or take that back",
-                new PageKey('a', "acknowledge", 2, state => Acknowledge(state, together: false)) { NeedsOperator = true }
+                new PageKey('a', "acknowledge", 2, state => Acknowledge(state, includeGroup: false)) { RequiresOperator = true }
             },
             {
                 "silence for a time and why; end a silence",
-                new('m', "silence", 3, BeginSilence) { NeedsOperator = true },
-                new('u', "unsilence", 12, Unsilence) { NeedsOperator = true }
+                new('m', "silence", 3, BeginSilence) { RequiresOperator = true },
+                new('u', "unsilence", 12, Unsilence) { RequiresOperator = true }
             },
             {
                 "its node; its node at that moment",
-                new(Key.Enter, "node", 5, state => OpenNode(state, then: false)),
-                new('t', "node then", 9, state => OpenNode(state, then: true))
+                new(Key.Enter, "node", 5, state => OpenNode(state, atAlertTime: false)),
+                new('t', "node then", 9, state => OpenNode(state, atAlertTime: true))
             },
-            { "sort, filter", new('s', "sort", 11, _ => _list.SortByNext()), new('/', "filter", 10, BeginFilter) },
-            { "", new PageKey('A', "all of the message", 8, state => Acknowledge(state, together: true)) { NeedsOperator = true } },
-            { "act on its machine; the log", ActionKeys.Act(Subject, 3), ActionKeys.Log(Subject, 8) },
-            { "", PageKeys.Help.At(6), PageKeys.Quit.At(7), PageKey.Rows(_ => _list) },
+            { "sort, filter", new('s', "sort", 11, _ => _list.CycleSortOrder()), new('/', "filter", 10, BeginFilter) },
+            { "", new PageKey('A', "all of the message", 8, state => Acknowledge(state, includeGroup: true)) { RequiresOperator = true } },
+            { "act on its machine; the log", ActionKeys.CreateActionKey(GetActionTarget, 3), ActionKeys.CreateLogKey(GetActionTarget, 8) },
+            { "", PageKeys.Help.WithPosition(6), PageKeys.Quit.WithPosition(7), PageKey.ForRowSelection(_ => _list) },
             { "", new PageKey(Key.Esc, "", 0, _ => _list.Filter = "") },
         };
     }
 
     public string Name => "alerts";
 
-    public IEnumerable<SeedRequest> Questions(AppState state)
+    public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
-        var board = state.Alerts;
-        var now = state.Clock.SeedNowMs;
-        yield return new SeedRequest("alerts that were", new AlertsQuery { FromMs = now - HistoryMs, ToMs = now + 60_000 }, answer =>
+        var alertState = state.Alerts;
+        var nowMs = state.Clock.SeedNowMs;
+        yield return new SeedRequest("alerts that were", new AlertsQuery { FromMs = nowMs - HistoryMs, ToMs = nowMs + 60_000 }, response =>
         {
-            if (answer is AlertsAnswer past)
+            if (response is AlertsAnswer pastAlerts)
             {
-                board.Take(past);
+                alertState.ApplyHistory(pastAlerts);
             }
         })
-        { Every = Every };
-        if (_list.Selected is { } alert && AlertCurve.Query(alert, now) is { } query)
+        { Interval = PollInterval };
+        if (_list.Selected is { } alert && AlertCurve.CreateQuery(alert, nowMs) is { } query)
         {
-            var key = AlertListState.KeyOf(alert);
-            yield return new SeedRequest($"curve {key}", query, answer =>
+            var key = AlertListState.GetKey(alert);
+            yield return new SeedRequest($"curve {key}", query, response =>
             {
-                if (answer is HistoryAnswer history)
+                if (response is HistoryAnswer history)
                 {
-                    state.AlertCurve.Take(key, history);
+                    state.AlertCurve.Load(key, history);
                 }
             })
-            { Every = alert.ResolvedMs > 0 ? null : Every, Lane = "curve" };
+            { Interval = alert.ResolvedMs > 0 ? null : PollInterval, QueueName = "curve" };
         }
     }
 
     public KeyMap Keys { get; }
 
-    public string Argument => "WORDS";
+    public string ArgumentName => "WORDS";
 
-    public string? Ask(AppState state, string argument)
+    public string? ApplyArgument(AppState state, string argument)
     {
         _list.Filter = argument;
         return null;
     }
 
-    public bool IsReady(AppState state) => state.Alerts.IsKnown;
+    public bool IsReady(AppState state) => state.Alerts.IsLoaded;
 
     public void OnKey(AppState state, Key key)
     {
         _list.Refresh(state.Alerts);
         state.Notice = ("", true);
-        Keys.Run(state, key);
+        Keys.TryHandle(state, key);
     }
 
     public void OnMouse(AppState state, Mouse mouse)
@@ -114,7 +114,7 @@ internal sealed class AlertsView : IView
         state.Notice = ("", true);
         if (_list.OnMouse(mouse))
         {
-            OpenNode(state, then: false);
+            OpenNode(state, atAlertTime: false);
         }
     }
 
@@ -137,16 +137,16 @@ internal sealed class AlertsView : IView
         }
 
         var (tabs, body) = inner.CutTop(1);
-        DrawShelves(screen, tabs, state, theme);
+        DrawCategoryTabs(screen, tabs, state, theme);
         if (_list.Rows.Count == 0)
         {
             DrawEmpty(screen, body, state, theme);
             return;
         }
 
-        if (body.Height >= LeastForDetail)
+        if (body.Height >= MinHeightForDetail)
         {
-            var (list, detail) = body.CutTop(body.Height - (body.Height >= LeastForChart ? ChartHeight : DetailHeight));
+            var (list, detail) = body.CutTop(body.Height - (body.Height >= MinHeightForChart ? ChartHeight : DetailHeight));
             _table.Draw(screen, list, _list, state, theme);
             AlertDetail.Draw(screen, detail, _list.Selected!, state, theme);
         }
@@ -156,44 +156,44 @@ internal sealed class AlertsView : IView
         }
     }
 
-    /// <summary>The list may move while the reason is typed.</summary>
+    /// <summary>Captures the target before prompting, because the selection can change while the user types.</summary>
     private void BeginSilence(AppState state)
     {
-        if (Target(state, "silence") is { } target)
+        if (GetActiveSelection(state, "silence") is { } target)
         {
-            state.Type(new Prompt("silence for", "2h and why:  2h moving the rack") { Entered = text => Silence(state, target.Id, text) });
+            state.ShowPrompt(new Prompt("silence for", "2h and why:  2h moving the rack") { OnSubmit = text => Silence(state, target.Id, text) });
         }
     }
 
-    /// <param name="text">A duration, and behind it the reason.</param>
+    /// <param name="text">A duration, optionally followed by a reason.</param>
     private static string? Silence(AppState state, string alertId, string text)
     {
-        var words = text.Split(' ', 2, StringSplitOptions.TrimEntries);
-        if (!Hocon.HoconUnits.TryDuration(words[0], out var time) || time <= TimeSpan.Zero)
+        var parts = text.Split(' ', 2, StringSplitOptions.TrimEntries);
+        if (!Hocon.HoconUnits.TryDuration(parts[0], out var duration) || duration <= TimeSpan.Zero)
         {
             return "for how long? such as 30m, 2h, 1d, and then the reason";
         }
 
-        if (OptionChecks.DurationUnit(words[0]) is { } unitError)
+        if (OptionValidators.ValidateDurationUnit(parts[0]) is { } unitError)
         {
-            return $"{words[0]} {unitError}";
+            return $"{parts[0]} {unitError}";
         }
 
-        state.Ask(new SetSilence { AlertId = alertId, ForMs = (long)time.TotalMilliseconds, Why = words.ElementAtOrDefault(1) ?? "" });
+        state.SendCommand(new SetSilence { AlertId = alertId, ForMs = (long)duration.TotalMilliseconds, Why = parts.ElementAtOrDefault(1) ?? "" });
         return null;
     }
 
-    private void BeginFilter(AppState state) => state.Type(
-        new Prompt("filter", "part of a name, a rule, a text, or rack=a7") { Typed = text => _list.Filter = text }, _list.Filter);
+    private void BeginFilter(AppState state) => state.ShowPrompt(
+        new Prompt("filter", "part of a name, a rule, a text, or rack=a7") { OnTextChanged = text => _list.Filter = text }, _list.Filter);
 
-    /// <summary>Acknowledges the selected alert, or takes that back; alone, or with all alerts of its message.</summary>
-    private void Acknowledge(AppState state, bool together)
+    /// <summary>Toggles the acknowledgment of the selected alert or of its entire alert group.</summary>
+    private void Acknowledge(AppState state, bool includeGroup)
     {
-        if (Target(state, "acknowledge") is { } alert)
+        if (GetActiveSelection(state, "acknowledge") is { } alert)
         {
-            state.Ask(new AckAlert
+            state.SendCommand(new AckAlert
             {
-                Id = together && alert.Incident.Length > 0 ? alert.Incident : alert.Id,
+                Id = includeGroup && alert.Incident.Length > 0 ? alert.Incident : alert.Id,
                 Undo = alert.Acknowledged is not null,
             });
         }
@@ -203,7 +203,7 @@ internal sealed class AlertsView : IView
     {
         if (_list.Selected is { SilenceId.Length: > 0 } alert)
         {
-            state.Ask(new EndSilence { Id = alert.SilenceId });
+            state.SendCommand(new EndSilence { Id = alert.SilenceId });
         }
         else
         {
@@ -211,46 +211,49 @@ internal sealed class AlertsView : IView
         }
     }
 
-    private AlertInfo? Target(AppState state, string verb)
+    private AlertInfo? GetActiveSelection(AppState state, string operation)
     {
-        var why = _list.Selected switch
+        var error = _list.Selected switch
         {
             null => "",
-            { State: AlertState.Resolved } => $"it is over: nothing to {verb}",
-            { Id.Length: 0 } => $"it is pending: nothing to {verb} yet",
+            { State: AlertState.Resolved } => $"it is over: nothing to {operation}",
+            { Id.Length: 0 } => $"it is pending: nothing to {operation} yet",
             _ => null,
         };
-        if (why is null)
+        if (error is null)
         {
             return _list.Selected;
         }
 
-        state.Notice = (why, false);
+        state.Notice = (error, false);
         return null;
     }
 
-    private ActionTarget? Subject(AppState state)
+    private ActionTarget? GetActionTarget(AppState state)
     {
-        var subject = _list.Selected is { } alert ? ActionTarget.Of(alert, state) : null;
-        if (subject is null && _list.Selected is not null)
+        var target = _list.Selected is { } alert ? ActionTarget.From(alert, state) : null;
+        if (target is null && _list.Selected is not null)
         {
             state.Notice = ("the seed doesn't know the machine of this alert", false);
         }
 
-        return subject;
+        return target;
     }
 
-    /// <summary>The node or service as it is, or as it was when the alert fired; what fired just now is in sight anyway.</summary>
-    private void OpenNode(AppState state, bool then)
+    /// <summary>
+    /// Opens the alert's node or check, optionally at the time the alert fired. Recent alerts open live, because the charts still cover
+    /// them.
+    /// </summary>
+    private void OpenNode(AppState state, bool atAlertTime)
     {
         if (_list.Selected is not { } alert)
         {
             return;
         }
 
-        if (alert.NodeId == ServicePrefix + alert.Node)
+        if (alert.NodeId == CheckIdPrefix + alert.Node)
         {
-            state.OpenService(alert.Node);
+            state.OpenCheck(alert.Node);
         }
         else if (state.Fleet.Find(alert.NodeId) is not null)
         {
@@ -264,68 +267,68 @@ internal sealed class AlertsView : IView
             return;
         }
 
-        if (then && state.Clock.Age(AlertList.SinceMs(alert)) > Recently)
+        if (atAlertTime && state.Clock.GetAge(AlertList.GetStartMs(alert)) > RecentAlertAge)
         {
-            state.TravelTo(AlertList.SinceMs(alert) + Aftermath);
+            state.SeekTo(AlertList.GetStartMs(alert) + PostEventMarginMs);
         }
     }
 
-    private void DrawShelves(Screen screen, Rect line, AppState state, Theme theme)
+    private void DrawCategoryTabs(Screen screen, Rect line, AppState state, Theme theme)
     {
         var x = line.X + 1;
-        foreach (var shelf in Enum.GetValues<AlertCategory>())
+        foreach (var category in Enum.GetValues<AlertCategory>())
         {
-            var on = shelf == _list.Shelf;
-            var style = on ? new Style(theme.Text, theme.Selection, TextStyle.Bold | theme.SelectionAttributes) : new Style(theme.Muted);
-            var name = line.Width < 60 && !on ? AlertFormatter.Of(shelf)[..3] : AlertFormatter.Of(shelf);
-            var count = CountOf(shelf, state.Alerts);
-            x = screen.Text(x, line.Y, count > 0 ? $" {name} {count} " : $" {name} ", style) + 1;
+            var isActive = category == _list.Category;
+            var style = isActive ? new Style(theme.Text, theme.Selection, TextStyle.Bold | theme.SelectionAttributes) : new Style(theme.Muted);
+            var name = line.Width < 60 && !isActive ? AlertFormatter.Format(category)[..3] : AlertFormatter.Format(category);
+            var count = GetCount(category, state.Alerts);
+            x = screen.DrawText(x, line.Y, count > 0 ? $" {name} {count} " : $" {name} ", style) + 1;
         }
 
         var order = $"by {_list.OrderName}";
         if (x + order.Length + 2 < line.Right)
         {
-            screen.TextRight(line.Right - 1, line.Y, order, new Style(theme.Muted));
+            screen.DrawTextRight(line.Right - 1, line.Y, order, new Style(theme.Muted));
         }
     }
 
-    private static int CountOf(AlertCategory shelf, AlertListState board) => shelf switch
+    private static int GetCount(AlertCategory category, AlertListState alertState) => category switch
     {
-        AlertCategory.Firing => board.Counts.Critical + board.Counts.Warning + board.Counts.Info + board.Counts.Unknown,
-        AlertCategory.Acknowledged => board.Counts.Acknowledged,
-        AlertCategory.Silenced => board.Counts.Silenced,
+        AlertCategory.Firing => alertState.Counts.Critical + alertState.Counts.Warning + alertState.Counts.Info + alertState.Counts.Unknown,
+        AlertCategory.Acknowledged => alertState.Counts.Acknowledged,
+        AlertCategory.Silenced => alertState.Counts.Silenced,
         _ => 0,
     };
 
     private void DrawNotice(Screen screen, Rect area, AppState state, Theme theme)
     {
-        var board = state.Alerts;
-        var (text, colour) = board switch
+        var alertState = state.Alerts;
+        var (text, color) = alertState switch
         {
             _ when state.Notice.Text.Length > 0 => (state.Notice.Text, state.Notice.Done ? theme.Good : theme.Warn),
-            { RulesProblem.Length: > 0 } => ($"rules: {board.RulesProblem}", theme.Warn),
-            { Troubles.Count: > 0 } => ($"{board.Troubles[0].Receiver} can't be reached: {board.Troubles[0].Error}", theme.Warn),
+            { RulesError.Length: > 0 } => ($"rules: {alertState.RulesError}", theme.Warn),
+            { ReceiverErrors.Count: > 0 } => ($"{alertState.ReceiverErrors[0].Receiver} can't be reached: {alertState.ReceiverErrors[0].Error}", theme.Warn),
 
-            // A silence may hold for no alert of now: then no row leads to it.
-            { Silences.Count: > 0 } when _list.Shelf == AlertCategory.Silenced => (
-                $":unsilence ends one of {string.Join(", ", board.Silences.Take(5).Select(s => $"{s.Id} {AlertFormatter.Of(s)}"))}",
+            // List the silences here, because a silence that matches no current alert has no row in the table.
+            { Silences.Count: > 0 } when _list.Category == AlertCategory.Silenced => (
+                $":unsilence ends one of {string.Join(", ", alertState.Silences.Take(5).Select(s => $"{s.Id} {AlertFormatter.Format(s)}"))}",
                 theme.Muted),
             _ => ("", 0u),
         };
-        Panel.Foot(screen, area, text, colour, theme);
+        Panel.DrawFooter(screen, area, text, color, theme);
     }
 
     private void DrawEmpty(Screen screen, Rect body, AppState state, Theme theme)
     {
-        var text = !state.Alerts.IsKnown ? $"asking the seed {theme.Ellipsis}"
+        var text = !state.Alerts.IsLoaded ? $"asking the seed {theme.Ellipsis}"
             : _list.Filter.Length > 0 ? "no alert matches the filter"
-            : _list.Shelf switch
+            : _list.Category switch
             {
                 AlertCategory.Firing => "nothing is wrong",
                 AlertCategory.Acknowledged => "nothing is acknowledged",
                 AlertCategory.Silenced => "nothing is silenced",
                 _ => "nothing has fired in the last 7 days",
             };
-        Panel.Say(screen, body, text, theme);
+        Panel.DrawMessage(screen, body, text, theme);
     }
 }

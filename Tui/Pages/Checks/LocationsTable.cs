@@ -4,30 +4,30 @@ internal sealed class LocationsTable
 {
     private readonly PageTable<PlaceSeen> _table = new()
     {
-        { new("FROM", 8, 16, 26, 0), (cell, place, _) => cell.Text(place.Node, cell.Plain.Bold) },
-        { new("SAYS", 8, 8, 8, 0), (cell, place, _) => cell.Text(place.Says.Word(), cell.In(Colour(place.Says, cell.Theme))) },
-        { new("DNS", 6, 7, 8, 4, RightAligned: true), (cell, place, _) => DrawPhase(cell, place.Last?.Phases?.DnsUs) },
-        { new("CONNECT", 7, 7, 8, 3, RightAligned: true), (cell, place, _) => DrawPhase(cell, place.Last?.Phases?.ConnectUs) },
-        { new("TLS", 6, 7, 8, 4, RightAligned: true), (cell, place, _) => DrawPhase(cell, place.Last?.Phases?.TlsUs) },
-        { new("ANSWER", 6, 7, 8, 3, RightAligned: true), (cell, place, _) => DrawPhase(cell, place.Last?.Phases?.FirstByteUs) },
-        { new("ALL", 6, 7, 8, 1, RightAligned: true), (cell, place, _) => DrawPhase(cell, place.Last?.Phases?.AllUs) },
-        { new("WHAT IT SAW", 12, 60, 400, 2), (cell, place, _) => cell.Text(place.Last?.Reason ?? "", cell.Muted) },
+        { new("FROM", 8, 16, 26, 0), (cell, location, _) => cell.DrawText(location.Node, cell.DefaultStyle.Bold) },
+        { new("SAYS", 8, 8, 8, 0), (cell, location, _) => cell.DrawText(location.Says.Word(), cell.GetStyle(GetColor(location.Says, cell.Theme))) },
+        { new("DNS", 6, 7, 8, 4, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.DnsUs) },
+        { new("CONNECT", 7, 7, 8, 3, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.ConnectUs) },
+        { new("TLS", 6, 7, 8, 4, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.TlsUs) },
+        { new("ANSWER", 6, 7, 8, 3, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.FirstByteUs) },
+        { new("ALL", 6, 7, 8, 1, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.AllUs) },
+        { new("WHAT IT SAW", 12, 60, 400, 2), (cell, location, _) => cell.DrawText(location.Last?.Reason ?? "", cell.MutedStyle) },
     };
 
-    public void Draw(Screen screen, Rect area, ServiceInfo service, AppState state, Theme theme)
+    public void Draw(Screen screen, Rect area, ServiceInfo check, AppState state, Theme theme)
     {
-        var title = service.Machine.Length > 0 ? $"{service.Name} on {service.Machine}" : service.Name;
-        var inner = Panel.Draw(screen, area, theme, title, CheckTables.What(service));
+        var title = check.Machine.Length > 0 ? $"{check.Name} on {check.Machine}" : check.Name;
+        var inner = Panel.Draw(screen, area, theme, title, CheckTables.FormatTarget(check));
         if (inner.Height < 3)
         {
             return;
         }
 
-        screen.Field(inner.X + 1, inner.Y, service.Standing.Reason, inner.Width - 2, new Style(theme.Text));
-        _table.Draw(screen, inner.CutTop(1).Below, service.Places, state, theme);
+        screen.DrawField(inner.X + 1, inner.Y, check.Standing.Reason, inner.Width - 2, new Style(theme.Text));
+        _table.Draw(screen, inner.CutTop(1).Below, check.Places, state, theme);
     }
 
-    private static uint Colour(PlaceSays says, Theme theme) => says switch
+    private static uint GetColor(PlaceSays result, Theme theme) => result switch
     {
         PlaceSays.Good => theme.Good,
         PlaceSays.Bad or PlaceSays.Slow => theme.Bad,
@@ -35,6 +35,6 @@ internal sealed class LocationsTable
         _ => theme.Muted,
     };
 
-    private static void DrawPhase(TableCell cell, long? us) =>
-        cell.Number(us > 0 ? CheckTables.Phase(us.Value, cell.Buffer) : "", cell.Muted);
+    private static void DrawPhase(TableCell cell, long? durationUs) =>
+        cell.DrawNumber(durationUs > 0 ? CheckTables.FormatLatency(durationUs.Value, cell.Buffer) : "", cell.MutedStyle);
 }

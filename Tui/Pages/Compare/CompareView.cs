@@ -1,74 +1,74 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>The marked nodes: the same charts of all of them over one another, or one chart of any metric.</summary>
-internal sealed class CompareView : IView, IMetricPage
+/// <summary>Overlays the marked nodes on shared charts, either for the default metrics or for one selected metric.</summary>
+internal sealed class CompareView : IView, IMetricView
 {
-    /// <summary>More lines in a chart can't be told apart.</summary>
-    public const int Most = 8;
+    /// <summary>The maximum number of lines that remain distinguishable in one chart.</summary>
+    public const int MaxLines = 8;
 
-    private static readonly MetricChoice[] Usual = [.. new[]
+    private static readonly MetricChoice[] DefaultMetrics = [.. new[]
     {
         "cpu",
         "mem",
         "rx",
         "write",
-    }.Select(w => MetricChoice.Of(SummaryColumn.Find(w)!))];
+    }.Select(w => MetricChoice.FromColumn(SummaryColumn.Find(w)!))];
 
     private readonly Dictionary<(string Node, string Metric), CompareSeries> _series = [];
     private MetricChoice? _metric;
 
     public CompareView() => Keys = new KeyMap
     {
-        { "", new('s', "metric", 1, _ => Step(1)), new('S', "", 0, _ => Step(-1)) },
-        { "", PageKey.Zoom(static (state, by) => state.Node.Zoom(by), 2), PageKeys.Time.At(6) },
-        { "", new(Key.Esc, "back", 3, PageKeys.ToNodes), new(Key.Backspace, "", 0, PageKeys.ToNodes) },
+        { "", new('s', "metric", 1, _ => CycleMetric(1)), new('S', "", 0, _ => CycleMetric(-1)) },
+        { "", PageKey.ForZoom(static (state, offset) => state.Node.Zoom(offset), 2), PageKeys.Time.WithPosition(6) },
+        { "", new(Key.Esc, "back", 3, PageKeys.ShowNodesView), new(Key.Backspace, "", 0, PageKeys.ShowNodesView) },
         {
             "", new PageKey('u', "unmark all", 7, static state =>
             {
-                state.Nodes.Marked.Clear();
-                PageKeys.ToNodes(state);
+                state.Nodes.MarkedIds.Clear();
+                PageKeys.ShowNodesView(state);
             })
         },
-        { "", PageKeys.Help.At(4), PageKeys.Quit.At(5), PageKeys.Command.At(8), PageKeys.Warn, PageKeys.Processes },
+        { "", PageKeys.Help.WithPosition(4), PageKeys.Quit.WithPosition(5), PageKeys.Command.WithPosition(8), PageKeys.NewAlert, PageKeys.Processes },
     };
 
     public string Name => "compare";
 
     public bool IsTab => false;
 
-    public long? ArrowMs(AppState state) => state.Node.Range.TenthMs;
+    public long? GetArrowStepMs(AppState state) => state.Node.Range.PanStepMs;
 
     public MetricChoice? Metric => _metric;
-    public string Argument => "METRIC";
-    private IReadOnlyList<MetricChoice> Metrics => _metric is { } one ? [one] : Usual;
+    public string ArgumentName => "METRIC";
+    private IReadOnlyList<MetricChoice> Metrics => _metric is { } selected ? [selected] : DefaultMetrics;
     public KeyMap Keys { get; }
 
-    public IEnumerable<string> Choices(AppState state, string[] done) => done.Length == 0 ? state.Metrics.Choices() : [];
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? state.Metrics.GetCompletions() : [];
 
-    public string? Ask(AppState state, string argument)
+    public string? ApplyArgument(AppState state, string argument)
     {
-        if (MetricChoice.Parse(argument, out var complaint) is { } metric)
+        if (MetricChoice.Parse(argument, out var error) is { } metric)
         {
             _metric = metric;
         }
 
-        return complaint.Length > 0 ? complaint : null;
+        return error.Length > 0 ? error : null;
     }
 
-    public bool IsReady(AppState state) => Nodes(state).All(n => Metrics.All(m => Of(n, m).Loaded));
+    public bool IsReady(AppState state) => GetMarkedNodes(state).All(n => Metrics.All(m => GetOrAddSeries(n, m).IsLoaded));
 
-    public IEnumerable<SeedRequest> Questions(AppState state) =>
+    public IEnumerable<SeedRequest> GetRequests(AppState state) =>
         from metric in Metrics
-        from node in Nodes(state)
-        select Of(node, metric).Question(node.Id, metric, state.Node.Range, state.Past.AtMs, state.Clock.ViewMs);
+        from node in GetMarkedNodes(state)
+        select GetOrAddSeries(node, metric).CreateRequest(node.Id, metric, state.Node.Range, state.History.AtMs, state.Clock.ViewTimeMs);
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
-        var nodes = Nodes(state);
+        var nodes = GetMarkedNodes(state);
         if (nodes.Count == 0)
         {
             var inner = Panel.Draw(screen, area, theme, "compare");
-            Panel.Say(screen, inner, "no node is marked: Space marks one in the nodes view (1)", theme);
+            Panel.DrawMessage(screen, inner, "no node is marked: Space marks one in the nodes view (1)", theme);
             return;
         }
 
@@ -92,10 +92,12 @@ internal sealed class CompareView : IView, IMetricPage
         }
     }
 
-    private static List<FleetRow> Nodes(AppState state) => [.. state.Nodes.Marked.Select(state.Fleet.Find).OfType<FleetRow>().Take(Most)];
+    private static List<FleetRow> GetMarkedNodes(AppState state) => [.. state.Nodes.MarkedIds.Select(state.Fleet.Find).OfType<FleetRow>().Take(MaxLines)];
 
-    /// <summary>Colours that differ in every theme, also for people who see no red or green: each line has a letter too.</summary>
-    internal static uint Colour(int index, Theme theme) => index switch
+    /// <summary>
+    /// Returns a line color that is distinct in every theme. Each line also has a letter for users with red-green color blindness.
+    /// </summary>
+    internal static uint GetLineColor(int index, Theme theme) => index switch
     {
         0 => theme.Accent,
         1 => theme.Serious,
@@ -107,61 +109,61 @@ internal sealed class CompareView : IView, IMetricPage
         _ => theme.Text,
     };
 
-    internal static char Letter(int index) => (char)('a' + index);
+    internal static char GetLineLabel(int index) => (char)('a' + index);
 
     private static void DrawLegend(Screen screen, Rect line, List<FleetRow> nodes, AppState state, Theme theme)
     {
         var x = line.X + 1;
-        var room = Math.Max(4, ((line.Width - 2) / nodes.Count) - 4);
+        var maxNameWidth = Math.Max(4, ((line.Width - 2) / nodes.Count) - 4);
         for (var i = 0; i < nodes.Count && x < line.Right - 4; i++)
         {
-            var style = new Style(Colour(i, theme)).Bold;
-            screen.Put(x, line.Y, Letter(i), style);
-            x = screen.Field(
+            var style = new Style(GetLineColor(i, theme)).Bold;
+            screen.Put(x, line.Y, GetLineLabel(i), style);
+            x = screen.DrawField(
                 x + 2,
                 line.Y,
                 nodes[i].Name,
-                Math.Min(room, Width.OfText(nodes[i].Name)),
-                nodes[i].HasNumbers || state.Past.Active ? style : new Style(theme.Muted)) + 2;
+                Math.Min(maxNameWidth, DisplayWidth.GetTextWidth(nodes[i].Name)),
+                nodes[i].HasNumbers || state.History.IsActive ? style : new Style(theme.Muted)) + 2;
         }
 
-        if (state.Nodes.Marked.Count > Most)
+        if (state.Nodes.MarkedIds.Count > MaxLines)
         {
-            screen.Text(x, line.Y, $"and {state.Nodes.Marked.Count - Most} more", new Style(theme.Muted), line.Right - x - 1);
+            screen.DrawText(x, line.Y, $"and {state.Nodes.MarkedIds.Count - MaxLines} more", new Style(theme.Muted), line.Right - x - 1);
         }
     }
 
     private void DrawChart(Screen screen, Rect area, MetricChoice metric, List<FleetRow> nodes, AppState state, Theme theme)
     {
-        var count = AreaChart.ColumnsFor(area.Width);
+        var count = AreaChart.GetColumnCount(area.Width);
         var unit = metric.Column?.Unit ?? "";
         var lines = new List<ChartLine>();
         for (var i = 0; i < nodes.Count; i++)
         {
-            var series = Of(nodes[i], metric);
-            if (!state.Past.Active && metric.Column is { } column && column != SummaryColumn.Disk)
+            var series = GetOrAddSeries(nodes[i], metric);
+            if (!state.History.IsActive && metric.Column is { } column && column != SummaryColumn.Disk)
             {
                 series.Append(nodes[i], column, state.Node.Range);
             }
 
             var values = new double[count];
-            series.Sample(values, state.Node.Range.Span, state.Clock.ViewMs);
-            lines.Add(new ChartLine(state.Stale ? theme.Muted : Colour(i, theme), Letter(i), values));
+            series.Sample(values, state.Node.Range.Span, state.Clock.ViewTimeMs);
+            lines.Add(new ChartLine(state.IsStale ? theme.Muted : GetLineColor(i, theme), GetLineLabel(i), values));
             unit = unit.Length == 0 ? series.Unit : unit;
         }
 
-        Span<char> end = stackalloc char[Quantity.BufferSize];
+        Span<char> endLabelBuffer = stackalloc char[Quantity.BufferSize];
         LineChart.Draw(
             screen,
             area,
             theme,
-            new ChartStyle(metric.Title, AreaChart.UnitOf(unit)),
+            new ChartStyle(metric.Title, AreaChart.ParseUnit(unit)),
             lines,
             state.Node.Range.Span,
-            state.Past.AtMs is { } at ? state.Clock.Stamp(at, end) : "now");
+            state.History.AtMs is { } atMs ? state.Clock.FormatTimestamp(atMs, endLabelBuffer) : "now");
     }
 
-    private CompareSeries Of(FleetRow node, MetricChoice metric)
+    private CompareSeries GetOrAddSeries(FleetRow node, MetricChoice metric)
     {
         if (!_series.TryGetValue((node.Id, metric.Text), out var series))
         {
@@ -171,10 +173,10 @@ internal sealed class CompareView : IView, IMetricPage
         return series;
     }
 
-    /// <summary>The usual ones together, then each column of the summary alone.</summary>
-    private void Step(int by)
+    /// <summary>Cycles through the default metric set and then each summary column.</summary>
+    private void CycleMetric(int offset)
     {
-        var all = SummaryColumn.All.Select(MetricChoice.Of).Prepend(null).ToList();
-        _metric = all[(Math.Max(0, all.IndexOf(_metric)) + by + all.Count) % all.Count];
+        var all = SummaryColumn.All.Select(MetricChoice.FromColumn).Prepend(null).ToList();
+        _metric = all[(Math.Max(0, all.IndexOf(_metric)) + offset + all.Count) % all.Count];
     }
 }

@@ -8,14 +8,14 @@ internal sealed class HelpView : IView
         AvailabilityExpectedOff, AvailabilityUnknown,
     ];
 
-    private int _top;
-    private int _lines;
+    private int _scrollOffset;
+    private int _lineCount;
     private int _height;
 
     public HelpView() => Keys = new KeyMap
     {
-        { "", new(Key.Esc, "back", 1, PageKeys.ToNodes), PageKeys.NextView.At(3), PageKeys.Quit.At(4) },
-        { "", PageKey.Scroll(by => _top = Math.Clamp(_top + by, 0, Math.Max(0, _lines - _height)), () => _height, 2) },
+        { "", new(Key.Esc, "back", 1, PageKeys.ShowNodesView), PageKeys.NextView.WithPosition(3), PageKeys.Quit.WithPosition(4) },
+        { "", PageKey.ForScrolling(offset => _scrollOffset = Math.Clamp(_scrollOffset + offset, 0, Math.Max(0, _lineCount - _height)), () => _height, 2) },
     };
 
     public string Name => "help";
@@ -27,13 +27,13 @@ internal sealed class HelpView : IView
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
         var inner = Panel.Draw(screen, area, theme, "help");
-        var keys = KeyLines(state, theme);
-        var states = StateLines(theme, state.Live.Seed.Pages);
+        var keys = CreateKeyLines(state, theme);
+        var states = CreateStateLines(theme, state.LiveFleet.Seed.Pages);
         _height = inner.Height;
         if (inner.Width >= 96)
         {
-            _lines = Math.Max(keys.Count, states.Count);
-            _top = Math.Clamp(_top, 0, Math.Max(0, _lines - _height));
+            _lineCount = Math.Max(keys.Count, states.Count);
+            _scrollOffset = Math.Clamp(_scrollOffset, 0, Math.Max(0, _lineCount - _height));
             var (left, right) = inner.CutLeft(inner.Width / 2);
             DrawLines(screen, left, keys, theme);
             DrawLines(screen, right, states, theme);
@@ -42,38 +42,38 @@ internal sealed class HelpView : IView
 
         keys.Add(default);
         keys.AddRange(states);
-        _lines = keys.Count;
-        _top = Math.Clamp(_top, 0, Math.Max(0, _lines - _height));
+        _lineCount = keys.Count;
+        _scrollOffset = Math.Clamp(_scrollOffset, 0, Math.Max(0, _lineCount - _height));
         DrawLines(screen, inner, keys, theme);
     }
 
-    private void DrawLines(Screen screen, Rect area, List<Line> lines, Theme theme)
+    private void DrawLines(Screen screen, Rect area, List<HelpLine> lines, Theme theme)
     {
-        for (var i = 0; i < area.Height && _top + i < lines.Count; i++)
+        for (var i = 0; i < area.Height && _scrollOffset + i < lines.Count; i++)
         {
-            var line = lines[_top + i];
+            var line = lines[_scrollOffset + i];
             if (line.Text is null)
             {
                 if (line.Key is not null)
                 {
-                    screen.Text(area.X + 1, area.Y + i, line.Key, new Style(theme.Text).Bold, area.Width - 2);
+                    screen.DrawText(area.X + 1, area.Y + i, line.Key, new Style(theme.Text).Bold, area.Width - 2);
                 }
 
                 continue;
             }
 
-            screen.Text(area.X + 2, area.Y + i, line.Key, new Style(line.Colour == 0 ? theme.Accent : line.Colour).Bold, 15);
-            screen.Field(area.X + 18, area.Y + i, line.Text, Math.Min(line.Text.Length, area.Width - 19), new Style(theme.Muted));
+            screen.DrawText(area.X + 2, area.Y + i, line.Key, new Style(line.Color == 0 ? theme.Accent : line.Color).Bold, 15);
+            screen.DrawField(area.X + 18, area.Y + i, line.Text, Math.Min(line.Text.Length, area.Width - 19), new Style(theme.Muted));
         }
     }
 
-    private static List<Line> KeyLines(AppState state, Theme theme) =>
+    private static List<HelpLine> CreateKeyLines(AppState state, Theme theme) =>
     [
-        .. Section("everywhere", Input.Everywhere, theme),
+        .. CreateSection("everywhere", Input.GlobalKeys, theme),
         .. state.Views
-            .Where(v => v.Keys.Help.Count > 0)
+            .Where(v => v.Keys.HelpEntries.Count > 0)
             .OrderBy(v => v is NodesView ? 0 : v is AlertsView ? 1 : 2)
-            .SelectMany(v => Section(v.Name, v.Keys, theme)),
+            .SelectMany(v => CreateSection(v.Name, v.Keys, theme)),
         new("the past (nodes, node, top and map)"),
         new(theme.LeftRight, "a second; in a node's charts a tenth of them"),
         new("[ ] { }", "10 seconds, a minute; Shift, Ctrl with the arrows"),
@@ -82,15 +82,15 @@ internal sealed class HelpView : IView
         new("n  Esc", "back to now"),
     ];
 
-    private static IEnumerable<Line> Section(string heading, KeyMap keys, Theme theme) => keys.Help
-        .Select(line => new Line(string.Join(' ', line.Keys.Select(k => k.Name == "Enter" ? k.Name : theme.KeyName(k.Name))), line.Text))
-        .Prepend(new Line(heading))
+    private static IEnumerable<HelpLine> CreateSection(string heading, KeyMap keys, Theme theme) => keys.HelpEntries
+        .Select(line => new HelpLine(string.Join(' ', line.Keys.Select(k => k.Name == "Enter" ? k.Name : theme.FormatKeyName(k.Name))), line.Text))
+        .Prepend(new HelpLine(heading))
         .Append(default);
 
-    private static List<Line> StateLines(Theme theme, string pages)
+    private static List<HelpLine> CreateStateLines(Theme theme, string webUrl)
     {
-        var lines = new List<Line> { new("states") };
-        lines.AddRange(States.Select(s => new Line($"{theme.StateGlyph(s)} {s.Word()}", Meaning(s), theme.StateColour(s))));
+        var lines = new List<HelpLine> { new("states") };
+        lines.AddRange(States.Select(s => new HelpLine($"{theme.GetStateGlyph(s)} {s.Word()}", GetDescription(s), theme.GetStateColor(s))));
         lines.AddRange(
         [
             default,
@@ -101,15 +101,15 @@ internal sealed class HelpView : IView
             new("cpu>80 mem<20", "also swap, disk (percent) and load"),
             new("!word", "the opposite"),
         ]);
-        if (pages.Length > 0)
+        if (webUrl.Length > 0)
         {
-            lines.AddRange([default, new("in a browser"), new("Seed web invite", $"prints a link that opens {pages}")]);
+            lines.AddRange([default, new("in a browser"), new("Seed web invite", $"prints a link that opens {webUrl}")]);
         }
 
         return lines;
     }
 
-    private static string Meaning(AvailabilityState state) => state switch
+    private static string GetDescription(AvailabilityState state) => state switch
     {
         AvailabilityJoining => "known, but has not sent a sample yet",
         AvailabilityUp => "its samples arrive",
@@ -121,6 +121,6 @@ internal sealed class HelpView : IView
         _ => "nobody was watching",
     };
 
-    /// <summary>A heading (no text), a key with its meaning, or an empty line (default).</summary>
-    private readonly record struct Line(string? Key, string? Text = null, uint Colour = 0);
+    /// <summary>A key and its description. A line without text is a heading, and the default value is a blank line.</summary>
+    private readonly record struct HelpLine(string? Key, string? Text = null, uint Color = 0);
 }

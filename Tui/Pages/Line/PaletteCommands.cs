@@ -1,14 +1,16 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>All words of the command line: a word for each page, the verbs, and the keys of the page that is shown.</summary>
+/// <summary>
+/// Provides the commands of the command line: one for each view, the built-in commands, and the key bindings of the current view.
+/// </summary>
 internal static class PaletteCommands
 {
-    private static readonly string[] Spans = ["30m", "1h", "2h", "8h", "1d", "7d"];
+    private static readonly string[] SuggestedDurations = ["30m", "1h", "2h", "8h", "1d", "7d"];
 
-    private static readonly PaletteCommand[] Verbs =
+    private static readonly PaletteCommand[] BuiltInCommands =
     [
-        new("at", "TIME", "look at the past: 20:15, 2026-11-20 08:00, 10m (ago)", At),
-        new("now", "back to now", static state => state.TravelBack()),
+        new("at", "TIME", "look at the past: 20:15, 2026-11-20 08:00, 10m (ago)", GoToTime),
+        new("now", "back to now", static state => state.ReturnToLive()),
         new("filter", "WORDS", "only the nodes that fit: web  rack=a7  state:down  cpu>80", (state, words) =>
         {
             state.FilterNodes(words);
@@ -16,32 +18,32 @@ internal static class PaletteCommands
         }),
         new("zoom", "RANGE", "how much time the charts show", Zoom)
         {
-            Choices = (_, done) => done.Length == 0 ? ChartRange.All.Select(r => r.Name) : [],
+            GetCompletions = (_, completedArgs) => completedArgs.Length == 0 ? ChartRange.All.Select(r => r.Name) : [],
         },
         new("ack", "ALERT WHY", "take an alert on, or all of a message", (state, text) => Acknowledge(state, text, undo: false))
         {
-            Choices = Alerts,
+            GetCompletions = GetAlertIds,
         },
-        new("unack", "ALERT", "give an alert back", (state, text) => Acknowledge(state, text, undo: true)) { Choices = Alerts },
+        new("unack", "ALERT", "give an alert back", (state, text) => Acknowledge(state, text, undo: true)) { GetCompletions = GetAlertIds },
         new("silence", "WHAT TIME WHY", "mute alerts of a node, a rule, an alert, or rack=a7", SilencePaletteCommand.Run)
         {
-            Choices = SilencePaletteCommand.Choices,
+            GetCompletions = SilencePaletteCommand.GetCompletions,
         },
         new("unsilence", "SILENCE", "end a silence", EndSilence)
         {
-            Choices = (state, done) => done.Length == 0 ? state.Alerts.Silences.Select(s => s.Id) : [],
+            GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? state.Alerts.Silences.Select(s => s.Id) : [],
         },
         new(
             "maintenance",
             "NODE TIME WHY",
-            $"it will be away for a time, and that is right; off ends it; or {MaintenanceDraft.Hint}",
-            Maintain)
+            $"it will be away for a time, and that is right; off ends it; or {MaintenanceDraft.Example}",
+            RunMaintenance)
         {
-            Choices = (state, done) => done.Length == 0 ? NodeNames(state) : done.Length == 1 ? Spans.Append("off") : [],
+            GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? GetNodeNames(state) : completedArgs.Length == 1 ? SuggestedDurations.Append("off") : [],
         },
-        new("rule", "METRIC", "alert when a metric is above or below a limit", Rule)
+        new("rule", "METRIC", "alert when a metric is above or below a limit", OpenRuleForm)
         {
-            Choices = (state, done) => done.Length == 0 ? state.Metrics.Choices() : [],
+            GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? state.Metrics.GetCompletions() : [],
         },
         new("receiver", "add a receiver of alerts, with a test message", static state => state.Form = new ReceiverForm(state)),
         new("token", "add a machine, or somebody who looks: the line to paste there", static state => state.Form = new TokenForm()),
@@ -49,84 +51,84 @@ internal static class PaletteCommands
             "theme",
             "NAME",
             "other colours",
-            (state, name) => state.UseTheme(name) ? null : $"there is no theme {name}: {string.Join(", ", state.Themes.Names)}")
+            (state, name) => state.TrySetTheme(name) ? null : $"there is no theme {name}: {string.Join(", ", state.Themes.Names)}")
         {
-            Choices = (state, done) => done.Length == 0 ? state.Themes.Names : [],
+            GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? state.Themes.Names : [],
         },
         new("redraw", "redraw the screen", static state => state.RedrawRequested = true),
         new("suspend", "to the shell; fg comes back", static state => state.SuspendRequested = true),
         new("quit", "leave", static state => Input.Quit(state)),
     ];
 
-    /// <summary>The available commands. Where a page has a key with the same name as a verb, the verb wins.</summary>
-    public static IReadOnlyList<PaletteCommand> All(AppState state) =>
-        [.. state.Views.Select(OfPage).Concat(Verbs).Concat(OfKeys(state)).DistinctBy(w => w.Name)];
+    /// <summary>Returns the available commands. A built-in command takes precedence over a key binding with the same name.</summary>
+    public static IReadOnlyList<PaletteCommand> GetAll(AppState state) =>
+        [.. state.Views.Select(CreateViewCommand).Concat(BuiltInCommands).Concat(CreateKeyCommands(state)).DistinctBy(w => w.Name)];
 
-    public static IEnumerable<string> NodeNames(AppState state) =>
+    public static IEnumerable<string> GetNodeNames(AppState state) =>
         state.Fleet.Rows.Select(r => r.Name).Order(Comparer<string>.Create(static (a, b) => NaturalOrder.Compare(a, b)));
 
-    public static IEnumerable<string> Times => Spans;
+    public static IEnumerable<string> DurationChoices => SuggestedDurations;
 
-    private static PaletteCommand OfPage(IView view) => new(view.Name, view.Argument, "the page", (state, argument) =>
+    private static PaletteCommand CreateViewCommand(IView view) => new(view.Name, view.ArgumentName, "the page", (state, argument) =>
     {
-        var complaint = argument.Length == 0 && !view.CanShowAll ? null : view.Ask(state, argument);
-        if (complaint is null)
+        var error = argument.Length == 0 && !view.CanShowAll ? null : view.ApplyArgument(state, argument);
+        if (error is null)
         {
             state.Show(view);
         }
 
-        return complaint;
+        return error;
     })
-    { Choices = view.Choices };
+    { GetCompletions = view.GetCompletions };
 
-    /// <summary>The keys that the page names in its last line, by what they do: <c>:reverse</c>.</summary>
-    private static IEnumerable<PaletteCommand> OfKeys(AppState state) =>
+    /// <summary>Creates a command for each key hint in the footer, named after the hint's label (for example, <c>:reverse</c>).</summary>
+    private static IEnumerable<PaletteCommand> CreateKeyCommands(AppState state) =>
         from hint in state.View.Keys.Hints
-        where hint.Name is [not ':'] && hint.Clicked is not null
-        select new PaletteCommand(hint.Word.Replace(' ', '-'), $"as the key {hint.Name}", shown => shown.View.OnKey(shown, hint.Clicked!));
+        where hint.Name is [not ':'] && hint.ClickKey is not null
+        select new PaletteCommand(hint.Label.Replace(' ', '-'), $"as the key {hint.Name}", current => current.View.OnKey(current, hint.ClickKey!));
 
-    private static string? Rule(AppState state, string text)
+    private static string? OpenRuleForm(AppState state, string text)
     {
-        var complaint = "";
-        state.Form = text.Length == 0 ? PageKeys.RuleOf(state)
-            : MetricChoice.Parse(text, out complaint) is { } metric ? new RuleForm(metric, double.NaN, metric.Column?.Unit ?? "")
+        var error = "";
+        state.Form = text.Length == 0 ? PageKeys.CreateRuleForm(state)
+            : MetricChoice.Parse(text, out error) is { } metric ? new RuleForm(metric, double.NaN, metric.Column?.Unit ?? "")
             : null;
-        return complaint.Length > 0 ? complaint : null;
+        return error.Length > 0 ? error : null;
     }
 
-    private static string? At(AppState state, string text)
+    private static string? GoToTime(AppState state, string text)
     {
-        if (!state.Clock.TryParse(text, out var ms))
+        if (!state.Clock.TryParse(text, out var timeMs))
         {
             return "that is no time: 20:15, 2026-11-20 08:00, 10m (ago)";
         }
 
-        state.TravelTo(ms);
+        state.SeekTo(timeMs);
         return null;
     }
 
     private static string? Zoom(AppState state, string name)
     {
-        var range = ChartRange.All.Index().FirstOrDefault(r => r.Item.Name == name, (-1, default)).Index;
-        if (range < 0)
+        var rangeIndex = ChartRange.All.Index().FirstOrDefault(r => r.Item.Name == name, (-1, default)).Index;
+        if (rangeIndex < 0)
         {
             return $"a range is one of {string.Join(' ', ChartRange.All.Select(r => r.Name))}";
         }
 
         if (state.View is TopView)
         {
-            state.Top.ZoomTo(range);
+            state.Top.ZoomTo(rangeIndex);
         }
         else
         {
-            state.Node.ZoomTo(range);
+            state.Node.ZoomTo(rangeIndex);
         }
 
         return null;
     }
 
-    private static IEnumerable<string> Alerts(AppState state, string[] done) =>
-        done.Length == 0
+    private static IEnumerable<string> GetAlertIds(AppState state, string[] completedArgs) =>
+        completedArgs.Length == 0
             ? state.Alerts.Alerts
                 .Where(a => a.Id.Length > 0 && a.State != AlertState.Resolved)
                 .SelectMany(a => new[] { a.Id, a.Incident })
@@ -137,13 +139,13 @@ internal static class PaletteCommands
 
     private static string? Acknowledge(AppState state, string text, bool undo)
     {
-        var (id, why) = text.Split(' ', 2) is [var first, var rest] ? (first, rest) : (text, "");
+        var (id, reason) = text.Split(' ', 2) is [var first, var rest] ? (first, rest) : (text, "");
         if (id.Length == 0)
         {
             return "name the alert: a17, or i3 for all of a message";
         }
 
-        state.Ask(new AckAlert { Id = id, Why = why, Undo = undo });
+        state.SendCommand(new AckAlert { Id = id, Why = reason, Undo = undo });
         return null;
     }
 
@@ -154,42 +156,42 @@ internal static class PaletteCommands
             return "say which: s3";
         }
 
-        state.Ask(new EndSilence { Id = id });
+        state.SendCommand(new EndSilence { Id = id });
         return null;
     }
 
-    private static string? Maintain(AppState state, string text)
+    private static string? RunMaintenance(AppState state, string text)
     {
-        var words = text.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries);
-        if (words is [var nodes, "every", var rest])
+        var parts = text.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries);
+        if (parts is [var nodes, "every", var rest])
         {
-            var problem = $"write it as {nodes} {MaintenanceDraft.Hint}";
-            if (MaintenanceDraft.Parse(nodes, rest, state.Clock.Zone.Id)?.ToCommand("", "", out problem) is { } keep)
+            var error = $"write it as {nodes} {MaintenanceDraft.Example}";
+            if (MaintenanceDraft.Parse(nodes, rest, state.Clock.Zone.Id)?.ToCommand("", "", out error) is { } command)
             {
-                state.Ask(keep);
+                state.SendCommand(command);
                 return null;
             }
 
-            return problem;
+            return error;
         }
 
-        if (words.Length < 2 || state.Live.FindByName(words[0]) is not { } node)
+        if (parts.Length < 2 || state.LiveFleet.FindByName(parts[0]) is not { } node)
         {
-            return words.Length < 2 ? "name a node, a time and a reason: web-3 2h new disk" : $"there is no node {words[0]}";
+            return parts.Length < 2 ? "name a node, a time and a reason: web-3 2h new disk" : $"there is no node {parts[0]}";
         }
 
-        var time = TimeSpan.Zero;
-        if (words[1] != "off" && (!Hocon.HoconUnits.TryDuration(words[1], out time) || time <= TimeSpan.Zero))
+        var duration = TimeSpan.Zero;
+        if (parts[1] != "off" && (!Hocon.HoconUnits.TryDuration(parts[1], out duration) || duration <= TimeSpan.Zero))
         {
-            return $"{words[1]} is no time: 30m, 2h, 1d, or off";
+            return $"{parts[1]} is no time: 30m, 2h, 1d, or off";
         }
 
-        if (OptionChecks.DurationUnit(words[1]) is { } unitError)
+        if (OptionValidators.ValidateDurationUnit(parts[1]) is { } unitError)
         {
-            return $"{words[1]} {unitError}";
+            return $"{parts[1]} {unitError}";
         }
 
-        state.Ask(new SetMaintenance { Node = node.Id, ForMs = (long)time.TotalMilliseconds, Why = words.Length > 2 ? words[2] : "" });
+        state.SendCommand(new SetMaintenance { Node = node.Id, ForMs = (long)duration.TotalMilliseconds, Why = parts.Length > 2 ? parts[2] : "" });
         return null;
     }
 }

@@ -1,67 +1,67 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary><c>:silence web-3 2h moving the rack</c>: what, for how long, and why.</summary>
+/// <summary>Implements <c>:silence TARGET DURATION REASON</c>, for example <c>:silence web-3 2h moving the rack</c>.</summary>
 internal static class SilencePaletteCommand
 {
-    public static IEnumerable<string> Choices(AppState state, string[] done) => done.Length switch
+    public static IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length switch
     {
         0 =>
         [
-            .. Open(state).Select(a => a.Id).Where(id => id.Length > 0).Order(), .. Open(state).Select(a => a.Rule).Distinct().Order(),
-            .. PaletteCommands.NodeNames(state),
+            .. GetActiveAlerts(state).Select(a => a.Id).Where(id => id.Length > 0).Order(), .. GetActiveAlerts(state).Select(a => a.Rule).Distinct().Order(),
+            .. PaletteCommands.GetNodeNames(state),
         ],
-        1 => PaletteCommands.Times,
+        1 => PaletteCommands.DurationChoices,
         _ => [],
     };
 
     public static string? Run(AppState state, string text)
     {
-        var words = text.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries);
-        if (words.Length < 2)
+        var parts = text.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries);
+        if (parts.Length < 2)
         {
             return "name what to silence, a time and a reason: web-3 2h moving the rack";
         }
 
-        if (!Hocon.HoconUnits.TryDuration(words[1], out var time) || time <= TimeSpan.Zero)
+        if (!Hocon.HoconUnits.TryDuration(parts[1], out var duration) || duration <= TimeSpan.Zero)
         {
-            return $"{words[1]} is no time: 30m, 2h, 1d";
+            return $"{parts[1]} is no time: 30m, 2h, 1d";
         }
 
-        if (OptionChecks.DurationUnit(words[1]) is { } unitError)
+        if (OptionValidators.ValidateDurationUnit(parts[1]) is { } unitError)
         {
-            return $"{words[1]} {unitError}";
+            return $"{parts[1]} {unitError}";
         }
 
-        var silence = new SetSilence { ForMs = (long)time.TotalMilliseconds, Why = words.Length > 2 ? words[2] : "" };
-        if (!Aim(state, words[0], silence))
+        var silence = new SetSilence { ForMs = (long)duration.TotalMilliseconds, Why = parts.Length > 2 ? parts[2] : "" };
+        if (!TrySetTarget(state, parts[0], silence))
         {
-            return $"no node, rule or alert is called {words[0]}; a label is written rack=a7";
+            return $"no node, rule or alert is called {parts[0]}; a label is written rack=a7";
         }
 
-        state.Ask(silence);
+        state.SendCommand(silence);
         return null;
     }
 
-    private static IEnumerable<AlertInfo> Open(AppState state) => state.Alerts.Alerts.Where(a => a.State != AlertState.Resolved);
+    private static IEnumerable<AlertInfo> GetActiveAlerts(AppState state) => state.Alerts.Alerts.Where(a => a.State != AlertState.Resolved);
 
-    /// <summary>A name may be that of an alert, a node or a rule, in this order; the last two may be patterns.</summary>
-    private static bool Aim(AppState state, string what, SetSilence silence)
+    /// <summary>Resolves the target as a label, alert ID, node or rule, in that order. Node and rule names can be patterns.</summary>
+    private static bool TrySetTarget(AppState state, string target, SetSilence silence)
     {
-        if (what.Split('=', 2) is [{ Length: > 0 } key, { Length: > 0 } value])
+        if (target.Split('=', 2) is [{ Length: > 0 } key, { Length: > 0 } value])
         {
             silence.Labels[key] = value;
         }
-        else if (state.Alerts.Alerts.Any(a => a.Id == what))
+        else if (state.Alerts.Alerts.Any(a => a.Id == target))
         {
-            silence.AlertId = what;
+            silence.AlertId = target;
         }
-        else if (state.Live.Rows.Any(r => NamePattern.MatchesHost(what, r.Name)))
+        else if (state.LiveFleet.Rows.Any(r => NamePattern.MatchesHost(target, r.Name)))
         {
-            silence.Node = what;
+            silence.Node = target;
         }
-        else if (state.Alerts.Alerts.Any(a => NamePattern.Matches(what, a.Rule)))
+        else if (state.Alerts.Alerts.Any(a => NamePattern.Matches(target, a.Rule)))
         {
-            silence.Rule = what;
+            silence.Rule = target;
         }
         else
         {

@@ -1,16 +1,16 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>Nodes of one value of a label, side by side on the map.</summary>
-/// <param name="Value">Of the label; empty for those without it.</param>
-/// <param name="First">Index of the first of them.</param>
-internal readonly record struct MapGroup(string Value, int First, int Count);
+/// <summary>A contiguous range of map tiles whose nodes have the same label value.</summary>
+/// <param name="Value">The label value, or an empty string for nodes without the label.</param>
+/// <param name="StartIndex">The index of the first tile in the group.</param>
+internal readonly record struct MapGroup(string Value, int StartIndex, int Count);
 
 internal sealed class FleetMap
 {
-    // With the name; with a number; only a colour.
-    private static readonly int[] Widths = [28, 24, 20, 16, 13, 5, 4, 3, 2, 1];
+    // Wide tiles show the node name, medium tiles show the value, and the narrowest tiles show only a color.
+    private static readonly int[] TileWidths = [28, 24, 20, 16, 13, 5, 4, 3, 2, 1];
 
-    private const int MostIndent = 18;
+    private const int MaxIndent = 18;
 
     private readonly List<FleetRow> _tiles = [];
     private readonly List<MapGroup> _groups = [];
@@ -19,33 +19,33 @@ internal sealed class FleetMap
 
     public IReadOnlyList<MapGroup> Groups => _groups;
 
-    /// <summary>The label that makes the groups; null = all in one.</summary>
-    public string? Label { get; private set; }
+    /// <summary>The label used to group nodes, or null if the nodes are not grouped.</summary>
+    public string? GroupLabel { get; private set; }
 
     public int TileWidth { get; private set; } = 1;
-    public int PerLine { get; private set; } = 1;
-    public int Lines { get; private set; }
+    public int TilesPerLine { get; private set; } = 1;
+    public int LineCount { get; private set; }
 
-    /// <summary>Columns before the tiles, for the values of the label.</summary>
+    /// <summary>The number of columns reserved for group names to the left of the tiles.</summary>
     public int Indent { get; private set; }
 
     public void Arrange(IEnumerable<FleetRow> rows, string? label)
     {
-        Label = label;
+        GroupLabel = label;
         _tiles.Clear();
         _tiles.AddRange(rows);
         _tiles.Sort((a, b) =>
         {
-            var order = NaturalOrder.Compare(ValueOf(a), ValueOf(b));
+            var order = NaturalOrder.Compare(GetGroupValue(a), GetGroupValue(b));
             order = order != 0 ? order : NaturalOrder.Compare(a.Name, b.Name);
             return order != 0 ? order : string.CompareOrdinal(a.Id, b.Id);
         });
         _groups.Clear();
         for (var i = 0; i < _tiles.Count; i++)
         {
-            if (i == 0 || ValueOf(_tiles[i]) != _groups[^1].Value)
+            if (i == 0 || GetGroupValue(_tiles[i]) != _groups[^1].Value)
             {
-                _groups.Add(new MapGroup(ValueOf(_tiles[i]), i, 0));
+                _groups.Add(new MapGroup(GetGroupValue(_tiles[i]), i, 0));
             }
 
             _groups[^1] = _groups[^1] with { Count = _groups[^1].Count + 1 };
@@ -53,53 +53,53 @@ internal sealed class FleetMap
     }
 
     /// <summary>
-    /// Makes the tiles as large as possible while all fit; if there are too many for that, as large as possible without further
-    /// lines.
+    /// Selects the largest tile width at which all tiles fit. If none fits, selects the largest width that needs no more lines than the
+    /// smallest width.
     /// </summary>
     public void Fit(int width, int height)
     {
-        Indent = Label is null ? 0 : Math.Min(MostIndent, width / 4);
-        var room = Math.Max(1, width - Indent);
-        var most = Math.Max(height, LinesAt(room));
-        foreach (var tile in Widths)
+        Indent = GroupLabel is null ? 0 : Math.Min(MaxIndent, width / 4);
+        var availableWidth = Math.Max(1, width - Indent);
+        var maxLines = Math.Max(height, CountLines(availableWidth));
+        foreach (var tileWidth in TileWidths)
         {
-            TileWidth = tile;
-            PerLine = Math.Max(1, room / tile);
-            Lines = LinesAt(PerLine);
-            if (Lines <= most && tile <= room)
+            TileWidth = tileWidth;
+            TilesPerLine = Math.Max(1, availableWidth / tileWidth);
+            LineCount = CountLines(TilesPerLine);
+            if (LineCount <= maxLines && tileWidth <= availableWidth)
             {
                 return;
             }
         }
     }
 
-    public (int Column, int Line) PlaceOf(int tile)
+    public (int Column, int Line) GetPosition(int tile)
     {
         var line = 0;
         foreach (var group in _groups)
         {
-            if (tile < group.First + group.Count)
+            if (tile < group.StartIndex + group.Count)
             {
-                return ((tile - group.First) % PerLine, line + ((tile - group.First) / PerLine));
+                return ((tile - group.StartIndex) % TilesPerLine, line + ((tile - group.StartIndex) / TilesPerLine));
             }
 
-            line += LinesOf(group, PerLine);
+            line += CountGroupLines(group, TilesPerLine);
         }
 
         return (0, line);
     }
 
-    /// <summary>The tile at a place; null for gaps.</summary>
-    public int? TileAt(int column, int line)
+    /// <summary>Returns the index of the tile at the given position, or null if the position is empty.</summary>
+    public int? GetTileAt(int column, int line)
     {
         var top = 0;
         foreach (var group in _groups)
         {
-            var lines = LinesOf(group, PerLine);
+            var lines = CountGroupLines(group, TilesPerLine);
             if (line < top + lines)
             {
-                var at = ((line - top) * PerLine) + column;
-                return column < PerLine && at < group.Count ? group.First + at : null;
+                var index = ((line - top) * TilesPerLine) + column;
+                return column < TilesPerLine && index < group.Count ? group.StartIndex + index : null;
             }
 
             top += lines;
@@ -108,15 +108,15 @@ internal sealed class FleetMap
         return null;
     }
 
-    /// <summary>The nearest tile some lines above or below, as far as there are any.</summary>
+    /// <summary>Returns the nearest tile that is the given number of lines above or below, or the same tile if there is none.</summary>
     public int Move(int tile, int lines)
     {
-        var (column, line) = PlaceOf(tile);
-        for (var to = line + lines; to >= 0 && to < Lines; to += Math.Sign(lines))
+        var (column, line) = GetPosition(tile);
+        for (var targetLine = line + lines; targetLine >= 0 && targetLine < LineCount; targetLine += Math.Sign(lines))
         {
             for (var c = column; c >= 0; c--)
             {
-                if (TileAt(c, to) is { } found)
+                if (GetTileAt(c, targetLine) is { } found)
                 {
                     return found;
                 }
@@ -126,21 +126,21 @@ internal sealed class FleetMap
         return tile;
     }
 
-    public static IReadOnlyList<string> LabelsOf(IEnumerable<FleetRow> rows) =>
+    public static IReadOnlyList<string> GetLabelNames(IEnumerable<FleetRow> rows) =>
         [.. rows.SelectMany(r => r.Identity.Labels.Keys).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
 
-    private static int LinesOf(MapGroup group, int perLine) => (group.Count + perLine - 1) / perLine;
+    private static int CountGroupLines(MapGroup group, int tilesPerLine) => (group.Count + tilesPerLine - 1) / tilesPerLine;
 
-    private int LinesAt(int perLine)
+    private int CountLines(int tilesPerLine)
     {
         var lines = 0;
         foreach (var group in _groups)
         {
-            lines += LinesOf(group, perLine);
+            lines += CountGroupLines(group, tilesPerLine);
         }
 
         return lines;
     }
 
-    private string ValueOf(FleetRow row) => Label is { } label && row.Identity.Labels.TryGetValue(label, out var value) ? value : "";
+    private string GetGroupValue(FleetRow row) => GroupLabel is { } label && row.Identity.Labels.TryGetValue(label, out var value) ? value : "";
 }

@@ -2,38 +2,40 @@ using Terminal.Gui.Drawing;
 
 namespace ClusterMonitor.Tui;
 
-/// <summary>The whole fleet at a glance: a tile for each node, as large as there is room, in the colour of how busy it is.</summary>
-internal sealed class MapView : IView, IMetricPage
+/// <summary>
+/// Shows the fleet as a heat map with one tile per node. Tiles are sized to fit the screen and colored by the selected metric.
+/// </summary>
+internal sealed class MapView : IView, IMetricView
 {
-    /// <summary>From this width on a tile has its node's name.</summary>
-    private const int Named = 13;
+    /// <summary>The minimum tile width, in columns, at which the node name is shown.</summary>
+    private const int MinWidthForName = 13;
 
-    /// <summary>From this width on it has a number.</summary>
-    private const int Numbered = 3;
+    /// <summary>The minimum tile width, in columns, at which the metric value is shown.</summary>
+    private const int MinWidthForValue = 3;
 
     private readonly FleetMap _map = new();
     private readonly NodePreview _preview = new();
-    private (FleetState? Fleet, long Second, int Shape, string Filter, string? Label) _arranged;
+    private (FleetState? Fleet, long Second, int Shape, string Filter, string? Label) _layoutKey;
     private Rect _area;
-    private int _top;
-    private int _metric;
-    private string? _label;
+    private int _scrollOffset;
+    private int _metricIndex;
+    private string? _groupLabel;
 
     public MapView() => Keys = new KeyMap
     {
-        { "the next or previous metric", new('s', "metric", 2, _ => StepMetric(1)), new('S', "", 0, _ => StepMetric(-1)) },
-        { "group by the next label", new PageKey('g', "group", 3, Regroup) },
-        { "", new(Key.Enter, "open", 1, PageKeys.OpenSelected), PageKeys.Filter.At(4), PageKeys.NextView.At(5) },
-        { "", PageKeys.Help.At(6), PageKeys.Quit.At(7), PageKeys.Warn, PageKeys.Processes, PageKeys.Compare, PageKeys.AddMachine },
-        { "", new(Key.Esc, "", 0, PageKeys.ShowAll), PageKey.Zoom(_preview.Zoom) },
+        { "the next or previous metric", new('s', "metric", 2, _ => CycleMetric(1)), new('S', "", 0, _ => CycleMetric(-1)) },
+        { "group by the next label", new PageKey('g', "group", 3, CycleGroupLabel) },
+        { "", new(Key.Enter, "open", 1, PageKeys.OpenSelected), PageKeys.Filter.WithPosition(4), PageKeys.NextView.WithPosition(5) },
+        { "", PageKeys.Help.WithPosition(6), PageKeys.Quit.WithPosition(7), PageKeys.NewAlert, PageKeys.Processes, PageKeys.Compare, PageKeys.AddNode },
+        { "", new(Key.Esc, "", 0, PageKeys.ClearFilterOrReturnToLive), PageKey.ForZoom(_preview.Zoom) },
         {
             "",
-            new(Key.CursorLeft, "", 0, state => Move(state, i => i - 1)),
-            new(Key.CursorRight, "", 0, state => Move(state, i => i + 1)),
-            new(Key.CursorUp, "", 0, state => Move(state, i => _map.Move(i, -1))),
-            new(Key.CursorDown, "", 0, state => Move(state, i => _map.Move(i, 1))),
-            new(Key.Home, "", 0, state => Move(state, _ => 0)),
-            new(Key.End, "", 0, state => Move(state, _ => _map.Tiles.Count - 1))
+            new(Key.CursorLeft, "", 0, state => MoveSelection(state, i => i - 1)),
+            new(Key.CursorRight, "", 0, state => MoveSelection(state, i => i + 1)),
+            new(Key.CursorUp, "", 0, state => MoveSelection(state, i => _map.Move(i, -1))),
+            new(Key.CursorDown, "", 0, state => MoveSelection(state, i => _map.Move(i, 1))),
+            new(Key.Home, "", 0, state => MoveSelection(state, _ => 0)),
+            new(Key.End, "", 0, state => MoveSelection(state, _ => _map.Tiles.Count - 1))
         },
     };
 
@@ -43,37 +45,37 @@ internal sealed class MapView : IView, IMetricPage
 
     public bool ShowsAllNodes => true;
 
-    public IEnumerable<SeedRequest> Questions(AppState state) => _preview.Shown ? state.Node.Questions() : [];
+    public IEnumerable<SeedRequest> GetRequests(AppState state) => _preview.IsVisible ? state.Node.GetRequests() : [];
 
-    /// <summary>The plain arrows go from tile to tile.</summary>
-    public long? ArrowMs(AppState state) => 0;
+    /// <summary>Returns 0 because the unmodified arrow keys move between tiles in this view.</summary>
+    public long? GetArrowStepMs(AppState state) => 0;
 
     public KeyMap Keys { get; }
-    public MetricChoice Metric => MetricChoice.Of(SummaryColumn.All[_metric]);
-    public string Argument => "COLUMN";
+    public MetricChoice Metric => MetricChoice.FromColumn(SummaryColumn.All[_metricIndex]);
+    public string ArgumentName => "COLUMN";
 
-    public IEnumerable<string> Choices(AppState state, string[] done) =>
-        done.Length == 0 ? SummaryColumn.All.Select(c => c.FilterWord) : [];
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
+        completedArgs.Length == 0 ? SummaryColumn.All.Select(c => c.FilterWord) : [];
 
-    public string? Ask(AppState state, string argument)
+    public string? ApplyArgument(AppState state, string argument)
     {
         if (SummaryColumn.Find(argument) is not { } column)
         {
-            return $"the map shows one of {string.Join(' ', Choices(state, []))}";
+            return $"the map shows one of {string.Join(' ', GetCompletions(state, []))}";
         }
 
-        _metric = SummaryColumn.All.ToList().IndexOf(column);
+        _metricIndex = SummaryColumn.All.ToList().IndexOf(column);
         return null;
     }
 
-    public bool IsReady(AppState state) => state.Fleet.IsKnown && !state.Past.Loading && _preview.IsReady(state);
+    public bool IsReady(AppState state) => state.Fleet.IsLoaded && !state.History.IsLoading && _preview.IsReady(state);
 
     public void OnMouse(AppState state, Mouse mouse)
     {
         var x = mouse.ScreenPosition.X - _area.X - _map.Indent;
         var y = mouse.ScreenPosition.Y;
-        if (!mouse.IsPress || x < 0 || !_area.Contains(mouse.ScreenPosition.X, y)
-            || _map.TileAt(x / _map.TileWidth, y - _area.Y + _top) is not { } tile)
+        if (!mouse.IsLeftPress || x < 0 || !_area.Contains(mouse.ScreenPosition.X, y)
+            || _map.GetTileAt(x / _map.TileWidth, y - _area.Y + _scrollOffset) is not { } tile)
         {
             return;
         }
@@ -90,33 +92,33 @@ internal sealed class MapView : IView, IMetricPage
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
-        Arrange(state);
+        UpdateLayout(state);
         _map.Fit(area.Width - 4, area.Height - 4);
-        area = _preview.Draw(screen, area, _map.Lines + 2, state, theme);
-        var metric = SummaryColumn.All[_metric];
+        area = _preview.Draw(screen, area, _map.LineCount + 2, state, theme);
+        var metric = SummaryColumn.All[_metricIndex];
         var filter = state.Nodes.FilterText.Length > 0 ? $", {state.Nodes.FilterText}" : "";
-        var title = $"map: {metric.Title}{(_label is null ? "" : $" by {_label}")}{filter}";
+        var title = $"map: {metric.Title}{(_groupLabel is null ? "" : $" by {_groupLabel}")}{filter}";
         var inner = Panel.Draw(screen, area, theme, title, $"{_map.Tiles.Count}");
         if (_map.Tiles.Count == 0)
         {
-            Panel.Say(screen, inner, "no nodes", theme);
+            Panel.DrawMessage(screen, inner, "no nodes", theme);
             return;
         }
 
-        // Without room for more, one line describes the selected node.
-        var lines = _preview.Shown || inner.Height <= 3 ? inner.Height : inner.Height - 2;
+        // If the preview does not fit, reserve room for a one-line summary of the selected node.
+        var lines = _preview.IsVisible || inner.Height <= 3 ? inner.Height : inner.Height - 2;
         _area = new Rect(inner.X + 1, inner.Y, inner.Width - 2, lines);
         var selected = Math.Max(0, IndexOf(state.Nodes.Selected));
-        _top = Math.Clamp(_top, Math.Max(0, _map.PlaceOf(selected).Line - lines + 1), _map.PlaceOf(selected).Line);
-        _top = Math.Min(_top, Math.Max(0, _map.Lines - lines));
+        _scrollOffset = Math.Clamp(_scrollOffset, Math.Max(0, _map.GetPosition(selected).Line - lines + 1), _map.GetPosition(selected).Line);
+        _scrollOffset = Math.Min(_scrollOffset, Math.Max(0, _map.LineCount - lines));
         DrawGroups(screen, theme);
         for (var i = 0; i < _map.Tiles.Count; i++)
         {
-            var (column, line) = _map.PlaceOf(i);
-            if (line >= _top && line < _top + lines)
+            var (column, line) = _map.GetPosition(i);
+            if (line >= _scrollOffset && line < _scrollOffset + lines)
             {
-                var place = new Rect(_area.X + _map.Indent + (column * _map.TileWidth), _area.Y + line - _top, _map.TileWidth, 1);
-                DrawTile(screen, place, _map.Tiles[i], metric, i == selected, state.Stale, theme);
+                var bounds = new Rect(_area.X + _map.Indent + (column * _map.TileWidth), _area.Y + line - _scrollOffset, _map.TileWidth, 1);
+                DrawTile(screen, bounds, _map.Tiles[i], metric, i == selected, state.IsStale, theme);
             }
         }
 
@@ -126,14 +128,14 @@ internal sealed class MapView : IView, IMetricPage
         }
     }
 
-    /// <summary>Sorts the tiles once a second, and when something else is shown.</summary>
-    private void Arrange(AppState state)
+    /// <summary>Sorts the tiles once per second and whenever the fleet, filter or grouping changes.</summary>
+    private void UpdateLayout(AppState state)
     {
-        var wanted = (state.Fleet, state.Fleet.TimeMs / 1000, state.Fleet.Shape, state.Nodes.FilterText, _label);
-        if (wanted != _arranged)
+        var layoutKey = (state.Fleet, state.Fleet.TimeMs / 1000, state.Fleet.StructureVersion, state.Nodes.FilterText, _groupLabel);
+        if (layoutKey != _layoutKey)
         {
-            _arranged = wanted;
-            _map.Arrange(state.Nodes.Rows, _label);
+            _layoutKey = layoutKey;
+            _map.Arrange(state.Nodes.Rows, _groupLabel);
         }
     }
 
@@ -142,28 +144,28 @@ internal sealed class MapView : IView, IMetricPage
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         foreach (var group in _map.Indent > 0 ? _map.Groups : [])
         {
-            var y = _area.Y + _map.PlaceOf(group.First).Line - _top;
+            var y = _area.Y + _map.GetPosition(group.StartIndex).Line - _scrollOffset;
             if (y >= _area.Y && y < _area.Bottom)
             {
                 buffer.TryWrite($"{group.Count}", out var length);
-                screen.Field(
+                screen.DrawField(
                     _area.X,
                     y,
-                    group.Value.Length > 0 ? group.Value : $"no {_label}",
+                    group.Value.Length > 0 ? group.Value : $"no {_groupLabel}",
                     _map.Indent - length - 2,
                     new Style(theme.Accent).Bold);
-                screen.TextRight(_area.X + _map.Indent - 1, y, buffer[..length], new Style(theme.Muted));
+                screen.DrawTextRight(_area.X + _map.Indent - 1, y, buffer[..length], new Style(theme.Muted));
             }
         }
     }
 
-    /// <summary>0 is cool, 1 is hot; NaN when the number is not known.</summary>
-    private static double Heat(SummaryColumn column, FleetRow row)
+    /// <summary>Returns the metric value normalized so that 0 is idle and 1 is fully loaded, or NaN if the value is unknown.</summary>
+    private static double GetHeat(SummaryColumn column, FleetRow row)
     {
-        var value = row.ValueOf(column);
+        var value = row.GetValue(column);
         return column.Unit switch
         {
-            // Each power of ten is as far from the next: 10 kB/s is cool, 1 GB/s hot.
+            // Byte rates use a logarithmic scale from 10 kB/s (0) to 1 GB/s (1).
             "By/s" => Math.Clamp((Math.Log10(Math.Max(1, value)) - 4) / 5, 0, 1),
             "{thread}" => value / Math.Max(1, row.Identity.Cores),
             "1" => value,
@@ -171,68 +173,68 @@ internal sealed class MapView : IView, IMetricPage
         };
     }
 
-    private static void DrawTile(Screen screen, Rect place, FleetRow row, SummaryColumn metric, bool selected, bool stale, Theme theme)
+    private static void DrawTile(Screen screen, Rect bounds, FleetRow row, SummaryColumn metric, bool isSelected, bool isStale, Theme theme)
     {
-        var heat = Heat(metric, row);
-        var style = theme.Mono
+        var heat = GetHeat(metric, row);
+        var style = theme.IsMonochrome
             ? new Style(0, 0, heat >= 0.9 ? TextStyle.Bold : TextStyle.None)
-            : new Style(theme.Text, stale || !row.HasNumbers ? Rgb.Default : theme.Tile(heat));
-        style = !row.HasNumbers ? style with { Foreground = theme.StateColour(row.State) } : style;
-        style = selected
-            ? new Style(theme.Mono ? 0 : theme.Panel, theme.Mono ? 0 : theme.Text, theme.SelectionAttributes | TextStyle.Bold)
+            : new Style(theme.Text, isStale || !row.HasNumbers ? Rgb.Default : theme.GetTileColor(heat));
+        style = !row.HasNumbers ? style with { Foreground = theme.GetStateColor(row.State) } : style;
+        style = isSelected
+            ? new Style(theme.IsMonochrome ? 0 : theme.Panel, theme.IsMonochrome ? 0 : theme.Text, theme.SelectionAttributes | TextStyle.Bold)
             : style;
-        screen.Fill(place, style.Background, style.Attributes);
+        screen.Fill(bounds, style.Background, style.Attributes);
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var text = !row.HasNumbers ? ""
-            : metric.Unit == "1" ? Quantity.Percent(row.ValueOf(metric), buffer)
-            : Quantity.Short(row.ValueOf(metric), buffer);
-        if (place.Width >= Named)
+            : metric.Unit == "1" ? Quantity.Percent(row.GetValue(metric), buffer)
+            : Quantity.Short(row.GetValue(metric), buffer);
+        if (bounds.Width >= MinWidthForName)
         {
-            screen.Field(place.X + 1, place.Y, row.Name, place.Width - 7, style);
+            screen.DrawField(bounds.X + 1, bounds.Y, row.Name, bounds.Width - 7, style);
         }
 
         if (!row.HasNumbers)
         {
-            screen.Put(place.Right - (place.Width > 2 ? 2 : place.Width), place.Y, theme.StateGlyph(row.State), style);
+            screen.Put(bounds.Right - (bounds.Width > 2 ? 2 : bounds.Width), bounds.Y, theme.GetStateGlyph(row.State), style);
             return;
         }
 
-        // Without its sign, a percentage fits into less.
-        text = place.Width < 5 && text[^1] == '%' ? text[..^1] : text;
-        if (place.Width >= Numbered && text.Length <= place.Width)
+        // Drop the percent sign on narrow tiles.
+        text = bounds.Width < 5 && text[^1] == '%' ? text[..^1] : text;
+        if (bounds.Width >= MinWidthForValue && text.Length <= bounds.Width)
         {
-            screen.TextRight(text.Length < place.Width ? place.Right - 1 : place.Right, place.Y, text, style);
+            screen.DrawTextRight(text.Length < bounds.Width ? bounds.Right - 1 : bounds.Right, bounds.Y, text, style);
         }
-        else if (theme.Mono)
+        else if (theme.IsMonochrome)
         {
-            // Neither room for a number nor colours: tenths.
-            screen.Put(place.X, place.Y, double.IsNaN(heat) ? ' ' : (uint)('0' + Math.Clamp((int)(heat * 10), 0, 9)), style);
+            // With no color and no room for the value, show a single digit in steps of 10%.
+            screen.Put(bounds.X, bounds.Y, double.IsNaN(heat) ? ' ' : (uint)('0' + Math.Clamp((int)(heat * 10), 0, 9)), style);
         }
     }
 
     private static void DrawSelected(Screen screen, int x, int y, int width, FleetRow row, AppState state, Theme theme)
     {
         var end = x + width;
-        screen.Put(x, y, theme.StateGlyph(row.State), new Style(theme.StateColour(row.State)));
-        x = screen.Field(x + 2, y, row.Name, Math.Min(Width.OfText(row.Name), width / 3), new Style(theme.Text).Bold);
-        x = screen.Text(x + 1, y, row.State.Word(), new Style(theme.StateColour(row.State)), end - x - 1);
+        screen.Put(x, y, theme.GetStateGlyph(row.State), new Style(theme.GetStateColor(row.State)));
+        x = screen.DrawField(x + 2, y, row.Name, Math.Min(DisplayWidth.GetTextWidth(row.Name), width / 3), new Style(theme.Text).Bold);
+        x = screen.DrawText(x + 1, y, row.State.Word(), new Style(theme.GetStateColor(row.State)), end - x - 1);
         if (!row.HasNumbers)
         {
-            screen.Field(x + 2, y, row.Standing.Reason, end - x - 2, new Style(theme.Muted));
+            screen.DrawField(x + 2, y, row.Standing.Reason, end - x - 2, new Style(theme.Muted));
             return;
         }
 
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         foreach (var metric in SummaryColumn.All)
         {
-            var text = metric.Unit == "1" ? Quantity.Percent(row.ValueOf(metric), buffer) : Quantity.Short(row.ValueOf(metric), buffer);
+            var text = metric.Unit == "1" ? Quantity.Percent(row.GetValue(metric), buffer) : Quantity.Short(row.GetValue(metric), buffer);
             if (x + 3 + metric.Title.Length + text.Length > end)
             {
                 return;
             }
 
-            x = screen.Text(x + 2, y, metric.Title, new Style(theme.Muted));
-            x = screen.Text(x + 1, y, text, new Style(state.Stale ? theme.Muted : theme.Text));
+            x = screen.DrawText(x + 2, y, metric.Title, new Style(theme.Muted));
+            x = screen.DrawText(x + 1, y, text, new Style(state.IsStale ? theme.Muted : theme.Text));
         }
     }
 
@@ -249,22 +251,22 @@ internal sealed class MapView : IView, IMetricPage
         return -1;
     }
 
-    private void Move(AppState state, Func<int, int> from)
+    private void MoveSelection(AppState state, Func<int, int> getNextIndex)
     {
         if (_map.Tiles.Count > 0)
         {
-            var to = Math.Clamp(from(Math.Max(0, IndexOf(state.Nodes.Selected))), 0, _map.Tiles.Count - 1);
-            state.Nodes.Select(_map.Tiles[to].Id);
+            var index = Math.Clamp(getNextIndex(Math.Max(0, IndexOf(state.Nodes.Selected))), 0, _map.Tiles.Count - 1);
+            state.Nodes.Select(_map.Tiles[index].Id);
         }
     }
 
-    private void StepMetric(int by) => _metric = (_metric + by + SummaryColumn.All.Count) % SummaryColumn.All.Count;
+    private void CycleMetric(int offset) => _metricIndex = (_metricIndex + offset + SummaryColumn.All.Count) % SummaryColumn.All.Count;
 
-    /// <summary>Groups by the next label; after the last, not at all.</summary>
-    private void Regroup(AppState state)
+    /// <summary>Groups by the next label, or turns grouping off after the last label.</summary>
+    private void CycleGroupLabel(AppState state)
     {
-        var labels = FleetMap.LabelsOf(state.Fleet.Rows);
-        var next = _label is null ? 0 : labels.TakeWhile(l => l != _label).Count() + 1;
-        _label = next < labels.Count ? labels[next] : null;
+        var labels = FleetMap.GetLabelNames(state.Fleet.Rows);
+        var next = _groupLabel is null ? 0 : labels.TakeWhile(l => l != _groupLabel).Count() + 1;
+        _groupLabel = next < labels.Count ? labels[next] : null;
     }
 }

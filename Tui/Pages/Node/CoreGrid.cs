@@ -1,24 +1,24 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>The cores of a machine: a small bar each, or one character each when they are many.</summary>
+/// <summary>Draws per-core CPU usage as one bar per core, or as one character per core if the bars do not fit.</summary>
 internal static class CoreGrid
 {
-    private const int Cell = 15;
-    private const int MostRows = 4;
+    private const int CellWidth = 15;
+    private const int MaxRows = 4;
 
-    public static int RowsFor(int cores, int width)
+    public static int GetRowCount(int coreCount, int width)
     {
-        var rows = Divide(cores, Math.Max(1, width / Cell));
-        return rows <= MostRows ? rows : Math.Min(MostRows, Divide(cores, Math.Max(1, width)));
+        var rows = DivideRoundUp(coreCount, Math.Max(1, width / CellWidth));
+        return rows <= MaxRows ? rows : Math.Min(MaxRows, DivideRoundUp(coreCount, Math.Max(1, width)));
     }
 
     public static void Draw(Screen screen, Rect inner, AppState state, Theme theme)
     {
         var cores = state.Node.Metrics?.Cores ?? [];
-        var perRow = Math.Max(1, inner.Width / Cell);
-        if (Divide(cores.Count, perRow) > MostRows)
+        var perRow = Math.Max(1, inner.Width / CellWidth);
+        if (DivideRoundUp(cores.Count, perRow) > MaxRows)
         {
-            Dense(screen, inner, cores, state, theme);
+            DrawCompact(screen, inner, cores, state, theme);
             return;
         }
 
@@ -29,13 +29,13 @@ internal static class CoreGrid
             var x = inner.X + (i % perRow * width);
             var y = inner.Y + (i / perRow);
             buffer.TryWrite($"{i,2}", out var length);
-            screen.Text(x, y, buffer[..length], new Style(theme.Muted));
-            Bar.Draw(screen, x + 3, y, width - 9, cores[i], theme, default, state.Stale ? theme.Muted : Rgb.Default);
-            screen.TextRight(x + width - 1, y, Quantity.Percent(cores[i], buffer), new Style(state.Stale ? theme.Muted : theme.Text));
+            screen.DrawText(x, y, buffer[..length], new Style(theme.Muted));
+            Bar.Draw(screen, x + 3, y, width - 9, cores[i], theme, default, state.IsStale ? theme.Muted : Rgb.Default);
+            screen.DrawTextRight(x + width - 1, y, Quantity.Percent(cores[i], buffer), new Style(state.IsStale ? theme.Muted : theme.Text));
         }
     }
 
-    private static void Dense(Screen screen, Rect inner, IReadOnlyList<double> cores, AppState state, Theme theme)
+    private static void DrawCompact(Screen screen, Rect inner, IReadOnlyList<double> cores, AppState state, Theme theme)
     {
         for (var i = 0; i < cores.Count && i / inner.Width < inner.Height; i++)
         {
@@ -44,14 +44,14 @@ internal static class CoreGrid
                 continue;
             }
 
-            var step = Math.Clamp((int)(cores[i] * theme.Spark.Length), 0, theme.Spark.Length - 1);
+            var level = Math.Clamp((int)(cores[i] * theme.SparklineGlyphs.Length), 0, theme.SparklineGlyphs.Length - 1);
             screen.Put(
                 inner.X + (i % inner.Width),
                 inner.Y + (i / inner.Width),
-                theme.Spark[step],
-                new Style(state.Stale ? theme.Muted : theme.Heat(cores[i])));
+                theme.SparklineGlyphs[level],
+                new Style(state.IsStale ? theme.Muted : theme.GetHeatColor(cores[i])));
         }
     }
 
-    private static int Divide(int a, int b) => (a + b - 1) / b;
+    private static int DivideRoundUp(int a, int b) => (a + b - 1) / b;
 }

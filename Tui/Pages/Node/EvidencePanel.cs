@@ -6,50 +6,50 @@ internal static class EvidencePanel
 
     public static void Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme)
     {
-        var lines = Lines(row, state);
+        var lines = CreateLines(row, state);
         var width = Math.Min(area.Width, 84);
         var height = Math.Min(area.Height, lines.Count + 2);
         var box = new Rect(area.X + ((area.Width - width) / 2), area.Y + ((area.Height - height) / 2), width, height);
-        screen.Fill(box, theme.Mono ? Rgb.Default : theme.Panel);
-        var inner = Panel.Draw(screen, box, theme, $"why {row.Name} is {row.State.Word()}", "e closes", strong: true);
+        screen.Fill(box, theme.IsMonochrome ? Rgb.Default : theme.Panel);
+        var inner = Panel.Draw(screen, box, theme, $"why {row.Name} is {row.State.Word()}", "e closes", highlighted: true);
         for (var i = 0; i < lines.Count && i < inner.Height; i++)
         {
             var (label, text) = lines[i];
-            screen.Text(inner.X + 1, inner.Y + i, label, new Style(theme.Muted), LabelWidth - 1);
+            screen.DrawText(inner.X + 1, inner.Y + i, label, new Style(theme.Muted), LabelWidth - 1);
             var x = inner.X + 1 + LabelWidth;
-            screen.Field(x, inner.Y + i, text, Math.Min(Width.OfText(text), inner.Right - x - 1), new Style(theme.Text));
+            screen.DrawField(x, inner.Y + i, text, Math.Min(DisplayWidth.GetTextWidth(text), inner.Right - x - 1), new Style(theme.Text));
         }
     }
 
-    private static List<(string Label, string Text)> Lines(FleetRow row, AppState state)
+    private static List<(string Label, string Text)> CreateLines(FleetRow row, AppState state)
     {
         var lines = new List<(string, string)>
         {
-            ("state", $"{row.State.Word()} since {When(row.Standing.SinceMs, state)}"),
+            ("state", $"{row.State.Word()} since {FormatTimestampWithAge(row.Standing.SinceMs, state)}"),
             ("reason", row.Standing.Reason.Length > 0 ? row.Standing.Reason : "-"),
         };
         if (state.Node.Detail is not { } detail)
         {
-            lines.Add(("evidence", state.Node.Refusal.Length > 0 ? state.Node.Refusal : "asking the seed"));
+            lines.Add(("evidence", state.Node.Error.Length > 0 ? state.Node.Error : "asking the seed"));
             return lines;
         }
 
-        if (state.Past.AtMs is { } at)
+        if (state.History.AtMs is { } atMs)
         {
-            // The evidence of the past is that of the state's first event.
-            AddEvidence(lines, detail.Transitions.FirstOrDefault(t => t.TimeMs <= at)?.Evidence ?? new Evidence(), state);
-            AddTransitions(lines, detail.Transitions.Where(t => t.TimeMs <= at), state);
+            // For a past time, use the evidence recorded with the transition into the state at that time.
+            AddEvidence(lines, detail.Transitions.FirstOrDefault(t => t.TimeMs <= atMs)?.Evidence ?? new Evidence(), state);
+            AddTransitions(lines, detail.Transitions.Where(t => t.TimeMs <= atMs), state);
             return lines;
         }
 
         AddEvidence(lines, detail.Evidence ?? new Evidence(), state);
-        lines.Add(("clock", Skew(row.Standing.ClockSkewMs)));
+        lines.Add(("clock", FormatClockSkew(row.Standing.ClockSkewMs)));
         lines.Add(("incarnation", row.Identity.Incarnation.ToString("x16", CultureInfo.InvariantCulture)));
         AddCounters(lines, detail);
         foreach (var maintenance in detail.Maintenance)
         {
             lines.Add(
-                ("maintenance", $"{When(maintenance.FromMs, state)} until {When(maintenance.ToMs, state)}, {maintenance.Who}: "
+                ("maintenance", $"{FormatTimestampWithAge(maintenance.FromMs, state)} until {FormatTimestampWithAge(maintenance.ToMs, state)}, {maintenance.Who}: "
                     + $"{maintenance.Why}"));
         }
 
@@ -57,12 +57,12 @@ internal static class EvidencePanel
         return lines;
     }
 
-    private static void AddTransitions(List<(string, string)> lines, IEnumerable<StateChanged> newestFirst, AppState state)
+    private static void AddTransitions(List<(string, string)> lines, IEnumerable<StateChanged> transitions, AppState state)
     {
         lines.Add(("", ""));
-        foreach (var change in newestFirst.Take(8))
+        foreach (var transition in transitions.Take(8))
         {
-            lines.Add((Exact(change.TimeMs, state), $"{change.From.Word()} -> {change.To.Word()}  {change.Reason}"));
+            lines.Add((FormatTimestamp(transition.TimeMs, state), $"{transition.From.Word()} -> {transition.To.Word()}  {transition.Reason}"));
         }
     }
 
@@ -76,8 +76,8 @@ internal static class EvidencePanel
             LinkState.LinkSilent => "connected, but silent",
             _ => "not known",
         }));
-        lines.Add(("last heartbeat", When(evidence.LastHeartbeatMs, state)));
-        lines.Add(("last sample", When(evidence.LastSampleMs, state)));
+        lines.Add(("last heartbeat", FormatTimestampWithAge(evidence.LastHeartbeatMs, state)));
+        lines.Add(("last sample", FormatTimestampWithAge(evidence.LastSampleMs, state)));
         lines.Add(("suspicion phi", evidence.Phi > 0 ? evidence.Phi.ToString("0.00", CultureInfo.InvariantCulture) : "-"));
         lines.Add(("cluster says", evidence.MemberStatus.Length > 0 ? evidence.MemberStatus : "no member"));
         if (evidence.Detail.Length > 0)
@@ -93,43 +93,43 @@ internal static class EvidencePanel
         {
             lines.Add(("agent's ticks", $"{counters.MissedTicks} missed, {counters.LateTicks} late"));
             lines.Add(
-                ("agent's outbox", $"{Blocks(counters.OutboxBlocks)}, {Quantity.Size(counters.OutboxBytes, buffer)}; "
+                ("agent's outbox", $"{FormatBlockCount(counters.OutboxBlocks)}, {Quantity.Size(counters.OutboxBytes, buffer)}; "
                     + $"{counters.ThinnedSamples} thinned, {counters.ShedSamples} lost"));
         }
 
         lines.Add(
-            ("seed has kept", $"{Blocks(detail.BlocksStored)}, {Quantity.Size(detail.BytesStored, buffer)}; {detail.SeedShedSamples} live "
+            ("seed has kept", $"{FormatBlockCount(detail.BlocksStored)}, {Quantity.Size(detail.BytesStored, buffer)}; {detail.SeedShedSamples} live "
                 + "samples shed"));
     }
 
-    private static string Blocks(long count) => count == 1 ? "1 block" : $"{count} blocks";
+    private static string FormatBlockCount(long count) => count == 1 ? "1 block" : $"{count} blocks";
 
-    private static string Skew(long ms) => ms switch
+    private static string FormatClockSkew(long ms) => ms switch
     {
         0 => "as the seed's",
         > 0 => string.Create(CultureInfo.InvariantCulture, $"{ms / 1000.0:0.000} s ahead of the seed's"),
         _ => string.Create(CultureInfo.InvariantCulture, $"{-ms / 1000.0:0.000} s behind the seed's"),
     };
 
-    private static string Exact(long ms, AppState state)
+    private static string FormatTimestamp(long ms, AppState state)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        return state.Clock.Exact(ms, buffer).ToString();
+        return state.Clock.FormatLongTime(ms, buffer).ToString();
     }
 
-    private static string When(long ms, AppState state)
+    private static string FormatTimestampWithAge(long ms, AppState state)
     {
         if (ms <= 0)
         {
             return "never";
         }
 
-        // Ages are those of the instant that one looks at.
-        Span<char> moment = stackalloc char[Quantity.BufferSize];
-        Span<char> age = stackalloc char[Quantity.BufferSize];
-        var now = state.Past.AtMs ?? state.Clock.SeedNowMs;
-        return ms > now
-            ? state.Clock.Exact(ms, moment).ToString()
-            : $"{state.Clock.Exact(ms, moment)} ({Durations.WriteAgo(TimeSpan.FromMilliseconds(now - ms), age)})";
+        // Ages are relative to the time being viewed.
+        Span<char> timestampBuffer = stackalloc char[Quantity.BufferSize];
+        Span<char> ageBuffer = stackalloc char[Quantity.BufferSize];
+        var nowMs = state.History.AtMs ?? state.Clock.SeedNowMs;
+        return ms > nowMs
+            ? state.Clock.FormatLongTime(ms, timestampBuffer).ToString()
+            : $"{state.Clock.FormatLongTime(ms, timestampBuffer)} ({Durations.WriteAgo(TimeSpan.FromMilliseconds(nowMs - ms), ageBuffer)})";
     }
 }

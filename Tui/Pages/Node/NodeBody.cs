@@ -1,24 +1,22 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>
-/// All about the open node: who it is, charts, tables. The node view is made of it, and the nodes view where it has room.
-/// </summary>
+/// <summary>Draws the identity, charts and tables of the open node. Used by the node view and by the preview in the nodes view.</summary>
 internal sealed class NodeBody
 {
-    private const int TwoColumns = 72;
+    private const int MinWidthForTwoColumns = 72;
 
     private readonly NodePanes _panes = new();
     private readonly NodeCharts _charts = new();
 
-    public static bool IsReady(AppState state) => state.Node.Detail is not null && state.Node.ChartsLoaded
-        && !state.Past.Loading && state.Past.Active == state.Node.PastMetrics is not null;
+    public static bool IsReady(AppState state) => state.Node.Detail is not null && state.Node.AreChartsLoaded
+        && !state.History.IsLoading && state.History.IsActive == state.Node.HistoricalMetrics is not null;
 
-    public void Scroll(int by) => _panes.Scroll(by);
+    public void Scroll(int offset) => _panes.Scroll(offset);
 
     public void Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme)
     {
         var body = NodeIdentityLines.Draw(screen, area, row, state, theme);
-        if (body.Width >= TwoColumns)
+        if (body.Width >= MinWidthForTwoColumns)
         {
             var (left, right) = body.CutLeft(body.Width >= 150 ? body.Width * 58 / 100 : body.Width * 54 / 100);
             _charts.Draw(screen, left, row, state, theme);
@@ -27,7 +25,7 @@ internal sealed class NodeBody
         else
         {
             var (top, rest) = body.CutTop(body.Height >= 14 ? 8 : body.Height >= 9 ? 5 : body.Height);
-            _charts.DrawOne(screen, top, row, state, theme);
+            _charts.DrawFirstRow(screen, top, row, state, theme);
             _panes.Draw(screen, rest, row, state, theme);
         }
     }

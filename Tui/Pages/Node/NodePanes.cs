@@ -1,64 +1,64 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>The tables of the node view, one below the other; those that do not fit are scrolled to, a pane at a time.</summary>
+/// <summary>Stacks the tables of the node view vertically and scrolls them one pane at a time.</summary>
 internal sealed class NodePanes
 {
     private readonly NodeTables _tables = new();
-    private int _first;
-    private int _last;
+    private int _scrollOffset;
+    private int _maxScrollOffset;
 
     private delegate void DrawContent(Screen screen, Rect inner, AppState state, Theme theme);
 
-    public void Scroll(int by) => _first = Math.Clamp(_first + by, 0, _last);
+    public void Scroll(int offset) => _scrollOffset = Math.Clamp(_scrollOffset + offset, 0, _maxScrollOffset);
 
     public void Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme)
     {
-        var panes = Panes(row, state, area.Width - 4, theme);
-        _last = LastFirst(panes, area.Height);
-        _first = Math.Clamp(_first, 0, _last);
-        var rest = area;
-        for (var i = _first; i < panes.Count && rest.Height >= 3; i++)
+        var panes = CreatePanes(row, state, area.Width - 4, theme);
+        _maxScrollOffset = GetMaxScrollOffset(panes, area.Height);
+        _scrollOffset = Math.Clamp(_scrollOffset, 0, _maxScrollOffset);
+        var remaining = area;
+        for (var i = _scrollOffset; i < panes.Count && remaining.Height >= 3; i++)
         {
-            var below = panes.Count - i - 1;
-            var height = panes[i].Rows + 2;
+            var panesBelow = panes.Count - i - 1;
+            var height = panes[i].RowCount + 2;
 
-            // The last one that fits takes what is left, so that the column ends where the charts do.
-            if (below == 0 || height > rest.Height || rest.Height - height < 3)
+            // Stretch the last visible pane so that this column ends level with the charts.
+            if (panesBelow == 0 || height > remaining.Height || remaining.Height - height < 3)
             {
-                height = rest.Height;
+                height = remaining.Height;
             }
 
-            var (top, next) = rest.CutTop(height);
-            var hidden = next.Height < 3 && below > 0 ? $"{theme.UpDown} {below} more" : panes[i].Note;
-            var inner = Panel.Draw(screen, top, theme, panes[i].Title, hidden);
+            var (top, next) = remaining.CutTop(height);
+            var note = next.Height < 3 && panesBelow > 0 ? $"{theme.UpDown} {panesBelow} more" : panes[i].Note;
+            var inner = Panel.Draw(screen, top, theme, panes[i].Title, note);
             panes[i].Draw(screen, new Rect(inner.X + 1, inner.Y, inner.Width - 2, inner.Height), state, theme);
-            rest = next;
+            remaining = next;
         }
     }
 
-    private static int LastFirst(List<Pane> panes, int height)
+    private static int GetMaxScrollOffset(List<Pane> panes, int height)
     {
         var first = panes.Count;
-        var sum = 0;
-        while (first > 0 && sum + panes[first - 1].Rows + 2 <= height)
+        var totalHeight = 0;
+        while (first > 0 && totalHeight + panes[first - 1].RowCount + 2 <= height)
         {
-            sum += panes[--first].Rows + 2;
+            totalHeight += panes[--first].RowCount + 2;
         }
 
         return Math.Max(0, Math.Min(first, panes.Count - 1));
     }
 
-    private List<Pane> Panes(FleetRow row, AppState state, int width, Theme theme)
+    private List<Pane> CreatePanes(FleetRow row, AppState state, int width, Theme theme)
     {
         var panes = new List<Pane>();
         var detail = state.Node.Detail;
         if (detail is null || state.Node.Metrics is not { } metrics)
         {
             panes.Add(new Pane("details", "", 1, (screen, inner, s, t) =>
-                screen.Field(
+                screen.DrawField(
                     inner.X,
                     inner.Y,
-                    s.Node.Refusal.Length > 0 ? s.Node.Refusal : $"asking the seed {t.Ellipsis}",
+                    s.Node.Error.Length > 0 ? s.Node.Error : $"asking the seed {t.Ellipsis}",
                     inner.Width,
                     new Style(t.Muted))));
             return panes;
@@ -67,27 +67,27 @@ internal sealed class NodePanes
         if (state.Node.Processes.Count > 0)
         {
             panes.Add(new Pane(
-                "processes", state.Past.Active ? "the busiest then" : "top 5 by cpu", state.Node.Processes.Count + 1, _tables.Processes));
+                "processes", state.History.IsActive ? "the busiest then" : "top 5 by cpu", state.Node.Processes.Count + 1, _tables.DrawProcesses));
         }
 
         if (metrics.Cores.Count > 0)
         {
-            panes.Add(new Pane("cores", $"{metrics.Cores.Count}", CoreGrid.RowsFor(metrics.Cores.Count, width), CoreGrid.Draw));
+            panes.Add(new Pane("cores", $"{metrics.Cores.Count}", CoreGrid.GetRowCount(metrics.Cores.Count, width), CoreGrid.Draw));
         }
 
-        Add("containers", metrics.Containers.Count, _tables.Containers);
-        Add("units", metrics.Units.Count, _tables.Units);
-        Add("filesystems", metrics.Filesystems.Count, _tables.Filesystems);
-        Add("interfaces", metrics.Interfaces.Count, _tables.Interfaces);
-        Add("disks", metrics.Disks.Count, _tables.Disks);
-        Add("hardware", metrics.Hardware.Count, _tables.Hardware);
-        Add("temperatures", metrics.Temperatures.Count, NodeTables.Temperatures);
-        Add("own metrics", metrics.Own.Count, _tables.Own);
-        Add("outages", detail.Outages.Count, NodeTables.Outages);
-        panes.Add(new Pane("states", "", Math.Clamp(detail.Transitions.Count, 1, 8), NodeTables.Transitions));
+        AddPane("containers", metrics.Containers.Count, _tables.DrawContainers);
+        AddPane("units", metrics.Units.Count, _tables.DrawUnits);
+        AddPane("filesystems", metrics.Filesystems.Count, _tables.DrawFilesystems);
+        AddPane("interfaces", metrics.Interfaces.Count, _tables.DrawInterfaces);
+        AddPane("disks", metrics.Disks.Count, _tables.DrawDisks);
+        AddPane("hardware", metrics.Hardware.Count, _tables.DrawHardware);
+        AddPane("temperatures", metrics.Temperatures.Count, NodeTables.DrawTemperatures);
+        AddPane("own metrics", metrics.CustomMetrics.Count, _tables.DrawCustomMetrics);
+        AddPane("outages", detail.Outages.Count, NodeTables.DrawOutages);
+        panes.Add(new Pane("states", "", Math.Clamp(detail.Transitions.Count, 1, 8), NodeTables.DrawTransitions));
         return panes;
 
-        void Add(string title, int count, DrawContent draw)
+        void AddPane(string title, int count, DrawContent draw)
         {
             if (count > 0)
             {
@@ -96,5 +96,5 @@ internal sealed class NodePanes
         }
     }
 
-    private sealed record Pane(string Title, string Note, int Rows, DrawContent Draw);
+    private sealed record Pane(string Title, string Note, int RowCount, DrawContent Draw);
 }

@@ -2,45 +2,45 @@ namespace ClusterMonitor.Tui;
 
 internal sealed class NodeView : IView
 {
-    private const int ChartsAPage = 3;
+    private const int PanesPerPage = 3;
 
-    public static readonly PageKey NeighbourKeys =
-        new(", .", "other node", 0, (',', static state => Neighbour(state, -1)), ('.', static state => Neighbour(state, 1)));
+    public static readonly PageKey AdjacentNodeKeys =
+        new(", .", "other node", 0, (',', static state => OpenAdjacentNode(state, -1)), ('.', static state => OpenAdjacentNode(state, 1)));
 
     private readonly NodeBody _body = new();
-    private bool _evidence;
+    private bool _showEvidence;
 
     public NodeView() => Keys = new KeyMap
     {
-        { "charts of 1m 5m 15m 1h 3h 6h 12h 24h 3d 7d 30d", PageKey.Zoom(static (state, by) => state.Node.Zoom(by), 1) },
-        { "the node before or after", NeighbourKeys.At(9) },
-        { "scroll the tables", PageKey.Scroll(_body.Scroll, static () => ChartsAPage, 10) },
-        { "why it has this state: the evidence", new PageKey('e', "why this state", 7, _ => _evidence = !_evidence) },
-        { "back to the nodes", new PageKey(Key.Esc, "back", 4, Leave) },
-        { "", PageKeys.Processes.At(2), PageKeys.Warn.At(3), PageKeys.Help.At(5), PageKeys.Quit.At(6), PageKeys.Time.At(8) },
+        { "charts of 1m 5m 15m 1h 3h 6h 12h 24h 3d 7d 30d", PageKey.ForZoom(static (state, offset) => state.Node.Zoom(offset), 1) },
+        { "the node before or after", AdjacentNodeKeys.WithPosition(9) },
+        { "scroll the tables", PageKey.ForScrolling(_body.Scroll, static () => PanesPerPage, 10) },
+        { "why it has this state: the evidence", new PageKey('e', "why this state", 7, _ => _showEvidence = !_showEvidence) },
+        { "back to the nodes", new PageKey(Key.Esc, "back", 4, GoBack) },
+        { "", PageKeys.Processes.WithPosition(2), PageKeys.NewAlert.WithPosition(3), PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6), PageKeys.Time.WithPosition(8) },
         { "its containers", PageKeys.Containers },
-        { "", new(Key.Backspace, "", 0, Leave), PageKeys.Compare },
+        { "", new(Key.Backspace, "", 0, GoBack), PageKeys.Compare },
     };
 
     public string Name => "node";
 
-    public IEnumerable<SeedRequest> Questions(AppState state) => state.Node.Questions();
+    public IEnumerable<SeedRequest> GetRequests(AppState state) => state.Node.GetRequests();
 
-    public long? ArrowMs(AppState state) => state.Node.Range.TenthMs;
+    public long? GetArrowStepMs(AppState state) => state.Node.Range.PanStepMs;
 
     public KeyMap Keys { get; }
 
-    public string Argument => "NODE";
+    public string ArgumentName => "NODE";
 
-    public IEnumerable<string> Choices(AppState state, string[] done) => done.Length == 0 ? PaletteCommands.NodeNames(state) : [];
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
 
-    public string? Ask(AppState state, string argument) => OpenNamed(state, argument);
+    public string? ApplyArgument(AppState state, string argument) => OpenByName(state, argument);
 
-    public static string? OpenNamed(AppState state, string name)
+    public static string? OpenByName(AppState state, string name)
     {
         if (state.Fleet.FindByName(name) is not { } node)
         {
-            return $"there is no node {name}{DidYouMean.Hint(name, PaletteCommands.NodeNames(state))}";
+            return $"there is no node {name}{DidYouMean.FormatHint(name, PaletteCommands.GetNodeNames(state))}";
         }
 
         state.Nodes.Select(node.Id);
@@ -50,7 +50,7 @@ internal sealed class NodeView : IView
 
     public bool IsReady(AppState state) => NodeBody.IsReady(state);
 
-    public void OnMouse(AppState state, Mouse mouse) => _body.Scroll(Math.Sign(mouse.Wheel));
+    public void OnMouse(AppState state, Mouse mouse) => _body.Scroll(Math.Sign(mouse.WheelDelta));
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
@@ -59,24 +59,24 @@ internal sealed class NodeView : IView
         {
             var inner = Panel.Draw(screen, area, theme, "node");
             var text = state.Node.Id is null ? "no node is open: choose one in the nodes view (1)"
-                : state.Past.Fleet is not null ? "this node was not known then; n leads back to now"
+                : state.History.Fleet is not null ? "this node was not known then; n leads back to now"
                 : "the seed no longer knows this node";
-            Panel.Say(screen, inner, text, theme);
+            Panel.DrawMessage(screen, inner, text, theme);
             return;
         }
 
         _body.Draw(screen, area, row, state, theme);
-        if (_evidence)
+        if (_showEvidence)
         {
             EvidencePanel.Draw(screen, area, row, state, theme);
         }
     }
 
-    private void Leave(AppState state)
+    private void GoBack(AppState state)
     {
-        if (_evidence)
+        if (_showEvidence)
         {
-            _evidence = false;
+            _showEvidence = false;
         }
         else
         {
@@ -84,14 +84,14 @@ internal sealed class NodeView : IView
         }
     }
 
-    private static void Neighbour(AppState state, int by)
+    private static void OpenAdjacentNode(AppState state, int offset)
     {
         if (state.Node.Id is { } id)
         {
             state.Nodes.Select(id);
         }
 
-        state.Nodes.Move(by);
+        state.Nodes.MoveSelection(offset);
         if (state.Nodes.Selected is { } selected)
         {
             state.Node.Open(selected.Id);

@@ -2,23 +2,23 @@ namespace ClusterMonitor.Tui;
 
 internal sealed class ColumnChooser
 {
-    private List<(NodeColumn Column, bool On)> _lines = [];
-    private readonly KeyMap _map;
-    private int _at;
+    private List<(NodeColumn Column, bool On)> _entries = [];
+    private readonly KeyMap _keyMap;
+    private int _selectedIndex;
 
-    public ColumnChooser() => _map = new KeyMap
+    public ColumnChooser() => _keyMap = new KeyMap
     {
-        [Key.CursorUp] = _ => _at = Math.Max(0, _at - 1),
-        [Key.CursorDown] = _ => _at = Math.Min(_lines.Count - 1, _at + 1),
-        [Key.CursorLeft] = _ => Shift(-1),
-        [Key.CursorRight] = _ => Shift(1),
+        [Key.CursorUp] = _ => _selectedIndex = Math.Max(0, _selectedIndex - 1),
+        [Key.CursorDown] = _ => _selectedIndex = Math.Min(_entries.Count - 1, _selectedIndex + 1),
+        [Key.CursorLeft] = _ => MoveSelected(-1),
+        [Key.CursorRight] = _ => MoveSelected(1),
         [Key.Esc, Key.Enter, 'c', 'q'] = _ => IsOpen = false,
-        [' '] = _ => _lines[_at] = _lines[_at] with { On = !_lines[_at].On },
-        ['+'] = state => state.Type(new Prompt("metric", "system.disk.io{direction=read}") { Entered = text => Insert(state, text) }),
-        ['0'] = _ => _lines =
+        [' '] = _ => _entries[_selectedIndex] = _entries[_selectedIndex] with { On = !_entries[_selectedIndex].On },
+        ['+'] = state => state.ShowPrompt(new Prompt("metric", "system.disk.io{direction=read}") { OnSubmit = text => Insert(state, text) }),
+        ['0'] = _ => _entries =
         [
-            .. NodeColumn.Usual.Select(c => (c, true)),
-            .. _lines.Where(l => !NodeColumn.Usual.Contains(l.Column)).Select(l => (l.Column, false)),
+            .. NodeColumn.DefaultColumns.Select(c => (c, true)),
+            .. _entries.Where(l => !NodeColumn.DefaultColumns.Contains(l.Column)).Select(l => (l.Column, false)),
         ],
     };
 
@@ -26,42 +26,42 @@ internal sealed class ColumnChooser
 
     public void Open(NodeList list)
     {
-        var off = NodeColumn.Usual.Concat(NodeColumn.Numbers).Distinct().Except(list.Columns);
-        _lines = [.. list.Columns.Select(c => (c, true)), .. off.Select(c => (c, false))];
+        var hiddenColumns = NodeColumn.DefaultColumns.Concat(NodeColumn.NumericColumns).Distinct().Except(list.Columns);
+        _entries = [.. list.Columns.Select(c => (c, true)), .. hiddenColumns.Select(c => (c, false))];
         IsOpen = true;
-        _at = 0;
+        _selectedIndex = 0;
     }
 
     public void OnKey(AppState state, Key key)
     {
-        _map.Run(state, key);
-        Use(state);
+        _keyMap.TryHandle(state, key);
+        Apply(state);
     }
 
     public void Draw(Screen screen, Rect area, Theme theme)
     {
         var width = Math.Min(area.Width, 56);
-        var height = Math.Min(area.Height, _lines.Count + 3);
+        var height = Math.Min(area.Height, _entries.Count + 3);
         var box = new Rect(area.X + ((area.Width - width) / 2), area.Y + ((area.Height - height) / 2), width, height);
-        screen.Fill(box, theme.Mono ? Rgb.Default : theme.Panel);
-        var inner = Panel.Draw(screen, box, theme, "columns", "c closes", strong: true);
+        screen.Fill(box, theme.IsMonochrome ? Rgb.Default : theme.Panel);
+        var inner = Panel.Draw(screen, box, theme, "columns", "c closes", highlighted: true);
         var rows = Math.Max(1, inner.Height - 1);
-        var top = Math.Clamp(_at - rows + 1, 0, Math.Max(0, _lines.Count - rows));
-        for (var i = 0; i < rows && top + i < _lines.Count; i++)
+        var top = Math.Clamp(_selectedIndex - rows + 1, 0, Math.Max(0, _entries.Count - rows));
+        for (var i = 0; i < rows && top + i < _entries.Count; i++)
         {
-            var (column, on) = _lines[top + i];
-            var selected = top + i == _at;
+            var (column, isVisible) = _entries[top + i];
+            var isSelected = top + i == _selectedIndex;
             var style = new Style(
-                on ? theme.Text : theme.Muted, selected ? theme.Selection : Rgb.Default, selected ? theme.SelectionAttributes : default);
+                isVisible ? theme.Text : theme.Muted, isSelected ? theme.Selection : Rgb.Default, isSelected ? theme.SelectionAttributes : default);
             screen.Fill(
                 new Rect(inner.X, inner.Y + i, inner.Width, 1),
-                selected ? theme.Selection : theme.Mono ? Rgb.Default : theme.Panel,
+                isSelected ? theme.Selection : theme.IsMonochrome ? Rgb.Default : theme.Panel,
                 style.Attributes);
-            var x = screen.Text(inner.X + 1, inner.Y + i, on ? "[x] " : "[ ] ", style);
-            screen.Field(x, inner.Y + i, column.Word, inner.Right - x - 1, selected ? style.Bold : style);
+            var x = screen.DrawText(inner.X + 1, inner.Y + i, isVisible ? "[x] " : "[ ] ", style);
+            screen.DrawField(x, inner.Y + i, column.Key, inner.Right - x - 1, isSelected ? style.Bold : style);
         }
 
-        screen.Field(
+        screen.DrawField(
             inner.X + 1,
             inner.Bottom - 1,
             $"Space on/off  {theme.LeftRight} order  + any metric  0 as it was",
@@ -69,32 +69,32 @@ internal sealed class ColumnChooser
             new Style(theme.Muted));
     }
 
-    private string? Insert(AppState state, string word)
+    private string? Insert(AppState state, string name)
     {
-        if (NodeColumn.Parse(word, out var complaint) is not { } column)
+        if (NodeColumn.Parse(name, out var error) is not { } column)
         {
-            return complaint;
+            return error;
         }
 
-        _lines.RemoveAll(l => l.Column.Word == column.Word);
-        _lines.Insert(_lines.Count(l => l.On), (column, true));
-        Use(state);
+        _entries.RemoveAll(l => l.Column.Key == column.Key);
+        _entries.Insert(_entries.Count(l => l.On), (column, true));
+        Apply(state);
         return null;
     }
 
-    private void Shift(int by)
+    private void MoveSelected(int offset)
     {
-        var to = Math.Clamp(_at + by, 0, _lines.Count - 1);
-        (_lines[_at], _lines[to]) = (_lines[to], _lines[_at]);
-        _at = to;
+        var targetIndex = Math.Clamp(_selectedIndex + offset, 0, _entries.Count - 1);
+        (_entries[_selectedIndex], _entries[targetIndex]) = (_entries[targetIndex], _entries[_selectedIndex]);
+        _selectedIndex = targetIndex;
     }
 
-    private void Use(AppState state)
+    private void Apply(AppState state)
     {
-        var chosen = _lines.Where(l => l.On).Select(l => l.Column).ToArray();
-        if (!chosen.SequenceEqual(state.Nodes.Columns))
+        var visibleColumns = _entries.Where(l => l.On).Select(l => l.Column).ToArray();
+        if (!visibleColumns.SequenceEqual(state.Nodes.Columns))
         {
-            state.Nodes.Columns = chosen;
+            state.Nodes.Columns = visibleColumns;
         }
     }
 }

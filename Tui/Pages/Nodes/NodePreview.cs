@@ -1,36 +1,36 @@
 namespace ClusterMonitor.Tui;
 
-/// <summary>The selected node below a list of nodes, where the list leaves room for it.</summary>
+/// <summary>Shows the selected node below a node list when there is enough room.</summary>
 internal sealed class NodePreview
 {
-    private const int LeastHeight = 14;
+    private const int MinHeight = 14;
 
     private readonly NodeBody _body = new();
 
-    /// <summary>It was drawn, so its details are wanted.</summary>
-    public bool Shown { get; private set; }
+    /// <summary>Gets whether the preview was drawn in the last frame and therefore needs node details.</summary>
+    public bool IsVisible { get; private set; }
 
-    public bool IsReady(AppState state) => !Shown || NodeBody.IsReady(state);
+    public bool IsReady(AppState state) => !IsVisible || NodeBody.IsReady(state);
 
-    public void Zoom(AppState state, int by)
+    public void Zoom(AppState state, int steps)
     {
-        if (Shown)
+        if (IsVisible)
         {
-            state.Node.Zoom(by);
+            state.Node.Zoom(steps);
         }
     }
 
-    /// <summary>Draws it below a list of this height, if it fits, and returns what is the list's.</summary>
+    /// <summary>Draws the preview below a list of the given height, if it fits, and returns the area left for the list.</summary>
     public Rect Draw(Screen screen, Rect area, int listHeight, AppState state, Theme theme)
     {
         var (list, below) = area.CutTop(listHeight);
-        Shown = false;
-        if (below.Height < LeastHeight || state.Nodes.Selected is not { } selected || selected.Id != state.Node.Id)
+        IsVisible = false;
+        if (below.Height < MinHeight || state.Nodes.Selected is not { } selected || selected.Id != state.Node.Id)
         {
             return area;
         }
 
-        Shown = true;
+        IsVisible = true;
         _body.Draw(screen, below, selected, state, theme);
         return list;
     }

@@ -1,26 +1,26 @@
 namespace ClusterMonitor.Tui;
 
 /// <summary>
-/// The fleet: a row for each node. Only the rows that are seen are drawn. A fleet so small that it leaves room shows the selected node
-/// below.
+/// Lists the fleet with one row per node, drawing only the visible rows. If the list leaves enough room, a preview of the selected node is
+/// shown below it.
 /// </summary>
 internal sealed class NodesView : IView
 {
     private readonly NodePreview _preview = new();
-    private readonly StatusSummaryLine _verdict = new();
-    private readonly ColumnChooser _chooser = new();
-    private IReadOnlyList<NodeColumn>? _chosen;
+    private readonly StatusSummaryLine _statusLine = new();
+    private readonly ColumnChooser _columnChooser = new();
+    private IReadOnlyList<NodeColumn>? _configuredColumns;
     private NodeColumn[] _columns = [];
     private TableColumns _table = new();
 
     public NodesView() => Keys = new KeyMap
     {
-        { "select a node; Home and End; mouse wheel", PageKey.Rows(static state => state.Nodes), new("PgUp PgDn", "", 0) },
+        { "select a node; Home and End; mouse wheel", PageKey.ForRowSelection(static state => state.Nodes), new("PgUp PgDn", "", 0) },
         { "open it; or click it twice", new PageKey(Key.Enter, "open", 1, PageKeys.OpenSelected) },
         {
             "sort by the next or previous column, or click a heading",
-            new('s', "sort", 3, static state => SortByNext(state, 1)),
-            new('S', "", 0, static state => SortByNext(state, -1))
+            new('s', "sort", 3, static state => CycleSortColumn(state, 1)),
+            new('S', "", 0, static state => CycleSortColumn(state, -1))
         },
         {
             "turn the order round", new PageKey('r', "reverse", 14, static state =>
@@ -29,49 +29,49 @@ internal sealed class NodesView : IView
                 state.Nodes.Refresh(state.Fleet);
             })
         },
-        { "filter; Esc clears it", PageKeys.Filter.At(2) },
-        { "columns: which, in which order, any metric", new PageKey('c', "columns", 11, state => _chooser.Open(state.Nodes)) },
-        { "mark nodes; compare them", new(Key.Space, "mark", 8, static state => state.Nodes.Mark()), PageKeys.Compare.At(9) },
-        { "all processes of its machine", PageKeys.Processes.At(10) },
+        { "filter; Esc clears it", PageKeys.Filter.WithPosition(2) },
+        { "columns: which, in which order, any metric", new PageKey('c', "columns", 11, state => _columnChooser.Open(state.Nodes)) },
+        { "mark nodes; compare them", new(Key.Space, "mark", 8, static state => state.Nodes.ToggleMark()), PageKeys.Compare.WithPosition(9) },
+        { "all processes of its machine", PageKeys.Processes.WithPosition(10) },
         { "the containers of all machines", PageKeys.Containers },
-        { "warn me: a rule of what is shown", PageKeys.Warn.At(4) },
-        { "add a machine: the line to paste there", PageKeys.AddMachine.At(13) },
-        { "", PageKeys.Help.At(5), PageKeys.Quit.At(6), PageKeys.Time.At(7), PageKeys.Command.At(12) },
-        { "", new(Key.Esc, "", 0, PageKeys.ShowAll), PageKey.Zoom(_preview.Zoom) },
+        { "warn me: a rule of what is shown", PageKeys.NewAlert.WithPosition(4) },
+        { "add a machine: the line to paste there", PageKeys.AddNode.WithPosition(13) },
+        { "", PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6), PageKeys.Time.WithPosition(7), PageKeys.Command.WithPosition(12) },
+        { "", new(Key.Esc, "", 0, PageKeys.ClearFilterOrReturnToLive), PageKey.ForZoom(_preview.Zoom) },
     };
 
     public string Name => "nodes";
 
     public bool SelectsNodes => true;
 
-    public IEnumerable<SeedRequest> Questions(AppState state) => state.Nodes.Columns
+    public IEnumerable<SeedRequest> GetRequests(AppState state) => state.Nodes.Columns
         .OfType<MetricColumn>()
-        .Select(column => column.Question(state.Past.AtMs, state.Clock.SeedNowMs))
-        .Concat(_preview.Shown ? state.Node.Questions() : []);
+        .Select(column => column.CreateRequest(state.History.AtMs, state.Clock.SeedNowMs))
+        .Concat(_preview.IsVisible ? state.Node.GetRequests() : []);
 
-    public long? ArrowMs(AppState state) => 1000;
+    public long? GetArrowStepMs(AppState state) => 1000;
 
     public KeyMap Keys { get; }
-    public bool TakesAllKeys => _chooser.IsOpen;
-    public string Argument => "WORDS";
+    public bool CapturesAllKeys => _columnChooser.IsOpen;
+    public string ArgumentName => "WORDS";
 
-    public string? Ask(AppState state, string argument)
+    public string? ApplyArgument(AppState state, string argument)
     {
         state.FilterNodes(argument);
         return null;
     }
 
-    public bool IsReady(AppState state) => state.Fleet.IsKnown && !state.Past.Loading && _preview.IsReady(state);
+    public bool IsReady(AppState state) => state.Fleet.IsLoaded && !state.History.IsLoading && _preview.IsReady(state);
 
     public void OnKey(AppState state, Key key)
     {
-        if (_chooser.IsOpen)
+        if (_columnChooser.IsOpen)
         {
-            _chooser.OnKey(state, key);
+            _columnChooser.OnKey(state, key);
         }
         else
         {
-            Keys.Run(state, key);
+            Keys.TryHandle(state, key);
         }
     }
 
@@ -79,9 +79,9 @@ internal sealed class NodesView : IView
     {
         var x = mouse.ScreenPosition.X;
         var y = mouse.ScreenPosition.Y;
-        if (mouse.IsPress && _table.HeadingAt(x, y) is { } heading)
+        if (mouse.IsLeftPress && _table.GetHeadingAt(x, y) is { } heading)
         {
-            state.Nodes.SortBy(heading == 0 ? NodeColumn.State : _columns[heading - 1].SortedBy);
+            state.Nodes.SortBy(heading == 0 ? NodeColumn.State : _columns[heading - 1].SortColumn);
             state.Nodes.Refresh(state.Fleet);
         }
         else if (state.Nodes.OnMouse(mouse))
@@ -94,7 +94,7 @@ internal sealed class NodesView : IView
     {
         var list = state.Nodes;
 
-        // A border, the headings and a row for each node.
+        // Add three lines for the borders and the heading row.
         area = _preview.Draw(screen, area, Math.Max(list.Rows.Count, 1) + 3, state, theme);
         Span<char> buffer = stackalloc char[96];
         var length = 0;
@@ -111,92 +111,92 @@ internal sealed class NodesView : IView
         var inner = Panel.Draw(screen, area, theme, title, buffer[..length]);
         if (state.Fleet.Count == 0)
         {
-            NoNodes.Draw(screen, inner, state, theme);
+            EmptyNodeListMessage.Draw(screen, inner, state, theme);
             return;
         }
 
         if (list.Rows.Count == 0)
         {
-            NoNodes.Say(screen, inner, theme, "no node matches the filter", "Esc clears it");
+            EmptyNodeListMessage.DrawMessage(screen, inner, theme, "no node matches the filter", "Esc clears it");
         }
 
-        _verdict.Draw(screen, area.Y, area.X + 5 + Width.OfText(title), area.Right - length - 5, state, theme);
+        _statusLine.Draw(screen, area.Y, area.X + 5 + DisplayWidth.GetTextWidth(title), area.Right - length - 5, state, theme);
         DrawRows(screen, inner, state, theme);
-        Panel.Foot(
-            screen, area, list.Columns.OfType<MetricColumn>().FirstOrDefault(c => c.Refusal.Length > 0)?.Refusal ?? "", theme.Warn, theme);
-        if (_chooser.IsOpen)
+        Panel.DrawFooter(
+            screen, area, list.Columns.OfType<MetricColumn>().FirstOrDefault(c => c.Error.Length > 0)?.Error ?? "", theme.Warn, theme);
+        if (_columnChooser.IsOpen)
         {
-            _chooser.Draw(screen, area, theme);
+            _columnChooser.Draw(screen, area, theme);
         }
     }
 
     private void DrawRows(Screen screen, Rect inner, AppState state, Theme theme)
     {
         var list = state.Nodes;
-        if (_chosen != list.Columns)
+        if (_configuredColumns != list.Columns)
         {
-            // The sign of the state precedes the name, which is always there.
-            _chosen = list.Columns;
-            _columns = [NodeColumn.Name, .. _chosen];
+            // The state glyph and the node name are always the first two columns.
+            _configuredColumns = list.Columns;
+            _columns = [NodeColumn.Name, .. _configuredColumns];
             _table = new TableColumns([new Column("", 1, 1, 1, 0), .. _columns.Select(c => c.Layout)]);
         }
 
-        var sorted = Array.IndexOf(_columns, list.SortColumn) + 1;
-        var mark = list.Descending ? theme.Descending : theme.Ascending;
-        var rows = _table.Draw(screen, inner, theme, sorted > 0 ? sorted : null, mark);
+        var sortColumn = Array.IndexOf(_columns, list.SortColumn) + 1;
+        var sortIndicator = list.Descending ? theme.Descending : theme.Ascending;
+        var rows = _table.Draw(screen, inner, theme, sortColumn > 0 ? sortColumn : null, sortIndicator);
         for (var i = 0; i < _columns.Length; i++)
         {
-            if (_columns[i] == NodeColumn.Trail && _table[i + 1] is { Shown: true } trail)
+            if (_columns[i] == NodeColumn.CpuSparkline && _table[i + 1] is { IsVisible: true } trail)
             {
-                screen.Text(trail.X, inner.Y, _columns[i].HeadingOf(trail.Width), theme.Heading, trail.Width);
+                screen.DrawText(trail.X, inner.Y, _columns[i].GetHeading(trail.Width), theme.Heading, trail.Width);
             }
         }
 
-        var second = state.Past.Fleet is { } past ? past.TimeMs / 1000 : (state.Clock.SeedNowMs / 1000) - 1;
-        var moment = new FleetFreshness(second, state.Stale);
-        foreach (var (line, row) in _table.Rows(screen, rows, list, theme))
+        var second = state.History.Fleet is { } pastFleet ? pastFleet.TimeMs / 1000 : (state.Clock.SeedNowMs / 1000) - 1;
+        var freshness = new FleetFreshness(second, state.IsStale);
+        foreach (var (line, row) in _table.GetVisibleRows(screen, rows, list, theme))
         {
-            DrawRow(line, inner, row, moment, state);
+            DrawRow(line, inner, row, freshness, state);
         }
     }
 
-    private void DrawRow(TableCell line, Rect inner, FleetRow row, FleetFreshness moment, AppState state)
+    private void DrawRow(TableCell line, Rect inner, FleetRow row, FleetFreshness freshness, AppState state)
     {
         var theme = line.Theme;
-        if (state.Nodes.Marked.Contains(row.Id))
+        if (state.Nodes.MarkedIds.Contains(row.Id))
         {
-            line.Screen.Put(inner.X, line.Y, theme.Mark, line.In(theme.Accent).Bold);
+            line.Screen.Put(inner.X, line.Y, theme.MarkGlyph, line.GetStyle(theme.Accent).Bold);
         }
 
-        var colour = moment.Colour(theme.StateColour(row.State), theme);
-        line.Screen.Put(_table[0].X, line.Y, theme.StateGlyph(row.State), line.In(colour));
-        if (!state.Past.Active && state.Alerts.MarkOf(row.Id) is var mark and not Severity.Unspecified)
+        var color = freshness.GetColor(theme.GetStateColor(row.State), theme);
+        line.Screen.Put(_table[0].X, line.Y, theme.GetStateGlyph(row.State), line.GetStyle(color));
+        if (!state.History.IsActive && state.Alerts.GetHighestSeverity(row.Id) is var severity and not Severity.Unspecified)
         {
-            // In the gap before the name: it needs no column of its own.
-            line.Screen.Put(_table[1].X - 1, line.Y, AlertColours.Glyph(mark), line.In(AlertColours.Of(mark, theme)).Bold);
+            // Draw the alert glyph in the gap before the name, so that it needs no column.
+            line.Screen.Put(_table[1].X - 1, line.Y, AlertColors.GetGlyph(severity), line.GetStyle(AlertColors.GetColor(severity, theme)).Bold);
         }
 
-        var silentFrom = int.MaxValue;
+        var noDataX = int.MaxValue;
         for (var i = 0; i < _columns.Length; i++)
         {
-            var place = _table[i + 1];
-            if (place.Shown && (row.HasNumbers || _columns[i] == NodeColumn.Name || _columns[i] == NodeColumn.State))
+            var position = _table[i + 1];
+            if (position.IsVisible && (row.HasNumbers || _columns[i] == NodeColumn.Name || _columns[i] == NodeColumn.State))
             {
-                _columns[i].Draw(line with { Place = place }, row, moment);
+                _columns[i].Draw(line with { Position = position }, row, freshness);
             }
-            else if (place.Shown)
+            else if (position.IsVisible)
             {
-                silentFrom = Math.Min(silentFrom, place.X);
+                noDataX = Math.Min(noDataX, position.X);
             }
         }
 
         if (!row.HasNumbers)
         {
-            DrawSilence(line, Math.Min(silentFrom, _table[_columns.Length].Right + 2), inner.Right - 1, row, state.Clock);
+            DrawNoDataMessage(line, Math.Min(noDataX, _table[_columns.Length].Right + 2), inner.Right - 1, row, state.Clock);
         }
     }
 
-    private static void DrawSilence(TableCell line, int x, int end, FleetRow row, Clock clock)
+    private static void DrawNoDataMessage(TableCell line, int x, int end, FleetRow row, Clock clock)
     {
         var screen = line.Screen;
         var y = line.Y;
@@ -204,26 +204,26 @@ internal sealed class NodesView : IView
         if (row.Vitals.TimeMs == 0)
         {
             var text = row.State == AvailabilityJoining ? "waiting for its first sample" : "no data";
-            x = screen.Text(x, y, text, line.Muted, end - x);
+            x = screen.DrawText(x, y, text, line.MutedStyle, end - x);
         }
         else
         {
-            x = screen.Text(x, y, "no data since ", line.Muted, end - x);
-            x = screen.Text(x, y, clock.Moment(row.Vitals.TimeMs, line.Buffer), line.Muted, Math.Max(0, end - x));
+            x = screen.DrawText(x, y, "no data since ", line.MutedStyle, end - x);
+            x = screen.DrawText(x, y, clock.FormatShortTime(row.Vitals.TimeMs, line.Buffer), line.MutedStyle, Math.Max(0, end - x));
         }
 
         if (row.Standing.Reason.Length > 0 && end - x > 6)
         {
             var reason = row.Standing.Reason.AsSpan(0, Math.Min(200, row.Standing.Reason.Length));
             var faint = theme.Faint == 0 ? theme.Muted : Rgb.Mix(theme.Muted, theme.Faint, 0.4);
-            screen.Text(x + 2, y, reason, line.In(faint), end - 2 - x);
+            screen.DrawText(x + 2, y, reason, line.GetStyle(faint), end - 2 - x);
         }
     }
 
-    private static void SortByNext(AppState state, int by)
+    private static void CycleSortColumn(AppState state, int offset)
     {
-        var columns = state.Nodes.Sortable.ToList();
-        state.Nodes.SortBy(columns[(columns.IndexOf(state.Nodes.SortColumn) + by + columns.Count) % columns.Count]);
+        var columns = state.Nodes.SortableColumns.ToList();
+        state.Nodes.SortBy(columns[(columns.IndexOf(state.Nodes.SortColumn) + offset + columns.Count) % columns.Count]);
         state.Nodes.Refresh(state.Fleet);
     }
 }

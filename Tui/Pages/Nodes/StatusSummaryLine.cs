@@ -2,28 +2,28 @@ namespace ClusterMonitor.Tui;
 
 internal sealed class StatusSummaryLine
 {
-    private StatusSummaryInput _facts;
-    private StatusSummary _verdict;
+    private StatusSummaryInput _input;
+    private StatusSummary _summary;
     private string _text = "";
 
-    public string Of(AppState state)
+    public string GetText(AppState state)
     {
-        var facts = StatusSummaryInput.Of(state.Fleet, state.Past.Active ? null : state.Alerts);
-        if (facts != _facts || _text.Length == 0)
+        var input = StatusSummaryInput.From(state.Fleet, state.History.IsActive ? null : state.Alerts);
+        if (input != _input || _text.Length == 0)
         {
-            _facts = facts;
-            _verdict = StatusSummary.Of(facts);
-            _text = _verdict.Say(state.Clock);
+            _input = input;
+            _summary = StatusSummary.From(input);
+            _text = _summary.Format(state.Clock);
         }
 
         return _text;
     }
 
-    /// <summary>Draws as much of the sentence as there is room for: the least important part is left out first.</summary>
+    /// <summary>Draws the summary, dropping the trailing, least important clauses until the text fits.</summary>
     public void Draw(Screen screen, int y, int left, int right, AppState state, Theme theme)
     {
-        ReadOnlySpan<char> text = Of(state);
-        while (Width.OfText(text) > right - left - 2 && text.Length > 0)
+        ReadOnlySpan<char> text = GetText(state);
+        while (DisplayWidth.GetTextWidth(text) > right - left - 2 && text.Length > 0)
         {
             text = text[..Math.Max(0, text.LastIndexOfAny(',', ';'))];
         }
@@ -31,8 +31,8 @@ internal sealed class StatusSummaryLine
         if (text.Length > 0)
         {
             screen.Put(left, y, ' ', default);
-            var colour = _verdict.Level switch { StatusLevel.Good => theme.Good, StatusLevel.Warn => theme.Warn, _ => theme.Bad };
-            var end = screen.Text(left + 1, y, text, new Style(state.Stale ? theme.Muted : colour));
+            var color = _summary.Level switch { StatusLevel.Ok => theme.Good, StatusLevel.Warning => theme.Warn, _ => theme.Bad };
+            var end = screen.DrawText(left + 1, y, text, new Style(state.IsStale ? theme.Muted : color));
             screen.Put(end, y, ' ', default);
         }
     }

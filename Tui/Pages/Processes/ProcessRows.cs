@@ -11,41 +11,41 @@ internal enum ProcessOrder
     Pid,
 }
 
-/// <param name="Depth">In the tree; 0: it has no parent in the list.</param>
+/// <param name="Depth">The depth in the process tree, or 0 if the parent is not in the list.</param>
 internal sealed record ProcessRow(ProcessLine Process, int Depth);
 
-/// <summary>The processes of a machine that match the filter, in order or as a tree, with one of them selected.</summary>
+/// <summary>A selectable list of the processes on a node that match the filter, shown as a sorted list or as a tree.</summary>
 internal sealed class ProcessRows : RowList<ProcessRow>
 {
     private ProcessList? _list;
 
     public ProcessRows()
-        : base(static (a, b) => a.Process.Pid == b.Process.Pid) => StaysFirst = true;
+        : base(static (a, b) => a.Process.Pid == b.Process.Pid) => PinsFirstRow = true;
 
     public ProcessOrder Order { get; private set; }
-    public bool Reversed { get; private set; }
+    public bool IsReversed { get; private set; }
     public bool IsTree { get; private set; }
     public string Filter { get; private set; } = "";
 
-    public void Take(ProcessList? list)
+    public void Update(ProcessList? list)
     {
         _list = list;
-        Arrange();
+        UpdateRows();
     }
 
     public void SortBy(ProcessOrder order)
     {
-        Reversed = order == Order && !Reversed;
+        IsReversed = order == Order && !IsReversed;
         Order = order;
-        Arrange();
+        UpdateRows();
     }
 
-    public void Step(int by)
+    public void CycleSortOrder(int offset)
     {
         var count = Enum.GetValues<ProcessOrder>().Length;
-        Order = (ProcessOrder)(((int)Order + by + count) % count);
-        Reversed = false;
-        Arrange();
+        Order = (ProcessOrder)(((int)Order + offset + count) % count);
+        IsReversed = false;
+        UpdateRows();
     }
 
     public void Reverse() => SortBy(Order);
@@ -53,28 +53,28 @@ internal sealed class ProcessRows : RowList<ProcessRow>
     public void ToggleTree()
     {
         IsTree = !IsTree;
-        Arrange();
+        UpdateRows();
     }
 
-    public void FilterBy(string text)
+    public void SetFilter(string text)
     {
         Filter = text;
-        Arrange();
+        UpdateRows();
     }
 
-    private void Arrange()
+    private void UpdateRows()
     {
-        var all = (_list?.Processes ?? []).Where(Fits).ToList();
-        all.Sort(Compare);
-        Show(IsTree ? Tree(all) : [.. all.Select(p => new ProcessRow(p, 0))]);
+        var processes = (_list?.Processes ?? []).Where(MatchesFilter).ToList();
+        processes.Sort(Compare);
+        Show(IsTree ? BuildTree(processes) : [.. processes.Select(p => new ProcessRow(p, 0))]);
     }
 
-    private bool Fits(ProcessLine process) => Filter.Length == 0
+    private bool MatchesFilter(ProcessLine process) => Filter.Length == 0
         || process.Name.Contains(Filter, StringComparison.OrdinalIgnoreCase)
         || process.User.Equals(Filter, StringComparison.OrdinalIgnoreCase)
         || process.Pid.ToString(System.Globalization.CultureInfo.InvariantCulture) == Filter;
 
-    /// <summary>Numbers fall and words rise, unless reversed.</summary>
+    /// <summary>By default, usage columns sort in descending order and the other columns in ascending order.</summary>
     private int Compare(ProcessLine a, ProcessLine b)
     {
         var order = Order switch
@@ -87,29 +87,29 @@ internal sealed class ProcessRows : RowList<ProcessRow>
             ProcessOrder.User => string.CompareOrdinal(a.User, b.User),
             _ => a.Pid.CompareTo(b.Pid),
         };
-        order = Reversed ? -order : order;
+        order = IsReversed ? -order : order;
         return order != 0 ? order
             : b.ResidentBytes != a.ResidentBytes ? b.ResidentBytes.CompareTo(a.ResidentBytes)
             : a.Pid.CompareTo(b.Pid);
     }
 
     /// <summary>
-    /// Processes whose parent is not in the list are at the left. A machine can't have cycles, but a hostile answer can: each process is
-    /// listed once.
+    /// Builds the process tree, treating processes whose parent is not listed as roots. Each process is visited once, because an untrusted
+    /// response can contain cycles.
     /// </summary>
-    private static List<ProcessRow> Tree(List<ProcessLine> sorted)
+    private static List<ProcessRow> BuildTree(List<ProcessLine> sorted)
     {
-        var there = sorted.Select(p => p.Pid).ToHashSet();
+        var pids = sorted.Select(p => p.Pid).ToHashSet();
         var children = sorted.ToLookup(p => p.Parent);
-        var listed = new HashSet<int>();
+        var visited = new HashSet<int>();
         var rows = new List<ProcessRow>(sorted.Count);
-        var open = new Stack<ProcessRow>();
-        foreach (var root in sorted.Where(p => !there.Contains(p.Parent) || p.Parent == p.Pid).Concat(sorted))
+        var stack = new Stack<ProcessRow>();
+        foreach (var root in sorted.Where(p => !pids.Contains(p.Parent) || p.Parent == p.Pid).Concat(sorted))
         {
-            open.Push(new ProcessRow(root, 0));
-            while (open.TryPop(out var row))
+            stack.Push(new ProcessRow(root, 0));
+            while (stack.TryPop(out var row))
             {
-                if (!listed.Add(row.Process.Pid))
+                if (!visited.Add(row.Process.Pid))
                 {
                     continue;
                 }
@@ -117,7 +117,7 @@ internal sealed class ProcessRows : RowList<ProcessRow>
                 rows.Add(row);
                 foreach (var child in children[row.Process.Pid].Reverse())
                 {
-                    open.Push(new ProcessRow(child, row.Depth + 1));
+                    stack.Push(new ProcessRow(child, row.Depth + 1));
                 }
             }
         }

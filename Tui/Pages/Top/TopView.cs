@@ -6,64 +6,64 @@ internal sealed class TopView : IView
     {
         {
             new("#", 3, 3, 4, 2, RightAligned: true),
-            (cell, entry, state) => cell.Number(state.Top.Answer!.Entries.IndexOf(entry) + 1, cell.Muted)
+            (cell, entry, state) => cell.DrawNumber(state.Top.Response!.Entries.IndexOf(entry) + 1, cell.MutedStyle)
         },
-        { new("NAME", 10, 18, 32, 0), (cell, entry, _) => cell.Text(TopAggregations.NameOf(entry), cell.Name) },
+        { new("NAME", 10, 18, 32, 0), (cell, entry, _) => cell.DrawText(TopAggregations.GetDisplayName(entry), cell.NameStyle) },
         { new("", 4, 20, 60, 3), (cell, entry, state) => DrawBar(cell, entry, state.Top) },
-        { new("MEAN", 8, 8, 9, 0, RightAligned: true), (cell, entry, state) => DrawValue(cell, entry.Mean, state.Top, cell.Plain) },
-        { new("MAX", 8, 8, 9, 1, RightAligned: true), (cell, entry, state) => DrawValue(cell, entry.Max, state.Top, cell.Plain) },
-        { new("AT", 8, 8, 15, 5), (cell, entry, state) => cell.Text(cell.When(entry.MaxMs, state.Clock), cell.Muted) },
-        { new("MIN", 8, 8, 9, 4, RightAligned: true), (cell, entry, state) => DrawValue(cell, entry.Min, state.Top, cell.Muted) },
-        { new("LAST", 8, 8, 9, 6, RightAligned: true), (cell, entry, state) => DrawValue(cell, entry.Last, state.Top, cell.Muted) },
+        { new("MEAN", 8, 8, 9, 0, RightAligned: true), (cell, entry, state) => DrawValue(cell, entry.Mean, state.Top, cell.DefaultStyle) },
+        { new("MAX", 8, 8, 9, 1, RightAligned: true), (cell, entry, state) => DrawValue(cell, entry.Max, state.Top, cell.DefaultStyle) },
+        { new("AT", 8, 8, 15, 5), (cell, entry, state) => cell.DrawText(cell.FormatTime(entry.MaxMs, state.Clock), cell.MutedStyle) },
+        { new("MIN", 8, 8, 9, 4, RightAligned: true), (cell, entry, state) => DrawValue(cell, entry.Min, state.Top, cell.MutedStyle) },
+        { new("LAST", 8, 8, 9, 6, RightAligned: true), (cell, entry, state) => DrawValue(cell, entry.Last, state.Top, cell.MutedStyle) },
     };
 
     public TopView() => Keys = new KeyMap
     {
         {
             "the next or previous metric",
-            new('s', "metric", 2, static state => state.Top.StepMetric(1)),
-            new('S', "", 0, static state => state.Top.StepMetric(-1))
+            new('s', "metric", 2, static state => state.Top.CycleMetric(1)),
+            new('S', "", 0, static state => state.Top.CycleMetric(-1))
         },
-        { "of the last 1m to 30d", PageKey.Zoom(static (state, by) => state.Top.Zoom(by), 3, "range") },
+        { "of the last 1m to 30d", PageKey.ForZoom(static (state, by) => state.Top.Zoom(by), 3, "range") },
         {
             "by mean, max, min, last; least first",
-            new('b', "by", 7, static state => state.Top.StepBy()),
+            new('b', "by", 7, static state => state.Top.CycleAggregation()),
             new('r', "reverse", 8, static state => state.Top.Reverse())
         },
-        { "", new(Key.Enter, "open", 1, Open), PageKeys.Warn.At(4), PageKeys.Help.At(5), PageKeys.Quit.At(6) },
-        { "", PageKeys.Time.At(9), PageKeys.NextView.At(10), PageKeys.Processes },
-        { "", new(Key.Esc, "", 0, PageKeys.BackToNow), PageKey.Rows(static state => state.Top.Entries) },
+        { "", new(Key.Enter, "open", 1, OpenSelected), PageKeys.NewAlert.WithPosition(4), PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6) },
+        { "", PageKeys.Time.WithPosition(9), PageKeys.NextView.WithPosition(10), PageKeys.Processes },
+        { "", new(Key.Esc, "", 0, PageKeys.ReturnToLive), PageKey.ForRowSelection(static state => state.Top.Entries) },
     };
 
     public string Name => "top";
 
-    public IEnumerable<SeedRequest> Questions(AppState state) => [state.Top.Question(state.Past.AtMs, state.Clock.SeedNowMs)];
+    public IEnumerable<SeedRequest> GetRequests(AppState state) => [state.Top.CreateRequest(state.History.AtMs, state.Clock.SeedNowMs)];
 
-    public long? ArrowMs(AppState state) => state.Top.Range.TenthMs;
+    public long? GetArrowStepMs(AppState state) => state.Top.Range.PanStepMs;
 
     public KeyMap Keys { get; }
 
-    public string Argument => "METRIC";
+    public string ArgumentName => "METRIC";
 
-    public IEnumerable<string> Choices(AppState state, string[] done) => done.Length == 0 ? state.Metrics.Choices() : [];
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? state.Metrics.GetCompletions() : [];
 
-    public string? Ask(AppState state, string argument)
+    public string? ApplyArgument(AppState state, string argument)
     {
-        if (MetricChoice.Parse(argument, out var complaint) is { } metric)
+        if (MetricChoice.Parse(argument, out var error) is { } metric)
         {
             state.Top.Metric = metric;
         }
 
-        return complaint.Length > 0 ? complaint : null;
+        return error.Length > 0 ? error : null;
     }
 
-    public bool IsReady(AppState state) => state.Top.Answer is not null || state.Top.Refusal.Length > 0;
+    public bool IsReady(AppState state) => state.Top.Response is not null || state.Top.Error.Length > 0;
 
     public void OnMouse(AppState state, Mouse mouse)
     {
         if (state.Top.Entries.OnMouse(mouse))
         {
-            Open(state);
+            OpenSelected(state);
         }
     }
 
@@ -71,35 +71,35 @@ internal sealed class TopView : IView
     {
         var top = state.Top;
         var title =
-            $"{(top.Lowest ? "least" : "most")} {top.Metric.Title}, by {TopAggregations.Name(top.By)}, "
-                + $"{(state.Past.Active ? "" : "last ")}{top.Range.Name}";
-        var inner = Panel.Draw(screen, area, theme, title, Note(state));
-        if (top.Answer is not { } answer || answer.Entries.Count == 0 || top.Refusal.Length > 0)
+            $"{(top.LowestFirst ? "least" : "most")} {top.Metric.Title}, by {TopAggregations.GetName(top.Aggregation)}, "
+                + $"{(state.History.IsActive ? "" : "last ")}{top.Range.Name}";
+        var inner = Panel.Draw(screen, area, theme, title, FormatNote(state));
+        if (top.Response is not { } response || response.Entries.Count == 0 || top.Error.Length > 0)
         {
-            var text = top.Refusal.Length > 0 ? top.Refusal
-                : top.Answer is null ? $"asking the seed {theme.Ellipsis}"
+            var text = top.Error.Length > 0 ? top.Error
+                : top.Response is null ? $"asking the seed {theme.Ellipsis}"
                 : "no node measured this in that time";
-            Panel.Say(screen, inner, text, theme);
+            Panel.DrawMessage(screen, inner, text, theme);
             return;
         }
 
-        var column = top.AnswerTo.By switch { TopBy.Max => 4, TopBy.Min => 6, TopBy.Last => 7, _ => 3 };
-        _table.Draw(screen, inner, top.Entries, state, theme, column);
+        var sortColumn = top.ResponseSelection.Aggregation switch { TopBy.Max => 4, TopBy.Min => 6, TopBy.Last => 7, _ => 3 };
+        _table.Draw(screen, inner, top.Entries, state, theme, sortColumn);
     }
 
-    private static string Note(AppState state)
+    private static string FormatNote(AppState state)
     {
-        if (state.Top.Answer is not { } answer)
+        if (state.Top.Response is not { } response)
         {
             return "";
         }
 
-        var waiting = state.Top.AnswerTo == state.Top.Wish(state.Past.AtMs) ? "" : "asking, ";
-        var without = answer.NodesWithout > 0 ? $", {answer.NodesWithout} without" : "";
-        return $"{waiting}{answer.Nodes} nodes{without}";
+        var loadingPrefix = state.Top.ResponseSelection == state.Top.GetSelection(state.History.AtMs) ? "" : "asking, ";
+        var noDataSuffix = response.NodesWithout > 0 ? $", {response.NodesWithout} without" : "";
+        return $"{loadingPrefix}{response.Nodes} nodes{noDataSuffix}";
     }
 
-    private static double Ranked(TopEntry entry, TopBy by) => by switch
+    private static double GetRankedValue(TopEntry entry, TopBy aggregation) => aggregation switch
     {
         TopBy.Max => entry.Max,
         TopBy.Min => entry.Min,
@@ -107,20 +107,20 @@ internal sealed class TopView : IView
         _ => entry.Mean,
     };
 
-    private static void DrawValue(TableCell cell, double value, TopPage top, Style style) =>
-        cell.Number(Quantity.Measure(value, top.Answer!.Unit, cell.Buffer), style);
+    private static void DrawValue(TableCell cell, double value, TopViewState top, Style style) =>
+        cell.DrawNumber(Quantity.Measure(value, top.Response!.Unit, cell.Buffer), style);
 
-    /// <summary>Percent has a natural end; of anything else the largest on the list is a full bar.</summary>
-    private static void DrawBar(TableCell cell, TopEntry entry, TopPage top)
+    /// <summary>Ratios are drawn on a scale of 0 to 100%. Other values are scaled to the largest entry in the list.</summary>
+    private static void DrawBar(TableCell cell, TopEntry entry, TopViewState top)
     {
-        var answer = top.Answer!;
-        var isShare = answer.Unit == "1" && answer.Entries.All(e => e.Max <= 1.0001);
-        var scale = isShare ? 1 : answer.Entries.Max(e => Ranked(e, top.AnswerTo.By));
-        var fraction = scale > 0 ? Ranked(entry, top.AnswerTo.By) / scale : 0;
-        Bar.Draw(cell.Screen, cell.Place.X, cell.Y, cell.Place.Width, fraction, cell.Theme, cell.Plain);
+        var response = top.Response!;
+        var isRatio = response.Unit == "1" && response.Entries.All(e => e.Max <= 1.0001);
+        var scale = isRatio ? 1 : response.Entries.Max(e => GetRankedValue(e, top.ResponseSelection.Aggregation));
+        var fraction = scale > 0 ? GetRankedValue(entry, top.ResponseSelection.Aggregation) / scale : 0;
+        Bar.Draw(cell.Screen, cell.Position.X, cell.Y, cell.Position.Width, fraction, cell.Theme, cell.DefaultStyle);
     }
 
-    private static void Open(AppState state)
+    private static void OpenSelected(AppState state)
     {
         if (state.Top.Entries.Selected is { } entry)
         {

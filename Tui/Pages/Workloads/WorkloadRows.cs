@@ -12,59 +12,59 @@ internal enum WorkloadOrder
     State,
 }
 
-/// <summary>Workloads that match the filter, in order, with one of them selected.</summary>
+/// <summary>A sorted, selectable list of the workloads that match the filter.</summary>
 internal sealed class WorkloadRows : RowList<WorkloadLine>
 {
     private WorkloadList? _list;
 
     public WorkloadRows()
-        : base(static (a, b) => (a.Node, a.Name, a.Id) == (b.Node, b.Name, b.Id)) => StaysFirst = true;
+        : base(static (a, b) => (a.Node, a.Name, a.Id) == (b.Node, b.Name, b.Id)) => PinsFirstRow = true;
 
     public WorkloadOrder Order { get; private set; }
-    public bool Reversed { get; private set; }
+    public bool IsReversed { get; private set; }
     public string Filter { get; private set; } = "";
 
-    public void Take(WorkloadList? list)
+    public void Update(WorkloadList? list)
     {
         _list = list;
-        Arrange();
+        UpdateRows();
     }
 
     public void SortBy(WorkloadOrder order)
     {
-        Reversed = order == Order && !Reversed;
+        IsReversed = order == Order && !IsReversed;
         Order = order;
-        Arrange();
+        UpdateRows();
     }
 
-    public void Step(int by)
+    public void CycleSortOrder(int offset)
     {
         var count = Enum.GetValues<WorkloadOrder>().Length;
-        Order = (WorkloadOrder)(((int)Order + by + count) % count);
-        Reversed = false;
-        Arrange();
+        Order = (WorkloadOrder)(((int)Order + offset + count) % count);
+        IsReversed = false;
+        UpdateRows();
     }
 
     public void Reverse() => SortBy(Order);
 
-    public void FilterBy(string text)
+    public void SetFilter(string text)
     {
         Filter = text;
-        Arrange();
+        UpdateRows();
     }
 
-    private void Arrange()
+    private void UpdateRows()
     {
-        var all = (_list?.Workloads ?? []).Where(Fits).ToList();
-        all.Sort(Compare);
-        Show(all);
+        var workloads = (_list?.Workloads ?? []).Where(MatchesFilter).ToList();
+        workloads.Sort(Compare);
+        Show(workloads);
     }
 
-    private bool Fits(WorkloadLine workload) =>
+    private bool MatchesFilter(WorkloadLine workload) =>
         new[] { workload.Name, workload.Node, workload.Image, workload.State, workload.Health, workload.Engine }
             .Any(text => text.Contains(Filter, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Numbers fall and words rise, unless reversed.</summary>
+    /// <summary>By default, numeric columns sort in descending order and text columns in ascending order.</summary>
     private int Compare(WorkloadLine a, WorkloadLine b)
     {
         var order = Order switch
@@ -78,7 +78,7 @@ internal sealed class WorkloadRows : RowList<WorkloadLine>
             WorkloadOrder.Node => NaturalOrder.Comparer.Compare(a.Node, b.Node),
             _ => string.CompareOrdinal(a.State, b.State),
         };
-        order = Reversed ? -order : order;
+        order = IsReversed ? -order : order;
         return order != 0 ? order
             : a.InTrouble != b.InTrouble ? b.InTrouble.CompareTo(a.InTrouble)
             : a.Name != b.Name ? NaturalOrder.Comparer.Compare(a.Name, b.Name)

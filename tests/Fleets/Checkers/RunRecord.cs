@@ -1,10 +1,10 @@
 namespace Fleets.Checkers;
 
-/// <summary>Something that must hold in every run. One file each; <see cref="CheckerCatalog"/> is the only list.</summary>
+/// <summary>An invariant that must hold in every run. Implementations must be registered in <see cref="CheckerCatalog"/>.</summary>
 internal interface IChecker
 {
     /// <summary>
-    /// What is wrong, for people; nothing if all is well. Asked when all faults have ended and it has been quiet for a while.
+    /// Returns a description of each violation. Called after all faults have ended and the fleet has had time to recover.
     /// </summary>
     IEnumerable<string> Check(RunRecord run);
 }
@@ -13,48 +13,47 @@ internal static class CheckerCatalog
 {
     public static IReadOnlyList<IChecker> All { get; } =
         [
-            new SamplesAreKeptOnce(), new LedgerHangsTogether(), new NobodyIsMarkedWithoutCause(), new WhoSamplesIsUp(),
-            new WhoIsUntroubledIsSeen(), new PagesReachPeopleOnce(), new ServicesAreNotBlamed(),
+            new SampleDurabilityChecker(), new TransitionContinuityChecker(), new FalseOutageChecker(), new ReportingNodeIsUpChecker(),
+            new LiveSampleGapChecker(), new NotificationDeliveryChecker(), new CheckAvailabilityChecker(),
         ];
 }
 
-internal sealed record RunRecord(IReadOnlyList<Entry> Entries)
+internal sealed record RunRecord(IReadOnlyList<TraceEntry> Entries)
 {
-    /// <summary>After trouble, this much time to get well: a restart of an actor system with its pauses.</summary>
-    private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(25);
+    /// <summary>The time allowed for recovery after a fault, which covers an actor system restart including backoff.</summary>
+    private static readonly TimeSpan RecoveryPeriod = TimeSpan.FromSeconds(25);
 
     public IReadOnlyList<AgentRecord> Agents { get; init; } = [];
 
-    /// <summary>All blocks in the seed's journal, in its order.</summary>
+    /// <summary>All blocks in the seed's journal, in write order.</summary>
     public IReadOnlyList<BlockRecord> Blocks { get; init; } = [];
 
-    /// <summary>All transitions in the seed's ledger, in its order.</summary>
-    public IReadOnlyList<StateChanged> Ledger { get; init; } = [];
+    /// <summary>All persisted node state transitions, in write order.</summary>
+    public IReadOnlyList<StateChanged> NodeTransitions { get; init; } = [];
 
-    /// <summary>All that the seed concluded of the service that agents look at, in its order.</summary>
-    public IReadOnlyList<StateChanged> Services { get; init; } = [];
+    /// <summary>All persisted state transitions of the simulated check, in write order.</summary>
+    public IReadOnlyList<StateChanged> CheckTransitions { get; init; } = [];
 
-    public IReadOnlyList<Trouble> Troubles { get; init; } = [];
+    public IReadOnlyList<FaultWindow> FaultWindows { get; init; } = [];
 
-    /// <summary>When it was over.</summary>
-    public TimeSpan End { get; init; }
+    /// <summary>The simulated time at which the run ended.</summary>
+    public TimeSpan EndTime { get; init; }
 
     /// <summary>
-    /// Whether there is no excuse for what becomes of this host between the two times: neither it nor the seed that looks at it was in
-    /// trouble.
+    /// Returns true if neither the host nor the seed was affected by a fault, or recovering from one, during the interval.
     /// </summary>
     public bool IsHealthy(string host, TimeSpan from, TimeSpan to) =>
-        !Troubles.Any(t => (t.Host == host || t.Host == Fleet.SeedHost) && t.From <= to && t.To >= from - Aftermath);
+        !FaultWindows.Any(t => (t.Host == host || t.Host == Fleet.SeedHost) && t.From <= to && t.To >= from - RecoveryPeriod);
 }
 
-/// <summary>One start of an agent's process.</summary>
-/// <param name="Lives">Whether it runs at the end.</param>
-/// <param name="Taken">Samples: 1, 2, 3, …</param>
-/// <param name="Acked">Blocks up to this one were acked.</param>
-/// <param name="Sealed">Blocks up to this one exist.</param>
-internal sealed record AgentRecord(string Host, ulong Incarnation, bool Lives, long Taken, long Acked, long Sealed);
+/// <summary>The final state of one agent process.</summary>
+/// <param name="IsRunning">Whether the process is running at the end of the run.</param>
+/// <param name="SampleCount">The number of samples collected. Samples are numbered from 1.</param>
+/// <param name="AckedSequence">The highest acknowledged block sequence number.</param>
+/// <param name="SealedSequence">The highest sealed block sequence number.</param>
+internal sealed record AgentRecord(string Host, ulong Incarnation, bool IsRunning, long SampleCount, long AckedSequence, long SealedSequence);
 
-/// <param name="Host">Under whose id.</param>
-/// <param name="Sequence">The agent's number for it.</param>
-/// <param name="SealedBySeed">Made by the seed of what it had seen live.</param>
-internal sealed record BlockRecord(string Host, ulong Incarnation, long Sequence, bool SealedBySeed, IReadOnlyList<long> Numbers);
+/// <param name="Host">The host whose journal contains the block.</param>
+/// <param name="Sequence">The sequence number assigned by the agent.</param>
+/// <param name="SealedBySeed">Whether the seed built the block from live samples.</param>
+internal sealed record BlockRecord(string Host, ulong Incarnation, long Sequence, bool SealedBySeed, IReadOnlyList<long> SampleNumbers);

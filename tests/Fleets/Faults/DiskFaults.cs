@@ -1,33 +1,33 @@
 namespace Fleets.Faults;
 
-/// <summary>What happens to the seed's disk. It is no excuse for anything that a dashboard shows.</summary>
+/// <summary>Faults of the seed's disk. These faults must not affect the node states or live samples shown on a dashboard.</summary>
 internal static class DiskFaults
 {
-    public static void Slow(Fleet fleet)
+    public static void SlowCommits(Fleet fleet)
     {
-        var ms = fleet.Dice.NextDouble() * 2000;
-        Ail(fleet, $"a commit takes {ms:0} ms", "its disk is quick again", isIll => fleet.Disk.CommitMs = isIll ? ms : 1);
+        var commitMs = fleet.Rng.NextDouble() * 2000;
+        Inject(fleet, $"a commit takes {commitMs:0} ms", "its disk is quick again", isActive => fleet.Disk.CommitMs = isActive ? commitMs : 1);
     }
 
-    public static void Full(Fleet fleet) => Ail(fleet, Ailment.Full, "its disk is full");
+    public static void FillDisk(Fleet fleet) => Inject(fleet, DiskFailureMode.Full, "its disk is full");
 
-    public static void Locked(Fleet fleet) => Ail(fleet, Ailment.Locked, "its database is locked by another program");
+    public static void LockDatabase(Fleet fleet) => Inject(fleet, DiskFailureMode.Locked, "its database is locked by another program");
 
-    public static void Broken(Fleet fleet) => Ail(fleet, Ailment.Broken, "its disk fails");
+    public static void FailIO(Fleet fleet) => Inject(fleet, DiskFailureMode.Broken, "its disk fails");
 
-    private static void Ail(Fleet fleet, Ailment ailment, string what) =>
-        Ail(fleet, what, "its disk is well again", isIll => fleet.Disk.Ailment = isIll ? ailment : Ailment.None);
+    private static void Inject(Fleet fleet, DiskFailureMode failureMode, string startMessage) =>
+        Inject(fleet, startMessage, "its disk is well again", isActive => fleet.Disk.FailureMode = isActive ? failureMode : DiskFailureMode.None);
 
-    private static void Ail(Fleet fleet, string what, string end, Action<bool> set)
+    private static void Inject(Fleet fleet, string startMessage, string endMessage, Action<bool> setActive)
     {
-        fleet.Story.Say(Fleet.SeedHost, what);
-        set(true);
-        var duration = fleet.AnyDuration(30);
-        fleet.Trouble(Trouble.Disk, duration);
-        fleet.Until(duration, () =>
+        fleet.Trace.Log(Fleet.SeedHost, startMessage);
+        setActive(true);
+        var duration = fleet.PickDuration(30);
+        fleet.RecordFault(FaultWindow.Disk, duration);
+        fleet.ScheduleFaultEnd(duration, () =>
         {
-            fleet.Story.Say(Fleet.SeedHost, end);
-            set(false);
+            fleet.Trace.Log(Fleet.SeedHost, endMessage);
+            setActive(false);
         });
     }
 }

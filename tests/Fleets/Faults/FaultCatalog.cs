@@ -1,37 +1,39 @@
 namespace Fleets.Faults;
 
 /// <summary>
-/// All faults that a run may draw. Each goes wrong now, as the fleet's dice fall, says so in the story, and sees to it that it ends by
-/// itself.
+/// The faults that a run can select. Each fault starts immediately with random parameters, is recorded in the trace, and schedules its own
+/// end.
 /// </summary>
 internal static class FaultCatalog
 {
     public static IReadOnlyList<Action<Fleet>> All { get; } =
     [
-        NetworkFaults.Reset, NetworkFaults.Slow, NetworkFaults.CutOneWay, NetworkFaults.CutOff,
-        ProcessFaults.Kill, ProcessFaults.Pause, ProcessFaults.SetClock, ProcessFaults.KillInCommit,
-        DiskFaults.Slow, DiskFaults.Full, DiskFaults.Locked, DiskFaults.Broken,
+        NetworkFaults.ResetConnection, NetworkFaults.AddLatency, NetworkFaults.PartitionOneWay, NetworkFaults.PartitionBothWays,
+        ProcessFaults.Kill, ProcessFaults.Pause, ProcessFaults.StepClock, ProcessFaults.KillDuringCommit,
+        DiskFaults.SlowCommits, DiskFaults.FillDisk, DiskFaults.LockDatabase, DiskFaults.FailIO,
     ];
 
-    public static string AnyAgent(this Fleet fleet) => fleet.AgentHosts[fleet.Dice.Next(fleet.AgentHosts.Count)];
+    public static string PickAgent(this Fleet fleet) => fleet.AgentHosts[fleet.Rng.Next(fleet.AgentHosts.Count)];
 
-    /// <summary>The seed as often as any agent.</summary>
-    public static string AnyHost(this Fleet fleet) => fleet.Dice.Next(fleet.AgentHosts.Count + 1) == 0 ? Fleet.SeedHost : fleet.AnyAgent();
+    /// <summary>Picks uniformly from the seed and all agents.</summary>
+    public static string PickHost(this Fleet fleet) => fleet.Rng.Next(fleet.AgentHosts.Count + 1) == 0 ? Fleet.SeedHost : fleet.PickAgent();
 
-    /// <summary>Mostly short, sometimes long enough for everybody to notice.</summary>
-    public static TimeSpan AnyDuration(this Fleet fleet, double longestSeconds)
+    /// <summary>
+    /// Returns a random duration that is biased toward short values but is occasionally long enough to trigger failure detection.
+    /// </summary>
+    public static TimeSpan PickDuration(this Fleet fleet, double maxSeconds)
     {
-        var x = fleet.Dice.NextDouble();
-        return TimeSpan.FromSeconds(x * x * longestSeconds);
+        var x = fleet.Rng.NextDouble();
+        return TimeSpan.FromSeconds(x * x * maxSeconds);
     }
 
-    public static void Until(this Fleet fleet, TimeSpan duration, Action end)
+    public static void ScheduleFaultEnd(this Fleet fleet, TimeSpan duration, Action endAction)
     {
         fleet.PendingFaults++;
         fleet.Time.After(duration, () =>
         {
             fleet.PendingFaults--;
-            end();
+            endAction();
         });
     }
 }

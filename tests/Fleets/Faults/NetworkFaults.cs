@@ -2,53 +2,53 @@ namespace Fleets.Faults;
 
 internal static class NetworkFaults
 {
-    /// <summary>The link is reset; it may be made anew at once.</summary>
-    public static void Reset(Fleet fleet)
+    /// <summary>Resets an agent's connection. The agent can reconnect immediately.</summary>
+    public static void ResetConnection(Fleet fleet)
     {
-        var agent = fleet.AnyAgent();
-        fleet.Story.Say(agent, "its link is reset");
-        fleet.Trouble(agent, TimeSpan.Zero);
-        fleet.AgentAt(agent).System.Link.Close("connection reset by peer");
+        var agent = fleet.PickAgent();
+        fleet.Trace.Log(agent, "its link is reset");
+        fleet.RecordFault(agent, TimeSpan.Zero);
+        fleet.GetAgent(agent).System.Link.Close("connection reset by peer");
     }
 
-    public static void Slow(Fleet fleet)
+    public static void AddLatency(Fleet fleet)
     {
-        var (from, to) = AnyWay(fleet, out var agent);
-        var ms = fleet.Dice.NextDouble() * 1500;
-        fleet.Story.Say(agent, $"{from} -> {to} takes {ms:0} ms more");
-        fleet.Wires.Slow(from, to, ms);
-        var duration = fleet.AnyDuration(20);
-        fleet.Trouble(agent, duration);
-        fleet.Until(duration, () => fleet.Wires.Hurry(from, to));
+        var (from, to) = PickDirection(fleet, out var agent);
+        var extraLatencyMs = fleet.Rng.NextDouble() * 1500;
+        fleet.Trace.Log(agent, $"{from} -> {to} takes {extraLatencyMs:0} ms more");
+        fleet.Network.SetExtraLatency(from, to, extraLatencyMs);
+        var duration = fleet.PickDuration(20);
+        fleet.RecordFault(agent, duration);
+        fleet.ScheduleFaultEnd(duration, () => fleet.Network.ClearExtraLatency(from, to));
     }
 
-    public static void CutOneWay(Fleet fleet)
+    public static void PartitionOneWay(Fleet fleet)
     {
-        var (from, to) = AnyWay(fleet, out var agent);
-        Cut(fleet, agent, fleet.AnyDuration(40), (from, to));
+        var (from, to) = PickDirection(fleet, out var agent);
+        Partition(fleet, agent, fleet.PickDuration(40), (from, to));
     }
 
-    public static void CutOff(Fleet fleet)
+    public static void PartitionBothWays(Fleet fleet)
     {
-        var agent = fleet.AnyAgent();
-        Cut(fleet, agent, fleet.AnyDuration(60), (agent, Fleet.SeedHost), (Fleet.SeedHost, agent));
+        var agent = fleet.PickAgent();
+        Partition(fleet, agent, fleet.PickDuration(60), (agent, Fleet.SeedHost), (Fleet.SeedHost, agent));
     }
 
-    private static void Cut(Fleet fleet, string agent, TimeSpan duration, params (string From, string To)[] ways)
+    private static void Partition(Fleet fleet, string agent, TimeSpan duration, params (string From, string To)[] directions)
     {
-        fleet.Story.Say(agent, $"{string.Join(", ", ways.Select(w => $"{w.From} -> {w.To}"))} is cut");
-        Array.ForEach(ways, w => fleet.Wires.Cut(w.From, w.To));
-        fleet.Trouble(agent, duration);
-        fleet.Until(duration, () =>
+        fleet.Trace.Log(agent, $"{string.Join(", ", directions.Select(w => $"{w.From} -> {w.To}"))} is cut");
+        Array.ForEach(directions, w => fleet.Network.Partition(w.From, w.To));
+        fleet.RecordFault(agent, duration);
+        fleet.ScheduleFaultEnd(duration, () =>
         {
-            fleet.Story.Say(agent, "the way is open again");
-            Array.ForEach(ways, w => fleet.Wires.Mend(w.From, w.To));
+            fleet.Trace.Log(agent, "the way is open again");
+            Array.ForEach(directions, w => fleet.Network.Heal(w.From, w.To));
         });
     }
 
-    private static (string From, string To) AnyWay(Fleet fleet, out string agent)
+    private static (string From, string To) PickDirection(Fleet fleet, out string agent)
     {
-        agent = fleet.AnyAgent();
-        return fleet.Dice.Next(2) == 0 ? (agent, Fleet.SeedHost) : (Fleet.SeedHost, agent);
+        agent = fleet.PickAgent();
+        return fleet.Rng.Next(2) == 0 ? (agent, Fleet.SeedHost) : (Fleet.SeedHost, agent);
     }
 }

@@ -2,67 +2,65 @@ namespace Fleets.Faults;
 
 internal static class ProcessFaults
 {
-    public static void Kill(Fleet fleet) => Kill(fleet, fleet.AnyHost(), fleet.AnyDuration(40), "is killed");
+    public static void Kill(Fleet fleet) => Kill(fleet, fleet.PickHost(), fleet.PickDuration(40), "is killed");
 
-    /// <summary>A process stands still for a while (SIGSTOP, a virtual machine that is moved); then it does all that was due.</summary>
+    /// <summary>Suspends a process, as SIGSTOP or a VM migration would. Pending work runs when the process resumes.</summary>
     public static void Pause(Fleet fleet)
     {
-        var host = fleet.AnyHost();
-        var machine = fleet.MachineOf(host);
-        if (!machine.Runs)
+        var host = fleet.PickHost();
+        var process = fleet.GetProcess(host);
+        if (!process.IsRunning)
         {
             return;
         }
 
-        fleet.Story.Say(host, "stands still");
-        machine.Pause();
-        var duration = fleet.AnyDuration(30);
-        fleet.Trouble(host, duration);
-        fleet.Until(duration, () =>
+        fleet.Trace.Log(host, "stands still");
+        process.Pause();
+        var duration = fleet.PickDuration(30);
+        fleet.RecordFault(host, duration);
+        fleet.ScheduleFaultEnd(duration, () =>
         {
-            if (!machine.IsDead)
+            if (!process.IsDead)
             {
-                fleet.Story.Say(host, "goes on");
-                machine.Resume();
+                fleet.Trace.Log(host, "goes on");
+                process.Resume();
             }
         });
     }
 
-    /// <summary>Somebody sets the clock on a host's wall, by up to a day. Nothing may depend on it.</summary>
-    public static void SetClock(Fleet fleet)
+    /// <summary>Steps a host's wall clock by up to one day in either direction, which must not affect behavior.</summary>
+    public static void StepClock(Fleet fleet)
     {
-        var host = fleet.AnyHost();
-        var jump = TimeSpan.FromHours((fleet.Dice.NextDouble() * 48) - 24);
-        fleet.Story.Say(host, $"its clock jumps by {jump.TotalHours:0.0} h");
-        fleet.WallOf(host).Offset += jump;
+        var host = fleet.PickHost();
+        var jump = TimeSpan.FromHours((fleet.Rng.NextDouble() * 48) - 24);
+        fleet.Trace.Log(host, $"its clock jumps by {jump.TotalHours:0.0} h");
+        fleet.GetWallClock(host).Offset += jump;
     }
 
-    /// <summary>
-    /// The seed is killed while a slow commit is on its way: what it had not synced is lost, or kept although nobody was told.
-    /// </summary>
-    public static void KillInCommit(Fleet fleet)
+    /// <summary>Kills the seed during a slow commit. Unsynced writes are either lost or persisted without an acknowledgement.</summary>
+    public static void KillDuringCommit(Fleet fleet)
     {
         fleet.Disk.CommitMs = 400;
-        var soon = TimeSpan.FromMilliseconds(fleet.Dice.Next(2000));
-        fleet.Trouble(Fleet.SeedHost, soon);
-        var duration = fleet.AnyDuration(10);
-        fleet.Until(soon, () =>
+        var delay = TimeSpan.FromMilliseconds(fleet.Rng.Next(2000));
+        fleet.RecordFault(Fleet.SeedHost, delay);
+        var duration = fleet.PickDuration(10);
+        fleet.ScheduleFaultEnd(delay, () =>
         {
             fleet.Disk.CommitMs = 1;
             Kill(fleet, Fleet.SeedHost, duration, "is killed in the middle of a commit");
         });
     }
 
-    private static void Kill(Fleet fleet, string host, TimeSpan duration, string what)
+    private static void Kill(Fleet fleet, string host, TimeSpan duration, string message)
     {
-        if (fleet.MachineOf(host).IsDead)
+        if (fleet.GetProcess(host).IsDead)
         {
             return;
         }
 
-        fleet.Story.Say(host, what);
+        fleet.Trace.Log(host, message);
         fleet.Kill(host);
-        fleet.Trouble(host, duration);
-        fleet.Until(duration, () => fleet.Start(host));
+        fleet.RecordFault(host, duration);
+        fleet.ScheduleFaultEnd(duration, () => fleet.Start(host));
     }
 }

@@ -7,100 +7,100 @@ using Backoff = ClusterMonitor.NodeAgent.Backoff;
 
 namespace Fleets.Programs;
 
-/// <summary>One start of an agent's process: its sampler, its outbox, and one actor system after the other.</summary>
+/// <summary>Simulates one agent process, including its sampler, its outbox and its successive actor systems.</summary>
 internal sealed class AgentProgram
 {
     private readonly Fleet _fleet;
     private readonly CountingSource _source;
-    private readonly Backoff _pauses;
+    private readonly Backoff _backoff;
     private readonly Sampler _sampler;
-    private int _systems;
+    private int _systemCount;
 
-    public AgentProgram(Fleet fleet, string host, int life)
+    public AgentProgram(Fleet fleet, string host, int generation)
     {
-        (_fleet, Host, Life) = (fleet, host, life);
-        Machine = new Machine(fleet.Time, fleet.WallOf(host));
-        Dice = new Random(fleet.Plan.Number ^ StableHash.Of($"{host}.{life}"));
-        _pauses = new Backoff(Dice);
-        _source = new CountingSource(new Random(Dice.Next()));
+        (_fleet, Host, Generation) = (fleet, host, generation);
+        Process = new SimulatedProcess(fleet.Time, fleet.GetWallClock(host));
+        Rng = new Random(fleet.Options.RandomSeed ^ StableHash.Compute($"{host}.{generation}"));
+        _backoff = new Backoff(Rng);
+        _source = new CountingSource(new Random(Rng.Next()));
 
-        // The system gives it any port; half of the time the one that it had before.
-        Port = 4054 + (Dice.Next(2) * life);
+        // Simulates an OS-assigned port, which may or may not be reused after a restart.
+        Port = 4054 + (Rng.Next(2) * generation);
         var profile = new AgentProfile(
-            Fleet.NodeIdOf(host), host, AgentIdentity.NewIncarnation(Dice), Machine.GetUtcNow().ToUnixTimeMilliseconds(), "simulated",
+            Fleet.GetNodeId(host), host, AgentIdentity.NewIncarnation(Rng), Process.GetUtcNow().ToUnixTimeMilliseconds(), "simulated",
             new MachineInfo("simulated", "1", 1, 1 << 30, 0), ImmutableSortedDictionary<string, string>.Empty);
-        State = new AgentState(profile, _source, new Outbox(new OutboxLimits())) { Checks = new ServiceChecks(Look, Machine) };
-        _sampler = new Sampler(State, Machine);
-        Sample();
-        Begin();
+        State = new AgentState(profile, _source, new Outbox(new OutboxLimits())) { Checks = new AgentCheckRunner(RunCheck, Process) };
+        _sampler = new Sampler(State, Process);
+        ScheduleNextSample();
+        StartActorSystem();
     }
 
     public string Host { get; }
-    public int Life { get; }
+    public int Generation { get; }
     public int Port { get; }
-    public Machine Machine { get; }
-    public Random Dice { get; }
+    public SimulatedProcess Process { get; }
+    public Random Rng { get; }
     public AgentState State { get; }
 
-    /// <summary>Samples taken: their values are 1, 2, 3, …</summary>
-    public long Taken => _source.Count;
+    /// <summary>The number of samples collected. Each sample's value is its 1-based index.</summary>
+    public long SampleCount => _source.Count;
 
-    /// <summary>The actor system that it has now, or had last.</summary>
+    /// <summary>The current or most recent actor system.</summary>
     public AgentSystem System { get; private set; } = null!;
 
-    /// <summary>An actor system has ended, and the process has not: another one follows.</summary>
-    public void Follow(bool seedReplaced)
+    /// <summary>Schedules a new actor system to start after the current one has terminated.</summary>
+    public void ScheduleRestart(bool seedReplaced)
     {
         if (seedReplaced)
         {
-            _pauses.Reset();
+            _backoff.Reset();
         }
 
-        Machine.After(_pauses.Next(), Begin);
+        Process.After(_backoff.NextDelay(), StartActorSystem);
     }
 
-    /// <summary>Whatever it looks at answers at once.</summary>
-    private Task<CheckResult> Look(CheckTask task) => Task.FromResult(new CheckResult
+    /// <summary>Simulates a probe that always succeeds immediately.</summary>
+    private Task<CheckResult> RunCheck(CheckTask task) => Task.FromResult(new CheckResult
     {
         Check = task.Check,
         Revision = task.Revision,
-        TimeMs = Machine.GetUtcNow().ToUnixTimeMilliseconds(),
+        TimeMs = Process.GetUtcNow().ToUnixTimeMilliseconds(),
         Outcome = CheckOutcome.Good,
         Phases = new CheckPhases { AllUs = 1_000 },
     });
 
-    private void Begin() => System = new AgentSystem(_fleet, this, ++_systems);
+    private void StartActorSystem() => System = new AgentSystem(_fleet, this, ++_systemCount);
 
-    private void Sample() => Machine.After(_sampler.UntilNext, () =>
+    private void ScheduleNextSample() => Process.After(_sampler.TimeUntilNextSample, () =>
     {
-        _sampler.Wake();
-        Sample();
+        _sampler.Tick();
+        ScheduleNextSample();
     });
 }
 
 /// <summary>
-/// What an agent's process has to do with its seed, until one of the two gives the other up: an uplink, and a place in the cluster.
+/// Simulates an agent's actor system, which owns the uplink and the cluster membership until the agent or the seed ends the session.
 /// </summary>
-internal sealed class AgentSystem : IEnd
+internal sealed class AgentSystem : ILinkEndpoint
 {
     private readonly Fleet _fleet;
     private readonly AgentProgram _program;
     private readonly IActorRef _uplink;
-    private readonly ReconnectPolicy _patience;
+    private readonly ReconnectPolicy _reconnectPolicy;
     private Link? _link;
-    private bool _ended;
+    private bool _isTerminated;
 
     public AgentSystem(Fleet fleet, AgentProgram program, int number)
     {
         (_fleet, _program) = (fleet, program);
         Address = new Address("akka.ssl.tcp", "clustermonitor", program.Host, program.Port);
-        _patience = new ReconnectPolicy(program.Machine, End);
-        var name = $"{program.Host}.{program.Life}.{number}";
-        ((LocalActorRefProvider)((ExtendedActorSystem)fleet.System.Actors).Provider).RegisterExtraName(name, new Door(this, fleet));
+        _reconnectPolicy = new ReconnectPolicy(program.Process, Terminate);
+        var name = $"{program.Host}.{program.Generation}.{number}";
+        ((LocalActorRefProvider)((ExtendedActorSystem)fleet.System.Actors).Provider).RegisterExtraName(name, new NodeRegistryProxy(this, fleet));
         var settings = new UplinkSettings([$"/{name}"], Address.ToString()) { Seed = Fleet.SeedHost };
-        var (state, dice, patience) = (program.State, new Random(program.Dice.Next()), _patience);
-        _uplink = fleet.System.Start(
-            Machine, Props.Create(() => new UplinkActor(state, settings, program.Machine, dice, patience.Hear)), name);
+        var (state, random, reconnectPolicy) = (program.State, new Random(program.Rng.Next()), _reconnectPolicy);
+        _uplink = fleet.System.StartActor(
+            Process, Props.Create(() => new UplinkActor(state, settings, program.Process, random, reconnectPolicy.OnUplinkReport)), name);
         Join();
     }
 
@@ -108,44 +108,44 @@ internal sealed class AgentSystem : IEnd
 
     public Address Address { get; }
 
-    public Machine Machine => _program.Machine;
+    public SimulatedProcess Process => _program.Process;
 
-    /// <summary>To the seed's process as it is now.</summary>
+    /// <summary>The link to the current seed process.</summary>
     public Link Link => _link is { } link && link.Seed == _fleet.Seed ? link : _link = new Link(_fleet, this, _fleet.Seed);
 
-    public void Hear(Link link, bool open, string why)
+    public void OnLinkStateChanged(Link link, bool isOpen, string reason)
     {
-        if (!open)
+        if (!isOpen)
         {
             _uplink.Tell(new DisassociatedEvent(Address, link.Seed.Address, inbound: false), ActorRefs.NoSender);
         }
     }
 
-    /// <summary>It has no future: it ends, and another one follows.</summary>
-    public void End(string why) => Machine.Run(() =>
+    /// <summary>Terminates this actor system and schedules a replacement.</summary>
+    public void Terminate(string reason) => Process.Run(() =>
     {
-        if (_ended)
+        if (_isTerminated)
         {
             return;
         }
 
-        _ended = true;
-        _fleet.Story.Say(Host, $"joins anew: {why}");
+        _isTerminated = true;
+        _fleet.Trace.Log(Host, $"joins anew: {reason}");
         _fleet.System.Actors.Stop(_uplink);
         _link?.Close("link closed by peer: it begins anew");
-        _program.Follow(_patience.ClusterIsGone);
+        _program.ScheduleRestart(_reconnectPolicy.IsClusterTerminated);
     });
 
     private void Join()
     {
-        if (!_ended && !(Link is { IsOpen: true, IsWhole: true } && _fleet.Seed.Cluster.Join(this)))
+        if (!_isTerminated && !(Link is { IsOpen: true, IsReachable: true } && _fleet.Seed.Cluster.Join(this)))
         {
-            Machine.After(TimeSpan.FromSeconds(1), Join);
+            Process.After(TimeSpan.FromSeconds(1), Join);
         }
     }
 
-    /// <summary>The seed's registry of nodes, as a path of this actor system leads to it.</summary>
-    private sealed class Door(AgentSystem system, Fleet fleet) : MinimalActorRef
+    /// <summary>Forwards messages over the link to the seed's node registry.</summary>
+    private sealed class NodeRegistryProxy(AgentSystem system, Fleet fleet) : MinimalActorRef
     {
         public override ActorPath Path { get; } = new RootActorPath(fleet.Seed.Address) / "user" / "nodes";
 
@@ -156,25 +156,27 @@ internal sealed class AgentSystem : IEnd
     }
 }
 
-/// <summary>Each sample says which one it is; now and then the columns change, as they do when a disk comes or goes.</summary>
-internal sealed class CountingSource(Random dice) : ISampleSource
+/// <summary>
+/// Produces samples that contain their own sequence number. The schema changes occasionally, as it does when a disk is added or removed.
+/// </summary>
+internal sealed class CountingSource(Random random) : ISampleSource
 {
-    private static readonly MetricDescriptor s_number = MetricDescriptor.Of("simulated.number", "1", MetricKind.Gauge, 0);
-    private static readonly MetricDescriptor s_other = MetricDescriptor.Of("simulated.other", "1", MetricKind.Gauge, 0);
-    private static readonly MetricSchema s_narrow = new([s_number]);
-    private static readonly MetricSchema s_wide = new([s_number, s_other]);
+    private static readonly MetricDescriptor s_sampleNumber = MetricDescriptor.Of("simulated.number", "1", MetricKind.Gauge, 0);
+    private static readonly MetricDescriptor s_extraMetric = MetricDescriptor.Of("simulated.other", "1", MetricKind.Gauge, 0);
+    private static readonly MetricSchema s_narrowSchema = new([s_sampleNumber]);
+    private static readonly MetricSchema s_wideSchema = new([s_sampleNumber, s_extraMetric]);
 
-    private bool _wide;
+    private bool _useWideSchema;
 
     public long Count { get; private set; }
 
-    public IReadOnlyList<string> Failed => [];
+    public IReadOnlyList<string> Failures => [];
 
     public CollectedValues Collect()
     {
-        _wide ^= dice.Next(40) == 0;
+        _useWideSchema ^= random.Next(40) == 0;
         Count++;
-        return _wide ? new CollectedValues(s_wide, [Count, -Count], []) : new CollectedValues(s_narrow, [Count], []);
+        return _useWideSchema ? new CollectedValues(s_wideSchema, [Count, -Count], []) : new CollectedValues(s_narrowSchema, [Count], []);
     }
 
     public void Dispose()

@@ -14,12 +14,11 @@ using ClusterMonitor.Seed.Nodes.History;
 namespace Fleets.Programs;
 
 /// <summary>
-/// One start of the seed's process: registry, aggregates, membership and projection as the program has them, on links, a cluster and a disk
-/// that are simulated.
+/// Simulates one seed process. The production registry, aggregates, membership and projection run on simulated links, cluster and disk.
 /// </summary>
-internal sealed class SeedProgram : IEnd
+internal sealed class SeedProgram : ILinkEndpoint
 {
-    /// <summary>As hocon/common.reference.conf has them.</summary>
+    /// <summary>These values match hocon/common.reference.conf.</summary>
     private const long OverdueMs = 2_700;
     private const long DownAfterMs = 20_000;
     private const long PauseMs = 1_700;
@@ -29,67 +28,67 @@ internal sealed class SeedProgram : IEnd
     private readonly string _prefix;
     private readonly IActorRef _membership;
 
-    public SeedProgram(Fleet fleet, int life)
+    public SeedProgram(Fleet fleet, int generation)
     {
-        (_fleet, Life, _prefix) = (fleet, life, $"{Fleet.SeedHost}.{life}.");
-        Machine = new Machine(fleet.Time, fleet.WallOf(Host));
-        Cluster = new ClusterTable(fleet, this);
-        var dice = new Random(fleet.Plan.Number ^ StableHash.Of(_prefix));
-        var incarnation = (ulong)dice.NextInt64(1, long.MaxValue);
-        var facts = new SeedIdentity(Host, Address.ToString(), "simulated", Machine.GetUtcNow().ToUnixTimeMilliseconds(), incarnation);
-        var (toNodes, toMembership, toChecks, clock) = (To(SeedPaths.Nodes), To(SeedPaths.Membership), To(SeedPaths.Checks), Machine);
-        var projection = Start(SeedPaths.Fleet, Props.Create(() => new FleetProjection(facts, toMembership, clock, null)));
-        var alerts = StartAlerts(incarnation, projection, dice);
+        (_fleet, Generation, _prefix) = (fleet, generation, $"{Fleet.SeedHost}.{generation}.");
+        Process = new SimulatedProcess(fleet.Time, fleet.GetWallClock(Host));
+        Cluster = new SimulatedCluster(fleet, this);
+        var random = new Random(fleet.Options.RandomSeed ^ StableHash.Compute(_prefix));
+        var incarnation = (ulong)random.NextInt64(1, long.MaxValue);
+        var identity = new SeedIdentity(Host, Address.ToString(), "simulated", Process.GetUtcNow().ToUnixTimeMilliseconds(), incarnation);
+        var (toNodes, toMembership, toChecks, clock) = (SelectActor(SeedPaths.Nodes), SelectActor(SeedPaths.Membership), SelectActor(SeedPaths.Checks), Process);
+        var projection = StartActor(SeedPaths.Fleet, Props.Create(() => new FleetProjection(identity, toMembership, clock, null)));
+        var alerts = StartAlerts(incarnation, projection, random);
         var evidence = new LinkEvidence(_links);
         var cluster = Cluster;
-        var world = new MembershipDependencies(
+        var dependencies = new MembershipDependencies(
             toNodes,
             new Broadcast(projection, new Broadcast(alerts, toChecks)),
             evidence,
             cluster.Down,
-            Props.Create(() => new Listener(cluster)),
+            Props.Create(() => new FakeClusterListener(cluster)),
             clock);
         var settings = new MembershipSettings(
-            Host, incarnation, AvailabilityTiming.Of(fleet.Plan.Sabotage == Sabotage.Hasty ? 200 : OverdueMs, DownAfterMs, PauseMs))
+            Host, incarnation, AvailabilityTiming.Create(fleet.Options.Sabotage == Sabotage.Hasty ? 200 : OverdueMs, DownAfterMs, PauseMs))
         {
-            Pace = new() { SnapshotEvery = 20 },
+            Persistence = new() { EventsPerSnapshot = 20 },
         };
-        var nodesNeeds = new NodesDependencies(toMembership, projection, new NoHistory(), clock) { Alerts = alerts, Checks = toChecks };
+        var nodesDependencies = new NodesDependencies(toMembership, projection, new UnsupportedNodeJournal(), clock) { Alerts = alerts, Checks = toChecks };
 
-        // States are saved every so often that each run sees it.
-        var nodesSettings = new NodesSettings(Host, incarnation) { KeepRaw = TimeSpan.FromDays(3650), SnapshotEvery = 7 };
-        Nodes = Start(SeedPaths.Nodes, Props.Create(() => new NodeRegistry(nodesSettings, nodesNeeds)));
-        Action<string?> outcome = _ => { };
-        _membership = Start(SeedPaths.Membership, Props.Create(() => new MembershipActor(settings, world, outcome)));
-        var checks = new ChecksDependencies(
+        // The snapshot interval is short so that every run exercises snapshots.
+        var nodesSettings = new NodesSettings(Host, incarnation) { RawRetention = TimeSpan.FromDays(3650), BlocksPerSnapshot = 7 };
+        Nodes = StartActor(SeedPaths.Nodes, Props.Create(() => new NodeRegistry(nodesSettings, nodesDependencies)));
+        Action<string?> onWriteStatusChanged = _ => { };
+        _membership = StartActor(SeedPaths.Membership, Props.Create(() => new MembershipActor(settings, dependencies, onWriteStatusChanged)));
+        var checksDependencies = new ChecksDependencies(
             toMembership,
             toNodes,
             alerts,
             projection,
             new ChecksFile(Path.Combine(AppContext.BaseDirectory, "checks.conf"), _ => null),
             clock);
-        var checksSettings = new ChecksSettings(Host, incarnation, "") { Pace = new() { SnapshotEvery = 20 } };
-        Start(SeedPaths.Checks, Props.Create(() => new ChecksActor(checksSettings, checks)));
-        Start("onlooker", Props.Create(() => new Onlooker(fleet, life, projection)));
+        var checksSettings = new ChecksSettings(Host, incarnation, "") { Persistence = new() { EventsPerSnapshot = 20 } };
+        StartActor(SeedPaths.Checks, Props.Create(() => new ChecksActor(checksSettings, checksDependencies)));
+        StartActor("onlooker", Props.Create(() => new DashboardObserver(fleet, generation, projection)));
         fleet.Time.Every(TimeSpan.FromSeconds(1), () =>
         {
-            Machine.Run(() => Cluster.Look());
-            return !Machine.IsDead;
+            Process.Run(() => Cluster.Tick());
+            return !Process.IsDead;
         });
     }
 
     public string Host => Fleet.SeedHost;
 
-    public int Life { get; }
+    public int Generation { get; }
     public Address Address { get; } = new("akka.ssl.tcp", "clustermonitor", Fleet.SeedHost, 4053);
-    public Machine Machine { get; }
-    public ClusterTable Cluster { get; }
+    public SimulatedProcess Process { get; }
+    public SimulatedCluster Cluster { get; }
     public IActorRef Nodes { get; }
 
-    public void Hear(Link link, bool open, string why)
+    public void OnLinkStateChanged(Link link, bool isOpen, string reason)
     {
         var address = link.Agent.Address;
-        if (open)
+        if (isOpen)
         {
             _links[address] = link;
         }
@@ -99,53 +98,53 @@ internal sealed class SeedProgram : IEnd
         }
         else
         {
-            // Its next actor system has dialled before this link was found dead.
+            // The agent's next actor system connected before this link was detected as closed.
             return;
         }
 
-        _membership.Tell(new LinkStateChanged(address, open, why), ActorRefs.NoSender);
+        _membership.Tell(new LinkStateChanged(address, isOpen, reason), ActorRefs.NoSender);
     }
 
-    private IActorRef StartAlerts(ulong incarnation, IActorRef projection, Random dice)
+    private IActorRef StartAlerts(ulong incarnation, IActorRef projection, Random random)
     {
         var queue = new NotificationQueue(RetryPolicy.Default);
-        var needs = new NotificationSenderDependencies(
-            To(SeedPaths.Alerts), new ChannelDependencies(Machine, _ => null), new Random(dice.Next()));
-        var pages = Start(SeedPaths.Notifications, Props.Create(() => new NotificationSender(queue, needs)));
-        var world = new AlertDependencies(
-            To(SeedPaths.Membership),
-            To(SeedPaths.Nodes),
+        var senderDependencies = new NotificationSenderDependencies(
+            SelectActor(SeedPaths.Alerts), new ChannelDependencies(Process, _ => null), new Random(random.Next()));
+        var notificationSender = StartActor(SeedPaths.Notifications, Props.Create(() => new NotificationSender(queue, senderDependencies)));
+        var dependencies = new AlertDependencies(
+            SelectActor(SeedPaths.Membership),
+            SelectActor(SeedPaths.Nodes),
             projection,
-            pages,
+            notificationSender,
             null,
-            new PagerRules(_fleet.Pager),
+            new FakeRulesFile(_fleet.NotificationChannel),
             () => double.NaN,
-            Machine);
+            Process);
         var settings = new AlertSettings(incarnation);
-        var unwritten = new PendingEvents(settings.Pace.MostUnwritten);
-        return Start(SeedPaths.Alerts, Props.Create(() => new AlertsActor(settings, world, unwritten)));
+        var pendingEvents = new PendingEvents(settings.Persistence.MaxPendingEvents);
+        return StartActor(SeedPaths.Alerts, Props.Create(() => new AlertsActor(settings, dependencies, pendingEvents)));
     }
 
-    private IActorRef Start(string name, Props props) => _fleet.System.Start(Machine, props, _prefix + name);
+    private IActorRef StartActor(string name, Props props) => _fleet.System.StartActor(Process, props, _prefix + name);
 
-    private ActorSelection To(string name) => _fleet.System.Actors.ActorSelection($"/user/{_prefix}{name}");
+    private ActorSelection SelectActor(string name) => _fleet.System.Actors.ActorSelection($"/user/{_prefix}{name}");
 
     private sealed class LinkEvidence(Dictionary<Address, Link> links) : IPeerEvidence
     {
-        public long? SilentMs(Address address) => links.TryGetValue(address, out var link) ? (long)link.Silence.TotalMilliseconds : null;
+        public long? GetIdleMs(Address address) => links.TryGetValue(address, out var link) ? (long)link.IdleTime.TotalMilliseconds : null;
     }
 
-    /// <summary>Stands where the program has its listener to the cluster.</summary>
-    private sealed class Listener : UntypedActor
+    /// <summary>Replaces the production cluster listener and forwards events from the simulated cluster.</summary>
+    private sealed class FakeClusterListener : UntypedActor
     {
-        private readonly ClusterTable _cluster;
+        private readonly SimulatedCluster _cluster;
 
-        public Listener(ClusterTable cluster) => _cluster = cluster;
+        public FakeClusterListener(SimulatedCluster cluster) => _cluster = cluster;
 
         protected override void PreStart()
         {
             var membership = Context.Parent;
-            _cluster.Subscribe(news => membership.Tell(news, ActorRefs.NoSender));
+            _cluster.Subscribe(clusterEvent => membership.Tell(clusterEvent, ActorRefs.NoSender));
         }
 
         protected override void OnReceive(object message)
@@ -153,8 +152,8 @@ internal sealed class SeedProgram : IEnd
         }
     }
 
-    /// <summary>History is read on other threads; here nobody asks for it.</summary>
-    private sealed class NoHistory : INodeJournal
+    /// <summary>History reads run on other threads in production, so the simulation does not support them.</summary>
+    private sealed class UnsupportedNodeJournal : INodeJournal
     {
         public IHistorySession Open() => throw new NotSupportedException("no history in a simulation");
     }

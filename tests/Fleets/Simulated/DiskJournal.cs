@@ -1,9 +1,9 @@
 namespace Fleets.Simulated;
 
-/// <summary>A journal plug-in without threads: it answers when the simulated disk has done what was asked.</summary>
+/// <summary>A single-threaded journal plugin that replies when the simulated disk completes each operation.</summary>
 internal sealed class DiskJournal : UntypedActor
 {
-    private readonly Disk _disk = SimulatedSystem.Of(Context.System).Disk;
+    private readonly SimulatedDisk _disk = SimulatedSystem.From(Context.System).Disk;
 
     protected override void OnReceive(object message)
     {
@@ -33,19 +33,19 @@ internal sealed class DiskJournal : UntypedActor
     {
         var messages = write.Messages.ToList();
         var events = messages.OfType<AtomicWrite>().SelectMany(a => (IEnumerable<IPersistentRepresentation>)a.Payload).ToList();
-        var rows = events.ConvertAll(e => (e.PersistenceId, Row: DiskRow.Of(e.SequenceNr, e.Payload)));
+        var rows = events.ConvertAll(e => (e.PersistenceId, Row: DiskRow.Serialize(e.SequenceNr, e.Payload)));
         if (events.Count > 0)
         {
-            _disk.Write(() => rows.ForEach(r => _disk.Written(r.PersistenceId).Add(r.Row)), error => Answer(write, messages, error));
+            _disk.Write(() => rows.ForEach(r => _disk.GetAllEvents(r.PersistenceId).Add(r.Row)), error => SendWriteResults(write, messages, error));
         }
         else
         {
-            // Words that only take their turn among the events.
-            _disk.Read(_ => Answer(write, messages, null));
+            // Non-persistent messages are not written but must stay ordered with earlier writes.
+            _disk.Read(_ => SendWriteResults(write, messages, null));
         }
     }
 
-    private static void Answer(WriteMessages write, List<IPersistentEnvelope> messages, Exception? error)
+    private static void SendWriteResults(WriteMessages write, List<IPersistentEnvelope> messages, Exception? error)
     {
         write.PersistentActor.Tell(error is null
             ? WriteMessagesSuccessful.Instance
@@ -78,41 +78,41 @@ internal sealed class DiskJournal : UntypedActor
         }
 
         foreach (var row in _disk
-            .Events(replay.PersistenceId)
+            .GetEvents(replay.PersistenceId)
             .Where(r => r.SequenceNr >= replay.FromSequenceNr && r.SequenceNr <= replay.ToSequenceNr))
         {
             replay.PersistentActor.Tell(
-                new ReplayedMessage(new Persistent(row.Read(), row.SequenceNr, replay.PersistenceId, row.Manifest)));
+                new ReplayedMessage(new Persistent(row.Deserialize(), row.SequenceNr, replay.PersistenceId, row.Manifest)));
         }
 
-        replay.PersistentActor.Tell(new RecoverySuccess(_disk.Written(replay.PersistenceId).LastOrDefault().SequenceNr));
+        replay.PersistentActor.Tell(new RecoverySuccess(_disk.GetAllEvents(replay.PersistenceId).LastOrDefault().SequenceNr));
     }
 }
 
 internal sealed class DiskSnapshots : UntypedActor
 {
-    private readonly Disk _disk = SimulatedSystem.Of(Context.System).Disk;
+    private readonly SimulatedDisk _disk = SimulatedSystem.From(Context.System).Disk;
 
     protected override void OnReceive(object message)
     {
-        var asker = Sender;
+        var replyTo = Sender;
         switch (message)
         {
             case LoadSnapshot load:
-                _disk.Read(error => asker.Tell(error is null ? Load(load) : new LoadSnapshotFailed(error)));
+                _disk.Read(error => replyTo.Tell(error is null ? Load(load) : new LoadSnapshotFailed(error)));
                 break;
             case SaveSnapshot save:
-                var row = DiskRow.Of(save.Metadata.SequenceNr, save.Snapshot);
+                var row = DiskRow.Serialize(save.Metadata.SequenceNr, save.Snapshot);
                 _disk.Write(
-                    () => _disk.Snapshots(save.Metadata.PersistenceId).Add(row),
-                    error => asker.Tell(error is null
+                    () => _disk.GetSnapshots(save.Metadata.PersistenceId).Add(row),
+                    error => replyTo.Tell(error is null
                         ? new SaveSnapshotSuccess(save.Metadata)
                         : new SaveSnapshotFailure(save.Metadata, error)));
                 break;
             case DeleteSnapshots delete:
                 _disk.Write(
-                    () => _disk.Snapshots(delete.PersistenceId).RemoveAll(s => s.SequenceNr <= delete.Criteria.MaxSequenceNr),
-                    error => asker.Tell(error is null
+                    () => _disk.GetSnapshots(delete.PersistenceId).RemoveAll(s => s.SequenceNr <= delete.Criteria.MaxSequenceNr),
+                    error => replyTo.Tell(error is null
                         ? new DeleteSnapshotsSuccess(delete.Criteria)
                         : new DeleteSnapshotsFailure(delete.Criteria, error)));
                 break;
@@ -124,11 +124,11 @@ internal sealed class DiskSnapshots : UntypedActor
 
     private LoadSnapshotResult Load(LoadSnapshot load)
     {
-        var newest = _disk.Snapshots(load.PersistenceId).LastOrDefault(s => s.SequenceNr <= load.Criteria.MaxSequenceNr);
+        var newest = _disk.GetSnapshots(load.PersistenceId).LastOrDefault(s => s.SequenceNr <= load.Criteria.MaxSequenceNr);
         return new LoadSnapshotResult(
             newest.Payload is null
                 ? null
-                : new SelectedSnapshot(new SnapshotMetadata(load.PersistenceId, newest.SequenceNr, DateTime.UnixEpoch), newest.Read()),
+                : new SelectedSnapshot(new SnapshotMetadata(load.PersistenceId, newest.SequenceNr, DateTime.UnixEpoch), newest.Deserialize()),
             load.ToSequenceNr);
     }
 }

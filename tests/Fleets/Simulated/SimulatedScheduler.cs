@@ -2,7 +2,7 @@ using Akka.Dispatch;
 
 namespace Fleets.Simulated;
 
-/// <summary>Timers in simulated time. Those of a process that stands still wait with it.</summary>
+/// <summary>An Akka.NET scheduler that uses simulated time. Timers of a paused process are deferred until the process resumes.</summary>
 internal sealed class SimulatedScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), IDateTimeOffsetNowTimeProvider
 {
     public SimulatedSystem System { get; } = SimulatedSystem.Starting;
@@ -15,28 +15,28 @@ internal sealed class SimulatedScheduler(Config config, ILoggingAdapter log) : S
 
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
-        Once(MachineOf(receiver), delay, () => receiver.Tell(message, sender), cancelable);
+        ScheduleOnceCore(GetProcess(receiver), delay, () => receiver.Tell(message, sender), cancelable);
 
     protected override void InternalScheduleTellRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
-        Repeatedly(MachineOf(receiver), initialDelay, interval, () => receiver.Tell(message, sender), cancelable);
+        ScheduleRepeatedlyCore(GetProcess(receiver), initialDelay, interval, () => receiver.Tell(message, sender), cancelable);
 
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable cancelable) =>
-        Once(null, delay, action, cancelable);
+        ScheduleOnceCore(null, delay, action, cancelable);
 
     protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable cancelable) =>
-        Once(null, delay, action.Run, cancelable);
+        ScheduleOnceCore(null, delay, action.Run, cancelable);
 
     protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable cancelable) =>
-        Repeatedly(null, initialDelay, interval, action, cancelable);
+        ScheduleRepeatedlyCore(null, initialDelay, interval, action, cancelable);
 
     protected override void InternalScheduleRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable cancelable) =>
-        Repeatedly(null, initialDelay, interval, action.Run, cancelable);
+        ScheduleRepeatedlyCore(null, initialDelay, interval, action.Run, cancelable);
 
-    private Machine? MachineOf(ICanTell receiver) => receiver is IActorRef actor ? System.MachineOf(actor.Path) : null;
+    private SimulatedProcess? GetProcess(ICanTell receiver) => receiver is IActorRef actor ? System.GetProcess(actor.Path) : null;
 
-    private void Once(Machine? machine, TimeSpan delay, Action action, ICancelable? cancelable) => System.After(machine, delay, () =>
+    private void ScheduleOnceCore(SimulatedProcess? process, TimeSpan delay, Action action, ICancelable? cancelable) => System.After(process, delay, () =>
     {
         if (cancelable is not { IsCancellationRequested: true })
         {
@@ -44,12 +44,12 @@ internal sealed class SimulatedScheduler(Config config, ILoggingAdapter log) : S
         }
     });
 
-    private void Repeatedly(
-        Machine? machine, TimeSpan delay, TimeSpan interval, Action action, ICancelable? cancelable) => System.After(machine, delay, () =>
+    private void ScheduleRepeatedlyCore(
+        SimulatedProcess? process, TimeSpan delay, TimeSpan interval, Action action, ICancelable? cancelable) => System.After(process, delay, () =>
     {
         if (cancelable is not { IsCancellationRequested: true })
         {
-            Repeatedly(machine, interval, interval, action, cancelable);
+            ScheduleRepeatedlyCore(process, interval, interval, action, cancelable);
             action();
         }
     });

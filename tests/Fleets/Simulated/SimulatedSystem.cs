@@ -1,13 +1,13 @@
 namespace Fleets.Simulated;
 
 /// <summary>
-/// A local actor system for all processes of a fleet. Its turns and timers happen in simulated time and in one thread; dice choose the
-/// order of those that are due together. Each actor belongs to the machine on which its topmost ancestor was started, and shares its fate.
+/// A single-threaded actor system that hosts all processes of a fleet in simulated time. Work that is due at the same time runs in a seeded
+/// random order. Each actor belongs to the process of its top-level ancestor, and is paused or killed with that process.
 /// </summary>
 internal sealed class SimulatedSystem
 {
-    /// <summary>Turns that are due together may take place in any order: each waits for a few ticks of 0.1 µs.</summary>
-    private const int MostTicks = 16;
+    /// <summary>Each turn is delayed by a random number of 100 ns ticks so that simultaneous turns can run in any order.</summary>
+    private const int MaxJitterTicks = 16;
 
     private static readonly Config s_config = ConfigurationFactory.ParseString(
         """
@@ -35,12 +35,12 @@ internal sealed class SimulatedSystem
     [ThreadStatic]
     private static SimulatedSystem? t_starting;
 
-    private readonly Dictionary<string, Machine> _machines = new(StringComparer.Ordinal);
-    private readonly Random _dice;
+    private readonly Dictionary<string, SimulatedProcess> _processes = new(StringComparer.Ordinal);
+    private readonly Random _random;
 
-    public SimulatedSystem(SimulatedTime time, Disk disk, Random dice)
+    public SimulatedSystem(SimulatedTime time, SimulatedDisk disk, Random random)
     {
-        (Time, Disk, _dice) = (time, disk, dice);
+        (Time, Disk, _random) = (time, disk, random);
         t_starting = this;
         try
         {
@@ -52,48 +52,50 @@ internal sealed class SimulatedSystem
         }
     }
 
-    /// <summary>The one that makes its actor system on this thread: a scheduler is given nothing else by which it could be found.</summary>
+    /// <summary>
+    /// The instance whose actor system is being created on this thread. Akka.NET offers no other way to pass the instance to the scheduler.
+    /// </summary>
     public static SimulatedSystem Starting =>
         t_starting ?? throw new InvalidOperationException($"only a {nameof(SimulatedSystem)} can start this");
 
     public SimulatedTime Time { get; }
-    public Disk Disk { get; }
+    public SimulatedDisk Disk { get; }
     public ActorSystem Actors { get; }
 
-    public static SimulatedSystem Of(ActorSystem system) => Of(system.Scheduler);
+    public static SimulatedSystem From(ActorSystem system) => From(system.Scheduler);
 
-    public static SimulatedSystem Of(IScheduler scheduler) => ((SimulatedScheduler)scheduler).System;
+    public static SimulatedSystem From(IScheduler scheduler) => ((SimulatedScheduler)scheduler).System;
 
-    /// <param name="machine">Whose fate it and its children share.</param>
-    /// <param name="name">Below <c>/user</c>; never used before.</param>
-    public IActorRef Start(Machine machine, Props props, string name)
+    /// <param name="process">The process that owns the actor and its children.</param>
+    /// <param name="name">The actor name under <c>/user</c>, which must not have been used before.</param>
+    public IActorRef StartActor(SimulatedProcess process, Props props, string name)
     {
-        _machines.Add(name, machine);
+        _processes.Add(name, process);
         return Actors.ActorOf(props, name);
     }
 
-    /// <summary>Where the actor with this path runs; null: it belongs to the actor system itself.</summary>
-    public Machine? MachineOf(ActorPath path)
+    /// <summary>Returns the process that owns the actor, or null for system actors.</summary>
+    public SimulatedProcess? GetProcess(ActorPath path)
     {
         while (path.Depth > 2)
         {
             path = path.Parent;
         }
 
-        return _machines.GetValueOrDefault(path.Name);
+        return _processes.GetValueOrDefault(path.Name);
     }
 
-    public void Turn(Machine? machine, Action run) => After(machine, TimeSpan.FromTicks(_dice.Next(MostTicks)), run);
+    public void ScheduleTurn(SimulatedProcess? process, Action action) => After(process, TimeSpan.FromTicks(_random.Next(MaxJitterTicks)), action);
 
-    public void After(Machine? machine, TimeSpan delay, Action run)
+    public void After(SimulatedProcess? process, TimeSpan delay, Action action)
     {
-        if (machine is null)
+        if (process is null)
         {
-            Time.After(delay, run);
+            Time.After(delay, action);
         }
         else
         {
-            machine.After(delay, run);
+            process.After(delay, action);
         }
     }
 }

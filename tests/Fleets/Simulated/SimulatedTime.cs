@@ -1,55 +1,53 @@
 namespace Fleets.Simulated;
 
 /// <summary>
-/// The one clock of a run and everything that is to happen, in one queue: by time, then in the order in which it was asked for.
-/// Time passes only from one thing to the next.
+/// A discrete-event clock. Events run in order of due time and then scheduling order, and time advances only between events.
 /// </summary>
 internal sealed class SimulatedTime : TimeProvider
 {
     private readonly PriorityQueue<Action, (long At, long Order)> _queue = new();
-    private long _now;
-    private long _order;
+    private long _nowTicks;
+    private long _sequence;
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
-    public TimeSpan Elapsed => TimeSpan.FromTicks(_now);
+    public TimeSpan Elapsed => TimeSpan.FromTicks(_nowTicks);
 
-    public long Events { get; private set; }
+    public long EventCount { get; private set; }
 
-    public override long GetTimestamp() => _now;
+    public override long GetTimestamp() => _nowTicks;
 
-    public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch.AddYears(50).AddTicks(_now);
+    public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch.AddYears(50).AddTicks(_nowTicks);
 
-    public void After(TimeSpan delay, Action what) => _queue.Enqueue(what, (_now + Math.Max(0, delay.Ticks), ++_order));
+    public void After(TimeSpan delay, Action action) => _queue.Enqueue(action, (_nowTicks + Math.Max(0, delay.Ticks), ++_sequence));
 
-    /// <summary>Does it again and again, until it says that it is done.</summary>
-    public void Every(TimeSpan pause, Func<bool> what) => After(pause, () =>
+    /// <summary>Runs the action at the specified interval until it returns false.</summary>
+    public void Every(TimeSpan interval, Func<bool> action) => After(interval, () =>
     {
-        if (what())
+        if (action())
         {
-            Every(pause, what);
+            Every(interval, action);
         }
     });
 
-    /// <summary>Lets time pass until then, doing all that is due.</summary>
-    /// <exception cref="InvalidOperationException">More than <paramref name="limit"/> things happened: something goes round in
-    /// circles.</exception>
-    public void RunUntil(TimeSpan end, long limit = 20_000_000)
+    /// <summary>Advances the clock to the specified time and runs all events that become due.</summary>
+    /// <exception cref="InvalidOperationException">More than <paramref name="maxEvents"/> events ran, which indicates a livelock.</exception>
+    public void RunUntil(TimeSpan end, long maxEvents = 20_000_000)
     {
-        // Continuations of tasks run at once only where no synchronization context stands; a test runner's would send them elsewhere.
+        // Task continuations run inline only without a synchronization context. The test runner's context would post them to other threads.
         var context = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(null);
         try
         {
             for (var count = 0L; _queue.TryPeek(out _, out var next) && next.At <= end.Ticks; count++)
             {
-                var what = _queue.Dequeue();
-                _now = next.At;
-                Events++;
-                what();
-                if (count > limit)
+                var action = _queue.Dequeue();
+                _nowTicks = next.At;
+                EventCount++;
+                action();
+                if (count > maxEvents)
                 {
-                    throw new InvalidOperationException($"still busy after {limit} events");
+                    throw new InvalidOperationException($"still busy after {maxEvents} events");
                 }
             }
         }
@@ -58,6 +56,6 @@ internal sealed class SimulatedTime : TimeProvider
             SynchronizationContext.SetSynchronizationContext(context);
         }
 
-        _now = Math.Max(_now, end.Ticks);
+        _nowTicks = Math.Max(_nowTicks, end.Ticks);
     }
 }

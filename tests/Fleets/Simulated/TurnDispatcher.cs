@@ -2,24 +2,23 @@ using Akka.Dispatch;
 
 namespace Fleets.Simulated;
 
-/// <summary>Makes the one dispatcher of a simulated system; named in its configuration.</summary>
+/// <summary>Creates the single dispatcher of a simulated system. The Akka.NET configuration references this type by name.</summary>
 internal sealed class TurnDispatcherConfigurator : MessageDispatcherConfigurator
 {
     private readonly TurnDispatcher _dispatcher;
 
     public TurnDispatcherConfigurator(Config config, IDispatcherPrerequisites prerequisites)
-        : base(config, prerequisites) => _dispatcher = new TurnDispatcher(this, SimulatedSystem.Of(prerequisites.Scheduler));
+        : base(config, prerequisites) => _dispatcher = new TurnDispatcher(this, SimulatedSystem.From(prerequisites.Scheduler));
 
     public override MessageDispatcher Dispatcher() => _dispatcher;
 }
 
-/// <summary>Gives an actor its turn, for one message, when simulated time gets there and its machine runs.</summary>
+/// <summary>Dispatches one message per turn in simulated time while the actor's process is running.</summary>
 internal sealed class TurnDispatcher : MessageDispatcher
 {
     private readonly SimulatedSystem _system;
 
-    /// <summary>By mailbox.</summary>
-    private readonly Dictionary<object, Machine?> _machines = [];
+    private readonly Dictionary<object, SimulatedProcess?> _processesByMailbox = [];
 
     public TurnDispatcher(MessageDispatcherConfigurator configurator, SimulatedSystem system)
         : base(configurator)
@@ -30,17 +29,17 @@ internal sealed class TurnDispatcher : MessageDispatcher
 
     public override void Attach(ActorCell cell)
     {
-        _machines[cell.Mailbox!] = _system.MachineOf(cell.Self.Path);
+        _processesByMailbox[cell.Mailbox!] = _system.GetProcess(cell.Self.Path);
         base.Attach(cell);
     }
 
     public override void Detach(ActorCell cell)
     {
-        _machines.Remove(cell.Mailbox!);
+        _processesByMailbox.Remove(cell.Mailbox!);
         base.Detach(cell);
     }
 
-    protected override void ExecuteTask(IRunnable run) => _system.Turn(_machines.GetValueOrDefault(run), run.Run);
+    protected override void ExecuteTask(IRunnable run) => _system.ScheduleTurn(_processesByMailbox.GetValueOrDefault(run), run.Run);
 
     protected override void Shutdown()
     {

@@ -2,122 +2,124 @@ using Fleets.Programs;
 
 namespace Fleets.World;
 
-/// <summary>A seed, its agents, and what lies between them. The same number gives the same fleet and the same fate.</summary>
+/// <summary>A simulated seed, its agents and the network between them. The simulation is deterministic for a given random seed.</summary>
 internal sealed class Fleet
 {
     public const string SeedHost = "s";
-    private readonly Dictionary<string, WallClock> _walls = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, AgentProgram> _now = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, string> _hosts;
-    private int _seedLives;
+    private readonly Dictionary<string, WallClock> _wallClocks = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, AgentProgram> _currentAgents = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _hostsByNodeId;
+    private int _seedGeneration;
 
-    public Fleet(FleetPlan plan)
+    public Fleet(SimulationOptions options)
     {
-        Plan = plan;
-        Dice = new Random(plan.Number);
-        Story = new Story(Time);
-        Wires = new Wires(plan.Number) { BaseMs = 0.1 + (Dice.NextDouble() * 20) };
-        Disk = new Disk(Time, new Random(Dice.Next())) { Forgets = plan.Sabotage == Sabotage.DiskForgets };
-        AgentHosts = [.. Enumerable.Range(1, plan.Agents).Select(i => $"a{i}")];
-        _hosts = AgentHosts.ToDictionary(NodeIdOf);
-        Pager = new Pager(this, new Random(Dice.Next()));
-        System = new SimulatedSystem(Time, Disk, new Random(Dice.Next()));
-        Seed = NewSeed();
+        Options = options;
+        Rng = new Random(options.RandomSeed);
+        Trace = new SimulationTrace(Time);
+        Network = new SimulatedNetwork(options.RandomSeed) { BaseLatencyMs = 0.1 + (Rng.NextDouble() * 20) };
+        Disk = new SimulatedDisk(Time, new Random(Rng.Next())) { DropsWrites = options.Sabotage == Sabotage.DiskForgets };
+        AgentHosts = [.. Enumerable.Range(1, options.Agents).Select(i => $"a{i}")];
+        _hostsByNodeId = AgentHosts.ToDictionary(GetNodeId);
+        NotificationChannel = new FlakyNotificationChannel(this, new Random(Rng.Next()));
+        System = new SimulatedSystem(Time, Disk, new Random(Rng.Next()));
+        Seed = CreateSeed();
         foreach (var host in AgentHosts)
         {
             Start(host);
         }
     }
 
-    public FleetPlan Plan { get; }
-    public Random Dice { get; }
+    public SimulationOptions Options { get; }
+    public Random Rng { get; }
     public SimulatedTime Time { get; } = new();
-    public Story Story { get; }
-    public Wires Wires { get; }
-    public Disk Disk { get; }
+    public SimulationTrace Trace { get; }
+    public SimulatedNetwork Network { get; }
+    public SimulatedDisk Disk { get; }
 
-    /// <summary>Told the agent of a link and each message that arrives there; null: nobody listens.</summary>
-    public Action<string, string>? Overhear { get; set; }
+    /// <summary>
+    /// An optional callback that receives the agent host and a description of each message delivered over that agent's link.
+    /// </summary>
+    public Action<string, string>? MessageObserver { get; set; }
 
-    public Pager Pager { get; }
+    public FlakyNotificationChannel NotificationChannel { get; }
     public SimulatedSystem System { get; }
 
-    /// <summary>The seed's process, dead or alive.</summary>
+    /// <summary>The most recent seed process, which may have been killed.</summary>
     public SeedProgram Seed { get; private set; }
 
     public IReadOnlyList<string> AgentHosts { get; }
 
-    /// <summary>All agents there have ever been: one for each start of a process.</summary>
+    /// <summary>Every agent process that was started during the run, including killed processes.</summary>
     public List<AgentProgram> Agents { get; } = [];
 
-    public List<Trouble> Troubles { get; } = [];
+    public List<FaultWindow> FaultWindows { get; } = [];
 
-    /// <summary>Faults that have not ended by themselves yet.</summary>
+    /// <summary>The number of faults that are still active.</summary>
     public int PendingFaults { get; set; }
 
-    public static string NodeIdOf(string host) =>
-        $"{(uint)StableHash.Of("node of " + host):x8}{(uint)StableHash.Of(host):x8}0123456789abcdef";
+    public static string GetNodeId(string host) =>
+        $"{(uint)StableHash.Compute("node of " + host):x8}{(uint)StableHash.Compute(host):x8}0123456789abcdef";
 
-    public string HostOf(string nodeId) => _hosts[nodeId];
+    public string GetHost(string nodeId) => _hostsByNodeId[nodeId];
 
-    public WallClock WallOf(string host) => _walls.TryGetValue(host, out var wall) ? wall : _walls[host] = new WallClock();
+    public WallClock GetWallClock(string host) => _wallClocks.TryGetValue(host, out var wallClock) ? wallClock : _wallClocks[host] = new WallClock();
 
-    /// <summary>The process that runs there, or ran last.</summary>
-    public Machine MachineOf(string host) => host == SeedHost ? Seed.Machine : _now[host].Machine;
+    /// <summary>Returns the current or most recent process on the host.</summary>
+    public SimulatedProcess GetProcess(string host) => host == SeedHost ? Seed.Process : _currentAgents[host].Process;
 
-    public AgentProgram AgentAt(string host) => _now[host];
+    public AgentProgram GetAgent(string host) => _currentAgents[host];
 
     public void Start(string host)
     {
         if (host == SeedHost)
         {
-            Seed = Seed.Machine.IsDead ? NewSeed() : Seed;
+            Seed = Seed.Process.IsDead ? CreateSeed() : Seed;
         }
-        else if (!_now.TryGetValue(host, out var before) || before.Machine.IsDead)
+        else if (!_currentAgents.TryGetValue(host, out var previous) || previous.Process.IsDead)
         {
-            var life = Agents.Count(a => a.Host == host) + 1;
-            Story.Say(host, $"starts for the {life}. time");
-            Agents.Add(_now[host] = new AgentProgram(this, host, life));
+            var generation = Agents.Count(a => a.Host == host) + 1;
+            Trace.Log(host, $"starts for the {generation}. time");
+            Agents.Add(_currentAgents[host] = new AgentProgram(this, host, generation));
         }
     }
 
-    /// <summary>kill -9: nothing of it ever runs again.</summary>
+    /// <summary>Kills the host's process without any cleanup, like SIGKILL.</summary>
     public void Kill(string host)
     {
-        MachineOf(host).Die();
+        GetProcess(host).Kill();
         if (host == SeedHost)
         {
-            Disk.Die();
+            Disk.Crash();
         }
 
-        foreach (var agent in _now.Values.Where(a => host == SeedHost || a.Host == host))
+        foreach (var agent in _currentAgents.Values.Where(a => host == SeedHost || a.Host == host))
         {
-            agent.System.Link.Look();
+            agent.System.Link.Poll();
         }
     }
 
     /// <summary>
-    /// This host can't be expected to look well from now on for so long. What the disk does is no trouble of the seed's: nobody looks worse
-    /// for it.
+    /// Records that the host may appear unhealthy for the specified duration. Disk faults are recorded separately from seed faults because
+    /// they must not affect node states.
     /// </summary>
-    public void Trouble(string host, TimeSpan duration) => Troubles.Add(new Trouble(host, Time.Elapsed, Time.Elapsed + duration));
+    public void RecordFault(string host, TimeSpan duration) => FaultWindows.Add(new FaultWindow(host, Time.Elapsed, Time.Elapsed + duration));
 
-    /// <summary>Whether a message gets through to whom it is for; without sabotage all do.</summary>
-    public bool Passes(object message) =>
-        Plan.Sabotage != Sabotage.LiveNeedsDisk || Disk.Ailment == Ailment.None || message is not ClusterMonitor.Messages.LiveSample;
+    /// <summary>Returns false if the injected defect drops the message.</summary>
+    public bool ShouldDeliver(object message) =>
+        Options.Sabotage != Sabotage.LiveNeedsDisk || Disk.FailureMode == DiskFailureMode.None || message is not ClusterMonitor.Messages.LiveSample;
 
     public void Run(TimeSpan duration) => Time.RunUntil(Time.Elapsed + duration);
 
-    private SeedProgram NewSeed()
+    private SeedProgram CreateSeed()
     {
-        Story.Say(SeedHost, $"starts for the {++_seedLives}. time");
-        return new SeedProgram(this, _seedLives);
+        Trace.Log(SeedHost, $"starts for the {++_seedGeneration}. time");
+        return new SeedProgram(this, _seedGeneration);
     }
 }
 
-/// <summary>A host that could not be expected to look well for a while, and why is in the story.</summary>
-internal readonly record struct Trouble(string Host, TimeSpan From, TimeSpan To)
+/// <summary>An interval during which a host is affected by a fault. The cause is recorded in the trace.</summary>
+internal readonly record struct FaultWindow(string Host, TimeSpan From, TimeSpan To)
 {
-    /// <summary>In the place of a host: the seed's disk.</summary>
+    /// <summary>The host name used for faults of the seed's disk.</summary>
     public const string Disk = "disk";
 }

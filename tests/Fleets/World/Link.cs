@@ -2,62 +2,61 @@ using Akka.Dispatch.SysMsg;
 
 namespace Fleets.World;
 
-/// <summary>One end of a link: a process, or an actor system in it, under an address of its own.</summary>
-internal interface IEnd
+/// <summary>One end of a link, which is a process or an actor system with its own address.</summary>
+internal interface ILinkEndpoint
 {
     string Host { get; }
 
     Address Address { get; }
 
-    Machine Machine { get; }
+    SimulatedProcess Process { get; }
 
-    void Hear(Link link, bool open, string why);
+    void OnLinkStateChanged(Link link, bool isOpen, string reason);
 }
 
 /// <summary>
-/// The one link between an agent's actor system and a seed's process, dialled by the agent as often as it has something to say. In order,
-/// as TCP is: while the way is cut, bytes wait; after 10 s without a sign of life the link is given up on both sides. With a link ends what
-/// was on its way, mostly: some of that still lay with the receiver and comes late, behind what the next link brought, and some was sent
-/// again there.
+/// Simulates the TCP connection between an agent's actor system and a seed process. The agent connects on demand. Messages are delivered in
+/// order and are buffered during a partition, and both sides close the link after 10 s without traffic. Most in-flight messages are lost
+/// when the link closes, but some arrive late or twice, after messages from the next connection.
 /// </summary>
 internal sealed class Link
 {
-    /// <summary>TCP_USER_TIMEOUT of the real one.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan HeartbeatEvery = TimeSpan.FromMilliseconds(500);
+    /// <summary>Matches TCP_USER_TIMEOUT on production links.</summary>
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>After so long without an answer of its process, an actor that is watched counts as ended.</summary>
-    private static readonly TimeSpan WatchPatience = TimeSpan.FromSeconds(12);
+    /// <summary>A watched actor is considered terminated after its process has been unreachable for this long.</summary>
+    private static readonly TimeSpan WatchTimeout = TimeSpan.FromSeconds(12);
 
     private readonly Fleet _fleet;
-    private readonly Direction _up;
-    private readonly Direction _down;
-    private readonly HashSet<(IActorRef Watcher, FarRef Watched)> _watched = [];
-    private int _number;
+    private readonly Direction _upstream;
+    private readonly Direction _downstream;
+    private readonly HashSet<(IActorRef Watcher, SimulatedRemoteActorRef Watched)> _watched = [];
+    private int _connectionId;
 
-    public Link(Fleet fleet, IEnd agent, IEnd seed)
+    public Link(Fleet fleet, ILinkEndpoint agent, ILinkEndpoint seed)
     {
         (_fleet, Agent, Seed) = (fleet, agent, seed);
-        (_up, _down) = (new Direction(agent, seed), new Direction(seed, agent));
+        (_upstream, _downstream) = (new Direction(agent, seed), new Direction(seed, agent));
     }
 
-    public IEnd Agent { get; }
-    public IEnd Seed { get; }
+    public ILinkEndpoint Agent { get; }
+    public ILinkEndpoint Seed { get; }
     public bool IsOpen { get; private set; }
 
-    /// <summary>Since the seed heard the agent last.</summary>
-    public TimeSpan Silence => _fleet.Time.Elapsed - _up.Heard;
+    /// <summary>The time since the seed last received traffic from the agent.</summary>
+    public TimeSpan IdleTime => _fleet.Time.Elapsed - _upstream.LastReceived;
 
-    /// <summary>Whether each could reach the other now.</summary>
-    public bool IsWhole =>
-        Agent.Machine.Runs && Seed.Machine.Runs && _fleet.Wires.IsOpen(Agent.Host, Seed.Host) && _fleet.Wires.IsOpen(Seed.Host, Agent.Host);
+    /// <summary>Whether both processes are running and the network is open in both directions.</summary>
+    public bool IsReachable =>
+        Agent.Process.IsRunning && Seed.Process.IsRunning && _fleet.Network.IsOpen(Agent.Host, Seed.Host) && _fleet.Network.IsOpen(Seed.Host, Agent.Host);
 
-    /// <summary>Sends a message; it is written and read again as on a real wire.</summary>
-    public void Send(IEnd from, IActorRef to, object message, IActorRef sender)
+    /// <summary>Sends a message, serializing and deserializing it as the real transport does.</summary>
+    public void Send(ILinkEndpoint from, IActorRef to, object message, IActorRef sender)
     {
         if (from == Agent && !IsOpen)
         {
-            Dial();
+            Connect();
         }
 
         if (!IsOpen)
@@ -65,33 +64,33 @@ internal sealed class Link
             return;
         }
 
-        var way = from == Agent ? _up : _down;
-        var row = DiskRow.Of(0, message);
-        Travel(way, _number, () =>
+        var direction = from == Agent ? _upstream : _downstream;
+        var row = DiskRow.Serialize(0, message);
+        Transmit(direction, _connectionId, () =>
         {
-            if (_fleet.Passes(message))
+            if (_fleet.ShouldDeliver(message))
             {
-                _fleet.Overhear?.Invoke(
+                _fleet.MessageObserver?.Invoke(
                     Agent.Host,
-                    $"{_fleet.Time.Elapsed.TotalSeconds,9:0.000} {way.From.Host} -> {way.To.Host} {message.GetType().Name} {message}");
-                to.Tell(row.Read(), new FarRef(this, way.To, from, sender));
+                    $"{_fleet.Time.Elapsed.TotalSeconds,9:0.000} {direction.From.Host} -> {direction.To.Host} {message.GetType().Name} {message}");
+                to.Tell(row.Deserialize(), new SimulatedRemoteActorRef(this, direction.To, from, sender));
             }
         });
     }
 
-    /// <summary>An actor at one end wants to hear of the end of one at the other.</summary>
-    public void Watch(IActorRef watcher, FarRef watched)
+    /// <summary>Notifies the watcher when the remote actor's process has been unreachable for longer than the watch timeout.</summary>
+    public void Watch(IActorRef watcher, SimulatedRemoteActorRef watched)
     {
         if (!_watched.Add((watcher, watched)))
         {
             return;
         }
 
-        var answered = _fleet.Time.Elapsed;
+        var lastReachable = _fleet.Time.Elapsed;
         _fleet.Time.Every(TimeSpan.FromSeconds(1), () =>
         {
-            answered = IsWhole ? _fleet.Time.Elapsed : answered;
-            if (_fleet.Time.Elapsed - answered > WatchPatience && _watched.Remove((watcher, watched)))
+            lastReachable = IsReachable ? _fleet.Time.Elapsed : lastReachable;
+            if (_fleet.Time.Elapsed - lastReachable > WatchTimeout && _watched.Remove((watcher, watched)))
             {
                 ((IInternalActorRef)watcher).SendSystemMessage(new DeathWatchNotification(watched, false, true));
             }
@@ -100,10 +99,10 @@ internal sealed class Link
         });
     }
 
-    public void Unwatch(IActorRef watcher, FarRef watched) => _watched.Remove((watcher, watched));
+    public void Unwatch(IActorRef watcher, SimulatedRemoteActorRef watched) => _watched.Remove((watcher, watched));
 
-    /// <summary>Both ends hear of it: at once if they can be reached.</summary>
-    public void Close(string why)
+    /// <summary>Closes the link and notifies both endpoints. A paused process is notified when it resumes.</summary>
+    public void Close(string reason)
     {
         if (!IsOpen)
         {
@@ -111,110 +110,110 @@ internal sealed class Link
         }
 
         IsOpen = false;
-        _number++;
-        _up.Waiting.Clear();
-        _down.Waiting.Clear();
-        Seed.Machine.Run(() => Seed.Hear(this, open: false, why));
-        Agent.Machine.Run(() => Agent.Hear(this, open: false, why));
+        _connectionId++;
+        _upstream.Pending.Clear();
+        _downstream.Pending.Clear();
+        Seed.Process.Run(() => Seed.OnLinkStateChanged(this, isOpen: false, reason));
+        Agent.Process.Run(() => Agent.OnLinkStateChanged(this, isOpen: false, reason));
     }
 
-    private void Dial()
+    private void Connect()
     {
-        if (!IsWhole)
+        if (!IsReachable)
         {
             return;
         }
 
         IsOpen = true;
-        _up.Heard = _down.Heard = _fleet.Time.Elapsed;
-        Seed.Machine.Run(() => Seed.Hear(this, open: true, ""));
-        var number = _number;
-        _fleet.Time.Every(HeartbeatEvery, () =>
+        _upstream.LastReceived = _downstream.LastReceived = _fleet.Time.Elapsed;
+        Seed.Process.Run(() => Seed.OnLinkStateChanged(this, isOpen: true, ""));
+        var connectionId = _connectionId;
+        _fleet.Time.Every(HeartbeatInterval, () =>
         {
-            if (number == _number)
+            if (connectionId == _connectionId)
             {
-                Look();
+                Poll();
             }
 
-            return number == _number;
+            return connectionId == _connectionId;
         });
     }
 
     /// <summary>
-    /// Notices whose process has ended, and who has been silent for too long; what had to wait gets through if the way is open again.
+    /// Closes the link if a process has exited or the idle timeout has elapsed, and delivers buffered messages once a partition has healed.
     /// </summary>
-    public void Look()
+    public void Poll()
     {
-        foreach (var way in new[] { _up, _down }.Where(_ => IsOpen))
+        foreach (var direction in new[] { _upstream, _downstream }.Where(_ => IsOpen))
         {
-            var isWhole = _fleet.Wires.IsOpen(way.From.Host, way.To.Host);
-            if (isWhole && way.From.Machine.IsDead)
+            var isPathOpen = _fleet.Network.IsOpen(direction.From.Host, direction.To.Host);
+            if (isPathOpen && direction.From.Process.IsDead)
             {
                 Close("link closed by peer: process ended?");
             }
-            else if (isWhole && way.From.Machine.Runs)
+            else if (isPathOpen && direction.From.Process.IsRunning)
             {
-                way.Heard = _fleet.Time.Elapsed;
-                while (way.Waiting.TryDequeue(out var arrive))
+                direction.LastReceived = _fleet.Time.Elapsed;
+                while (direction.Pending.TryDequeue(out var deliver))
                 {
-                    way.To.Machine.Run(arrive);
+                    direction.To.Process.Run(deliver);
                 }
             }
-            else if (_fleet.Time.Elapsed - way.Heard > Patience)
+            else if (_fleet.Time.Elapsed - direction.LastReceived > IdleTimeout)
             {
-                Close($"no frame for {Patience.TotalSeconds:0} s");
+                Close($"no frame for {IdleTimeout.TotalSeconds:0} s");
             }
         }
     }
 
-    private void Travel(Direction way, int number, Action arrive)
+    private void Transmit(Direction direction, int connectionId, Action deliver)
     {
-        var dice = _fleet.Wires.DiceOf(way.From.Host, way.To.Host);
-        var at = _fleet.Time.Elapsed + _fleet.Wires.Latency(way.From.Host, way.To.Host);
-        way.Last = at > way.Last ? at : way.Last;
-        _fleet.Time.After(way.Last - _fleet.Time.Elapsed, () =>
+        var random = _fleet.Network.GetRandom(direction.From.Host, direction.To.Host);
+        var arrivalTime = _fleet.Time.Elapsed + _fleet.Network.NextLatency(direction.From.Host, direction.To.Host);
+        direction.LastArrival = arrivalTime > direction.LastArrival ? arrivalTime : direction.LastArrival;
+        _fleet.Time.After(direction.LastArrival - _fleet.Time.Elapsed, () =>
         {
-            if (number != _number)
+            if (connectionId != _connectionId)
             {
-                // One in four comes late, one in eight twice.
-                for (var times = dice.Next(8) switch { 0 => 2, 1 => 1, _ => 0 }; times > 0; times--)
+                // One in four messages from a closed connection arrives late, and half of those arrive twice.
+                for (var deliveries = random.Next(8) switch { 0 => 2, 1 => 1, _ => 0 }; deliveries > 0; deliveries--)
                 {
-                    way.To.Machine.After(TimeSpan.FromMilliseconds(dice.Next(1000)), arrive);
+                    direction.To.Process.After(TimeSpan.FromMilliseconds(random.Next(1000)), deliver);
                 }
             }
-            else if (way.Waiting.Count > 0 || !_fleet.Wires.IsOpen(way.From.Host, way.To.Host))
+            else if (direction.Pending.Count > 0 || !_fleet.Network.IsOpen(direction.From.Host, direction.To.Host))
             {
-                way.Waiting.Enqueue(arrive);
+                direction.Pending.Enqueue(deliver);
             }
             else
             {
-                way.To.Machine.Run(arrive);
+                direction.To.Process.Run(deliver);
             }
         });
     }
 
-    private sealed class Direction(IEnd from, IEnd to)
+    private sealed class Direction(ILinkEndpoint from, ILinkEndpoint to)
     {
-        public IEnd From => from;
+        public ILinkEndpoint From => from;
 
-        public IEnd To => to;
+        public ILinkEndpoint To => to;
 
-        /// <summary>When its receiver last heard anything.</summary>
-        public TimeSpan Heard { get; set; }
+        /// <summary>The time at which the receiver last received traffic.</summary>
+        public TimeSpan LastReceived { get; set; }
 
-        /// <summary>When the last message arrives: none overtakes it.</summary>
-        public TimeSpan Last { get; set; }
+        /// <summary>The arrival time of the most recently sent message, used to preserve ordering.</summary>
+        public TimeSpan LastArrival { get; set; }
 
-        public Queue<Action> Waiting { get; } = new();
+        public Queue<Action> Pending { get; } = new();
     }
 }
 
-/// <summary>An actor at the other end of a link, as those at this end know it: its path has the other end's address.</summary>
-/// <param name="here">The end at which it is known.</param>
-/// <param name="there">The end at which it runs.</param>
-internal sealed class FarRef(Link link, IEnd here, IEnd there, IActorRef actor) : MinimalActorRef
+/// <summary>A reference to an actor at the other end of a link. Its path uses the remote endpoint's address.</summary>
+/// <param name="localEndpoint">The endpoint that holds the reference.</param>
+/// <param name="remoteEndpoint">The endpoint that hosts the actor.</param>
+internal sealed class SimulatedRemoteActorRef(Link link, ILinkEndpoint localEndpoint, ILinkEndpoint remoteEndpoint, IActorRef actor) : MinimalActorRef
 {
-    public override ActorPath Path { get; } = (new RootActorPath(there.Address) / actor.Path.Elements).WithUid(actor.Path.Uid);
+    public override ActorPath Path { get; } = (new RootActorPath(remoteEndpoint.Address) / actor.Path.Elements).WithUid(actor.Path.Uid);
 
     public override IActorRefProvider Provider => throw new NotSupportedException("it belongs to no actor system");
 
@@ -230,5 +229,5 @@ internal sealed class FarRef(Link link, IEnd here, IEnd there, IActorRef actor) 
         }
     }
 
-    protected override void TellInternal(object message, IActorRef sender) => link.Send(here, actor, message, sender);
+    protected override void TellInternal(object message, IActorRef sender) => link.Send(localEndpoint, actor, message, sender);
 }

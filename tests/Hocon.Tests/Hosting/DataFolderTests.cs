@@ -10,15 +10,15 @@ public sealed class DataFolderTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Folders_are_made_with_the_rights_that_the_layout_says()
+    public void Creates_directories_with_the_expected_permissions()
     {
         var data = new DataFolder(_folder.File("a/b/data"));
         foreach (var (folder, mode) in new[]
         {
-            (data.Ca, 0x1C0),
-            (data.Seed, 0x1C0),
-            (data.Agents, 0x1C0),
-            (data.Dashboard, 0x5E8),
+            (data.CaDirectory, 0x1C0),
+            (data.SeedDirectory, 0x1C0),
+            (data.AgentsDirectory, 0x1C0),
+            (data.DashboardDirectory, 0x5E8),
             (data.Path, 0x1E8),
         })
         {
@@ -29,37 +29,37 @@ public sealed class DataFolderTests : IDisposable
     }
 
     [Fact]
-    public void A_folder_that_exists_keeps_its_rights_and_content()
+    public void Preserves_the_contents_of_an_existing_directory()
     {
         var data = new DataFolder(_folder.Path);
-        Directory.CreateDirectory(data.Dashboard);
-        File.WriteAllText(Path.Combine(data.Dashboard, "x"), "x");
-        data.Create(data.Dashboard);
-        Assert.True(File.Exists(Path.Combine(data.Dashboard, "x")));
+        Directory.CreateDirectory(data.DashboardDirectory);
+        File.WriteAllText(Path.Combine(data.DashboardDirectory, "x"), "x");
+        data.Create(data.DashboardDirectory);
+        Assert.True(File.Exists(Path.Combine(data.DashboardDirectory, "x")));
     }
 
     [Fact]
-    public void A_file_in_the_way_is_an_error_with_a_remedy()
+    public void Throws_an_actionable_error_when_the_data_path_is_a_file()
     {
         File.WriteAllText(_folder.File("data"), "");
         var data = new DataFolder(_folder.File("data"));
-        var error = Assert.Throws<UserError>(() => data.Create(data.Seed));
-        Assert.Contains(data.Seed, error.Message, StringComparison.Ordinal);
+        var error = Assert.Throws<UserError>(() => data.Create(data.SeedDirectory));
+        Assert.Contains(data.SeedDirectory, error.Message, StringComparison.Ordinal);
         Assert.Contains("give --data", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', error.Message);
     }
 
     [Fact]
-    public void A_folder_that_can_not_be_written_is_an_error_with_a_remedy()
+    public void Throws_an_actionable_error_when_the_directory_is_not_writable()
     {
-        // /proc refuses new files to everyone, root too.
+        // Files cannot be created under /proc, even by root.
         if (!RuntimeInformation.IsOSPlatform(OSPlatform.Linux))
         {
             return;
         }
 
         var data = new DataFolder("/proc/monitor");
-        Assert.Contains("give --data", Assert.Throws<UserError>(() => data.Create(data.Seed)).Message, StringComparison.Ordinal);
+        Assert.Contains("give --data", Assert.Throws<UserError>(() => data.Create(data.SeedDirectory)).Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -67,29 +67,29 @@ public sealed class DataFolderTests : IDisposable
     [InlineData("../seed")]
     [InlineData("/etc")]
     [InlineData("a\0b")]
-    public void A_node_name_can_not_lead_out(string name) =>
-        Assert.Throws<UserError>(() => new DataFolder(_folder.Path).Agent(name));
+    public void Rejects_a_node_name_that_escapes_the_data_directory(string name) =>
+        Assert.Throws<UserError>(() => new DataFolder(_folder.Path).GetAgentDirectory(name));
 
     [Fact]
-    public void An_agent_prefers_its_own_certificate()
+    public void Prefers_the_agent_certificate_over_the_shared_local_certificate()
     {
         var data = new DataFolder(_folder.Path);
-        Assert.Equal(data.LocalAgentCertificate, data.AgentCertificate("a"));
-        Directory.CreateDirectory(data.Agent("a"));
-        File.WriteAllText(Path.Combine(data.Agent("a"), "agent.pfx"), "");
-        Assert.Equal(Path.Combine(data.Agent("a"), "agent.pfx"), data.AgentCertificate("a").Certificate);
+        Assert.Equal(data.LocalAgentCertificate, data.GetAgentCertificate("a"));
+        Directory.CreateDirectory(data.GetAgentDirectory("a"));
+        File.WriteAllText(Path.Combine(data.GetAgentDirectory("a"), "agent.pfx"), "");
+        Assert.Equal(Path.Combine(data.GetAgentDirectory("a"), "agent.pfx"), data.GetAgentCertificate("a").Certificate);
     }
 
     [Fact]
-    public void A_missing_file_is_an_error_with_the_remedy_of_its_reader()
+    public void Missing_file_error_includes_the_hint_supplied_by_the_caller()
     {
         var data = new DataFolder(_folder.Path);
-        var error = Assert.Throws<UserError>(() => data.CheckReadable(data.DashboardCertificate.Certificate, "start the seed first"));
+        var error = Assert.Throws<UserError>(() => data.EnsureReadable(data.DashboardCertificate.Certificate, "start the seed first"));
         Assert.EndsWith("dashboard.pfx does not exist; start the seed first", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_file_is_written_whole_with_its_rights_or_not_at_all()
+    public void Atomic_write_replaces_the_contents_and_permissions()
     {
         var path = _folder.File("key");
         FileModes.WriteAtomically(path, [1, 2, 3], FileModes.OwnerFile);
@@ -97,11 +97,11 @@ public sealed class DataFolderTests : IDisposable
         Assert.Equal([4], File.ReadAllBytes(path));
         Assert.Equal([path], Directory.GetFiles(_folder.Path));
         Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode(path) == FileModes.GroupFile);
-        Assert.True(OperatingSystem.IsWindows() || FileModes.IsWiderThan(path, FileModes.OwnerFile));
+        Assert.True(OperatingSystem.IsWindows() || FileModes.IsMorePermissiveThan(path, FileModes.OwnerFile));
     }
 
     [Fact]
-    public void A_file_that_cant_be_written_leaves_nothing()
+    public void Failed_atomic_write_leaves_no_temporary_file()
     {
         var path = _folder.File("key");
         Directory.CreateDirectory(path);
@@ -110,40 +110,40 @@ public sealed class DataFolderTests : IDisposable
     }
 
     [FactWith("root")]
-    public void What_root_makes_in_a_folder_of_the_service_belongs_to_the_service()
+    public void Files_created_by_root_inherit_the_owner_of_the_parent_directory()
     {
         var data = new DataFolder(_folder.Path);
-        data.Create(data.Agents);
-        Owner("chown", "4053:4054", data.Agents);
-        var node = Path.Combine(data.Agents, "b");
+        data.Create(data.AgentsDirectory);
+        RunCommand("chown", "4053:4054", data.AgentsDirectory);
+        var node = Path.Combine(data.AgentsDirectory, "b");
         data.Create(node);
         FileModes.WriteAtomically(Path.Combine(node, "key"), [1], FileModes.OwnerFile);
-        using var held = FileModes.Lock(Path.Combine(node, "lock"));
-        foreach (var made in new[] { node, Path.Combine(node, "key"), Path.Combine(node, "lock") })
+        using var fileLock = FileModes.AcquireLock(Path.Combine(node, "lock"));
+        foreach (var createdPath in new[] { node, Path.Combine(node, "key"), Path.Combine(node, "lock") })
         {
-            Assert.Equal("4053:4054", Owner("stat", "-c", "%u:%g", made));
+            Assert.Equal("4053:4054", RunCommand("stat", "-c", "%u:%g", createdPath));
         }
     }
 
     [FactWith("root")]
-    public void What_a_link_in_such_a_folder_leads_to_stays_whose_it_is()
+    public void Does_not_change_the_owner_of_a_symbolic_link_target()
     {
         var data = new DataFolder(_folder.Path);
-        data.Create(data.Agents);
-        Owner("chown", "4053:4054", data.Agents);
+        data.Create(data.AgentsDirectory);
+        RunCommand("chown", "4053:4054", data.AgentsDirectory);
         var secret = _folder.File("secret");
         File.WriteAllText(secret, "root's");
-        File.CreateSymbolicLink(Path.Combine(data.Agents, "lock"), secret);
-        using var held = FileModes.Lock(Path.Combine(data.Agents, "lock"));
-        Assert.Equal("0:0", Owner("stat", "-c", "%u:%g", secret));
+        File.CreateSymbolicLink(Path.Combine(data.AgentsDirectory, "lock"), secret);
+        using var fileLock = FileModes.AcquireLock(Path.Combine(data.AgentsDirectory, "lock"));
+        Assert.Equal("0:0", RunCommand("stat", "-c", "%u:%g", secret));
     }
 
-    private static string Owner(string program, params string[] arguments)
+    private static string RunCommand(string program, params string[] arguments)
     {
-        using var run = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
-        var said = run.StandardOutput.ReadToEnd().Trim();
-        run.WaitForExit();
-        Assert.Equal(0, run.ExitCode);
-        return said;
+        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
+        var output = process.StandardOutput.ReadToEnd().Trim();
+        process.WaitForExit();
+        Assert.Equal(0, process.ExitCode);
+        return output;
     }
 }

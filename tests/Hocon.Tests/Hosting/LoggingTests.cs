@@ -9,21 +9,21 @@ public sealed class LoggingTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void A_log_line_is_one_line_of_time_level_source_and_text() =>
+    public void Formats_time_level_source_and_escaped_text_on_one_line() =>
         Assert.Equal(
             "2026-11-21T20:15:03.123Z INFO  nodes  said \\u001b[2J\\nand more",
-            ProgramLogging.Line(
+            ProgramLogging.FormatLine(
                 DateTimeOffset.Parse("2026-11-21T21:15:03.1234+01:00"), LogLevel.InfoLevel, "nodes", "said \u001b[2J\nand more"));
 
     [Fact]
-    public void A_full_file_is_set_aside_and_the_oldest_goes()
+    public void Rotates_a_full_log_file_and_deletes_the_oldest()
     {
         var path = _folder.File("seed.log");
-        using (var log = new RotatingFile(path, size: 20, kept: 2))
+        using (var log = new RotatingFile(path, maxSize: 20, maxBackups: 2))
         {
             for (var i = 0; i < 9; i++)
             {
-                log.WriteLine($"line {i}"); // 7 bytes: two to a file
+                log.WriteLine($"line {i}"); // 7 bytes, so two lines per file.
             }
         }
 
@@ -34,7 +34,7 @@ public sealed class LoggingTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_exists_is_continued()
+    public void Appends_to_an_existing_log_file()
     {
         var path = _folder.File("seed.log");
         File.WriteAllText(path, "before\n");
@@ -47,28 +47,28 @@ public sealed class LoggingTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_can_not_be_opened_is_a_users_error() =>
+    public void Throws_UserError_when_the_log_file_cannot_be_opened() =>
         Assert.Throws<UserError>(() => new RotatingFile(Path.Combine(_folder.Path, "no", "such", "folder.log"), 1000, 1));
 
     [Fact]
-    public void The_first_signal_stops_in_good_order_and_the_second_at_once()
+    public void First_signal_stops_gracefully_and_the_second_exits_immediately()
     {
-        var said = new List<string>();
-        using var signals = new ProgramSignals(s => said.Add($"stop {s}"), null, code => said.Add($"exit {code}"));
-        signals.Receive(PosixSignal.SIGTERM);
-        signals.Receive(PosixSignal.SIGHUP);
-        signals.Receive(PosixSignal.SIGINT);
-        Assert.Equal(["stop SIGTERM", "exit 130"], said);
+        var calls = new List<string>();
+        using var signals = new ProgramSignals(s => calls.Add($"stop {s}"), null, code => calls.Add($"exit {code}"));
+        signals.HandleSignal(PosixSignal.SIGTERM);
+        signals.HandleSignal(PosixSignal.SIGHUP);
+        signals.HandleSignal(PosixSignal.SIGINT);
+        Assert.Equal(["stop SIGTERM", "exit 130"], calls);
     }
 
     [Fact]
-    public void A_hangup_may_mean_something_of_its_own()
+    public void SIGHUP_invokes_the_hangup_handler_without_stopping()
     {
-        var said = new List<string>();
-        using var signals = new ProgramSignals(s => said.Add(s), () => said.Add("hangup"), code => said.Add($"exit {code}"));
-        signals.Receive(PosixSignal.SIGHUP);
-        signals.Receive(PosixSignal.SIGHUP);
-        signals.Receive(PosixSignal.SIGTERM);
-        Assert.Equal(["hangup", "hangup", "SIGTERM"], said);
+        var calls = new List<string>();
+        using var signals = new ProgramSignals(s => calls.Add(s), () => calls.Add("hangup"), code => calls.Add($"exit {code}"));
+        signals.HandleSignal(PosixSignal.SIGHUP);
+        signals.HandleSignal(PosixSignal.SIGHUP);
+        signals.HandleSignal(PosixSignal.SIGTERM);
+        Assert.Equal(["hangup", "hangup", "SIGTERM"], calls);
     }
 }

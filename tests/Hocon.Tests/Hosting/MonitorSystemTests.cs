@@ -5,13 +5,13 @@ namespace Hocon.Tests.Hosting;
 
 public sealed class MonitorSystemTests
 {
-    private static readonly Config Local = ConfigurationFactory.ParseString(
+    private static readonly Config LocalConfig = ConfigurationFactory.ParseString(
         "akka { loggers = [], stdout-loglevel = OFF, loglevel = DEBUG }");
 
     [Fact]
-    public async Task Registered_messages_go_by_the_registry_and_others_are_refused_by_name()
+    public async Task Uses_MonitorSerializer_for_registered_types_and_rejects_other_types()
     {
-        var system = MonitorSystem.Start(Local, null);
+        var system = MonitorSystem.Start(LocalConfig, null);
         try
         {
             var serializer = system.Serialization.FindSerializerFor(new NodeHello());
@@ -29,19 +29,19 @@ public sealed class MonitorSystemTests
     }
 
     [Fact]
-    public async Task A_shutdown_that_Akka_begins_waits_for_the_program_which_hears_of_it()
+    public async Task Akka_initiated_shutdown_notifies_the_program_and_waits_for_it()
     {
-        var system = MonitorSystem.Start(Local, null);
-        var heard = new TaskCompletionSource();
-        ProgramShutdown.Get(system).Begun.Register(heard.SetResult);
-        var begun = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.UnknownReason.Instance);
-        await heard.Task.WaitAsync(TimeSpan.FromSeconds(20));
-        var echo = system.ActorOf(Props.Create(() => new Echo()));
+        var system = MonitorSystem.Start(LocalConfig, null);
+        var shutdownStarted = new TaskCompletionSource();
+        ProgramShutdown.Get(system).ShutdownStarted.Register(shutdownStarted.SetResult);
+        var shutdownTask = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.UnknownReason.Instance);
+        await shutdownStarted.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        var echo = system.ActorOf(Props.Create(() => new EchoActor()));
         Assert.Equal("there", await echo.Ask<string>("there"));
-        Assert.False(begun.IsCompleted);
+        Assert.False(shutdownTask.IsCompleted);
 
         await ProgramShutdown.Get(system).RunAsync(CoordinatedShutdown.ClrExitReason.Instance);
-        Assert.True(begun.IsCompletedSuccessfully);
+        Assert.True(shutdownTask.IsCompletedSuccessfully);
         Assert.True(system.WhenTerminated.IsCompleted);
     }
 
@@ -49,21 +49,21 @@ public sealed class MonitorSystemTests
     [InlineData("info", 3)]
     [InlineData("warning", 2)]
     [InlineData("error", 1)]
-    public async Task What_actors_log_reaches_the_programs_log_from_its_level_on(string level, int lines)
+    public async Task Forwards_Akka_log_events_at_or_above_the_configured_level(string level, int expectedLineCount)
     {
         var lineWriter = new LineWriter();
-        using var log = Log(lineWriter, level);
-        var system = MonitorSystem.Start(Local, log);
+        using var log = CreateLog(lineWriter, level);
+        var system = MonitorSystem.Start(LocalConfig, log);
         try
         {
             system.Log.Debug("debug");
             system.Log.Info("info {0}", "\u001b[2J");
             system.Log.Warning("warning");
             system.Log.Error(new InvalidOperationException("a\nb"), "error");
-            var written = Enumerable.Range(0, lines).Select(_ => lineWriter.Next()).ToList();
+            var written = Enumerable.Range(0, expectedLineCount).Select(_ => lineWriter.ReadLine()).ToList();
             Assert.EndsWith("  error: InvalidOperationException: a\\nb", written[^1], StringComparison.Ordinal);
             Assert.Matches(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z ERROR ", written[^1]);
-            Assert.Equal(lines == 3, written[0].EndsWith("  info \\u001b[2J", StringComparison.Ordinal));
+            Assert.Equal(expectedLineCount == 3, written[0].EndsWith("  info \\u001b[2J", StringComparison.Ordinal));
         }
         finally
         {
@@ -77,46 +77,46 @@ public sealed class MonitorSystemTests
     [InlineData("akka.ssl.tcp://clustermonitor@10.0.0.5:4053/system/cluster", "system/cluster")]
     [InlineData("CoordinatedShutdown(akka://clustermonitor)", "CoordinatedShutdown")]
     [InlineData("plain", "plain")]
-    public void The_source_of_a_line_is_short(string source, string expected) => Assert.Equal(expected, ProgramLogging.ShortSource(source));
+    public void Shortens_the_log_source(string source, string expected) => Assert.Equal(expected, ProgramLogging.ShortenSource(source));
 
     [Fact]
-    public void A_journal_that_tries_again_and_again_says_why_once()
+    public void Logs_repeated_journal_errors_only_once()
     {
         using var written = new StringWriter();
-        using var log = Log(written, "info");
+        using var log = CreateLog(written, "info");
         foreach (var text in new[] { "no server", "no server", "no table", "no server" })
         {
-            Say("system/akka.persistence.journal.sql", text);
+            LogError("system/akka.persistence.journal.sql", text);
         }
 
-        Say("user/nodes", "a");
-        Say("user/nodes", "a");
+        LogError("user/nodes", "a");
+        LogError("user/nodes", "a");
 
         Assert.Equal(
             ["no server", "no table", "a", "a"],
             written.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => l.Split("  ")[^1].Split(':')[0]));
 
-        void Say(string actor, string text) =>
-            log.Write(new Error(new InvalidOperationException("why"), $"[akka://clustermonitor/{actor}#1]", typeof(Echo), text));
+        void LogError(string actor, string text) =>
+            log.Write(new Error(new InvalidOperationException("why"), $"[akka://clustermonitor/{actor}#1]", typeof(EchoActor), text));
     }
 
-    private static ProgramLog Log(TextWriter error, string level)
+    private static ProgramLog CreateLog(TextWriter error, string level)
     {
         var settings = SettingsLoader.Load(new Dictionary<string, string> { ["MONITOR_LOG_LEVEL"] = level }, HoconObject.Empty);
         var context = new ProgramContext(
             "Seed",
             TextWriter.Null,
             error,
-            new FixedTime(DateTimeOffset.UnixEpoch),
+            new FixedTimeProvider(DateTimeOffset.UnixEpoch),
             new Random(1),
             new Dictionary<string, string>(),
             Terminals.None);
         return ProgramLog.ToStandardError(context, settings);
     }
 
-    private sealed class Echo : ReceiveActor
+    private sealed class EchoActor : ReceiveActor
     {
-        public Echo() => ReceiveAny(message => Sender.Tell(message));
+        public EchoActor() => ReceiveAny(message => Sender.Tell(message));
     }
 
     private sealed class LineWriter : StringWriter
@@ -125,7 +125,7 @@ public sealed class MonitorSystemTests
 
         public override void WriteLine(string? value) => _lines.Add(value ?? "");
 
-        public string Next() =>
+        public string ReadLine() =>
             _lines.TryTake(out var line, TimeSpan.FromSeconds(20)) ? line : throw new TimeoutException("no log line came");
     }
 }

@@ -10,29 +10,29 @@ public sealed class SeedRosterTests
     private static readonly HostPort C = new("10.0.0.3", 4053);
 
     [Fact]
-    public void A_seed_tells_of_others_and_they_are_there_after_a_restart()
+    public void Persists_discovered_seeds_across_a_restart()
     {
-        var told = SeedRoster.Of([A], SeedRoster.Empty).Met($"{A}", "a").Told([("b", B)], []);
-        Assert.Equal(["a", "b"], told.Seeds.Select(s => s.Name));
-        var again = SeedRoster.Of([A], SeedRoster.Parse(told.ToLines()));
-        Assert.Equal(told.ToLines(), again.ToLines());
-        Assert.Same(again, again.Met($"{A}", "a").Told([("b", B)], []));
+        var roster = SeedRoster.Create([A], SeedRoster.Empty).WithName($"{A}", "a").Merge([("b", B)], []);
+        Assert.Equal(["a", "b"], roster.Seeds.Select(s => s.Name));
+        var reloaded = SeedRoster.Create([A], SeedRoster.Parse(roster.ToLines()));
+        Assert.Equal(roster.ToLines(), reloaded.ToLines());
+        Assert.Same(reloaded, reloaded.WithName($"{A}", "a").Merge([("b", B)], []));
     }
 
     [Fact]
-    public void The_address_of_a_revoked_seed_is_not_tried_until_another_seed_uses_it()
+    public void Skips_the_address_of_a_revoked_seed_until_it_is_announced_again()
     {
-        var roster = SeedRoster.Of([A], SeedRoster.Empty).Met($"{A}", "a").Told([("a", A), ("a", B)], []);
-        roster = roster.Apply(new SeedsKnown { Others = { Place(B) }, Revoked = { Place(A) } });
-        Assert.Equal([B], roster.AddressesOf($"{A}"));
-        Assert.Equal([B], SeedRoster.Of([A], SeedRoster.Parse(roster.ToLines())).AddressesOf($"{A}"));
-        Assert.Equal([A, B], roster.Apply(new SeedsKnown { Others = { Place(A), Place(B) } }).AddressesOf($"{A}"));
+        var roster = SeedRoster.Create([A], SeedRoster.Empty).WithName($"{A}", "a").Merge([("a", A), ("a", B)], []);
+        roster = roster.Apply(new SeedsKnown { Others = { CreateLocation(B) }, Revoked = { CreateLocation(A) } });
+        Assert.Equal([B], roster.GetAddresses($"{A}"));
+        Assert.Equal([B], SeedRoster.Create([A], SeedRoster.Parse(roster.ToLines())).GetAddresses($"{A}"));
+        Assert.Equal([A, B], roster.Apply(new SeedsKnown { Others = { CreateLocation(A), CreateLocation(B) } }).GetAddresses($"{A}"));
 
-        static SeedPlace Place(HostPort address) => new() { Name = "a", Address = $"{address}" };
+        static SeedPlace CreateLocation(HostPort address) => new() { Name = "a", Address = $"{address}" };
     }
 
     [Fact]
-    public void Addresses_that_were_stored_under_the_first_seeds_name_are_corrected()
+    public void Corrects_addresses_stored_under_the_name_of_the_first_seed()
     {
         var roster = SeedRoster.Parse([$"seed b {B}", $"seed a {A} {B} {C}"]).WithAddress("a", A).WithFirst("a");
         Assert.Equal([$"seed a {A}", $"seed b {B}"], roster.ToLines());
@@ -40,45 +40,45 @@ public sealed class SeedRosterTests
     }
 
     [Fact]
-    public void What_was_remembered_of_another_cluster_is_not_believed()
+    public void Ignores_stored_seeds_from_another_cluster()
     {
-        var remembered = SeedRoster.Parse([$"seed a {A}", $"seed b {B}"]);
-        Assert.Equal([$"{C}"], SeedRoster.Of([C], remembered).Seeds.Select(s => s.Key));
+        var stored = SeedRoster.Parse([$"seed a {A}", $"seed b {B}"]);
+        Assert.Equal([$"{C}"], SeedRoster.Create([C], stored).Seeds.Select(s => s.Key));
     }
 
     [Fact]
-    public void Two_addresses_of_one_seed_become_one_seed_that_is_tried_by_both()
+    public void Merges_two_addresses_of_the_same_seed()
     {
-        var both = SeedRoster.Of([A, A2], SeedRoster.Empty).Met($"{A}", "a").Met($"{A2}", "a");
-        var seed = Assert.Single(both.Seeds);
+        var merged = SeedRoster.Create([A, A2], SeedRoster.Empty).WithName($"{A}", "a").WithName($"{A2}", "a");
+        var seed = Assert.Single(merged.Seeds);
         Assert.Equal([A, A2], seed.Addresses.AsEnumerable());
         Assert.Equal($"{A}", seed.Key);
     }
 
     [Fact]
-    public void A_seed_that_moved_is_tried_at_its_new_address_as_well_and_keeps_its_key()
+    public void Keeps_the_configured_and_most_recent_addresses_of_a_seed_that_moved()
     {
-        var moved = SeedRoster.Of([A], SeedRoster.Empty).Met($"{A}", "a").Told([("a", B)], []).Told([("a", A2)], []).Told([("a", C)], []);
+        var moved = SeedRoster.Create([A], SeedRoster.Empty).WithName($"{A}", "a").Merge([("a", B)], []).Merge([("a", A2)], []).Merge([("a", C)], []);
         var seed = Assert.Single(moved.Seeds);
         Assert.Equal([A, A2, C], seed.Addresses.AsEnumerable());
     }
 
     [Fact]
-    public void A_seed_that_is_gone_stays_away_also_if_a_configuration_still_names_it_until_it_is_back()
+    public void Excludes_a_removed_seed_until_it_rejoins_even_if_it_is_still_configured()
     {
-        var gone = SeedRoster.Of([A, B], SeedRoster.Empty).Met($"{A}", "a").Met($"{B}", "b").Told([], ["b"]);
-        Assert.Equal(["a"], gone.Seeds.Select(s => s.Name));
-        var again = SeedRoster.Of([A, B], SeedRoster.Parse(gone.ToLines()));
-        Assert.Equal(["a"], again.Seeds.Select(s => s.Name));
-        Assert.Equal(["a", "b"], again.Told([("b", B)], []).Seeds.Select(s => s.Name));
+        var afterRemoval = SeedRoster.Create([A, B], SeedRoster.Empty).WithName($"{A}", "a").WithName($"{B}", "b").Merge([], ["b"]);
+        Assert.Equal(["a"], afterRemoval.Seeds.Select(s => s.Name));
+        var reloaded = SeedRoster.Create([A, B], SeedRoster.Parse(afterRemoval.ToLines()));
+        Assert.Equal(["a"], reloaded.Seeds.Select(s => s.Name));
+        Assert.Equal(["a", "b"], reloaded.Merge([("b", B)], []).Seeds.Select(s => s.Name));
     }
 
     [Fact]
-    public void The_last_seed_stays_whatever_is_said_and_nonsense_is_passed_over()
+    public void Never_removes_the_last_seed_and_ignores_invalid_entries()
     {
-        var one = SeedRoster.Of([A], SeedRoster.Empty).Met($"{A}", "a");
-        Assert.Same(one, one.Told([("no name", B)], ["a"]));
+        var singleSeed = SeedRoster.Create([A], SeedRoster.Empty).WithName($"{A}", "a");
+        Assert.Same(singleSeed, singleSeed.Merge([("no name", B)], ["a"]));
         Assert.Empty(SeedRoster.Parse(["", "seed", "seed x", "seed x nowhere", "# seed x 10.0.0.1:1", "seat x 10.0.0.1:1"]).Seeds);
-        Assert.Equal([$"{A}"], SeedRoster.Of([A], SeedRoster.Parse([$"gone a {A}"])).Seeds.Select(s => s.Key));
+        Assert.Equal([$"{A}"], SeedRoster.Create([A], SeedRoster.Parse([$"gone a {A}"])).Seeds.Select(s => s.Key));
     }
 }

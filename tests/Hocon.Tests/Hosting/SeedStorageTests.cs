@@ -14,11 +14,11 @@ public sealed class SeedStorageTests
         "Host=db;Database=m;SSL Mode=verifyfull;Channel Binding=require")]
     [InlineData("postgres://me:a,b@db/m?target_session_attrs=read-write", "Host=db;Username=me;Password=a,b;Database=m")]
     [InlineData("postgres://me@db1:5433,db2/m", "Host=db1:5433,db2;Username=me;Database=m;Target Session Attributes=read-write")]
-    public void An_address_as_psql_takes_it_names_the_database(string store, string expected)
+    public void Converts_a_PostgreSQL_URI_to_a_connection_string(string store, string expected)
     {
-        var read = new DbConnectionStringBuilder { ConnectionString = StoreAddress.Read(store, out _)! };
-        var wanted = new DbConnectionStringBuilder { ConnectionString = expected + ";Maximum Pool Size=20" };
-        Assert.True(wanted.EquivalentTo(read), read.ConnectionString);
+        var actualBuilder = new DbConnectionStringBuilder { ConnectionString = StoreAddress.ToConnectionString(store, out _)! };
+        var expectedBuilder = new DbConnectionStringBuilder { ConnectionString = expected + ";Maximum Pool Size=20" };
+        Assert.True(expectedBuilder.EquivalentTo(actualBuilder), actualBuilder.ConnectionString);
     }
 
     [Theory]
@@ -28,7 +28,7 @@ public sealed class SeedStorageTests
     [InlineData("postgres://db.example/monitor?colour=blue")]
     [InlineData("postgres://db1:port,db2/monitor")]
     [InlineData("postgres://db1,/monitor")]
-    public void Others_are_none(string store) => Assert.Null(StoreAddress.Read(store, out _));
+    public void Returns_null_for_an_invalid_or_unsupported_URI(string store) => Assert.Null(StoreAddress.ToConnectionString(store, out _));
 
     [Theory]
     [InlineData("sslmode=on", "whose sslmode is one of disable, allow, prefer, require, verify-ca, verify-full")]
@@ -36,12 +36,12 @@ public sealed class SeedStorageTests
     [InlineData("connect_timeout=5000", "whose connect_timeout is a number from 0 to 1024")]
     [InlineData("target_session_attrs=standby", "is one of any, read-write, primary")]
     [InlineData("colour=blue", "no parameters but host, port,")]
-    public void A_wrong_parameter_is_named_and_the_password_is_not(string parameter, string expected)
+    public void Reports_an_invalid_parameter_without_revealing_the_password(string parameter, string expected)
     {
         var settings = Load(("MONITOR_SEED_STORE", "postgres://me:secret@db/m?" + parameter));
-        var refused = Assert.Throws<UserError>(() => SeedStorage.Of(settings));
-        Assert.Contains(expected, refused.Message, StringComparison.Ordinal);
-        Assert.DoesNotContain("secret", refused.Message, StringComparison.Ordinal);
+        var error = Assert.Throws<UserError>(() => SeedStorage.FromSettings(settings));
+        Assert.Contains(expected, error.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -53,26 +53,26 @@ public sealed class SeedStorageTests
     [InlineData("postgres://u:Swordfish 7@db/m?ssl=true")]
     [InlineData("postgres://u:12/Swordfish@db/m")]
     [InlineData("\u201cpostgres://u:Swordfish 7@db/m\u201d")]
-    public void A_malformed_address_is_not_repeated(string store)
+    public void Does_not_reveal_the_password_of_a_malformed_URI(string store)
     {
-        var refused = Assert.Throws<UserError>(() => SeedStorage.Of(Load(("MONITOR_SEED_STORE", store))));
-        Assert.Contains("MONITOR_SEED_STORE", refused.Message, StringComparison.Ordinal);
-        Assert.DoesNotContain("Swordfish", refused.ToString(), StringComparison.Ordinal);
+        var error = Assert.Throws<UserError>(() => SeedStorage.FromSettings(Load(("MONITOR_SEED_STORE", store))));
+        Assert.Contains("MONITOR_SEED_STORE", error.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("Swordfish", error.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Two_databases_are_refused_with_both_keys()
+    public void Rejects_setting_both_store_and_connection_string()
     {
         var settings = Load(
             ("MONITOR_SEED_STORE", "postgres://db.example/monitor"), ("MONITOR_SEED_STORAGE_CONNECTION_STRING", "Host=db.example"));
-        var refused = Assert.Throws<UserError>(() => SeedStorage.Of(settings)).Message;
-        Assert.Contains("monitor.seed.store", refused, StringComparison.Ordinal);
-        Assert.Contains("monitor.seed.storage.connection-string", refused, StringComparison.Ordinal);
+        var error = Assert.Throws<UserError>(() => SeedStorage.FromSettings(settings)).Message;
+        Assert.Contains("monitor.seed.store", error, StringComparison.Ordinal);
+        Assert.Contains("monitor.seed.storage.connection-string", error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Without_it_each_seed_keeps_its_own_data() =>
-        Assert.Equal(new SeedStorage("SQLite.MS", null, IsShared: false), SeedStorage.Of(Load()));
+    public void Defaults_to_unshared_SQLite_storage() =>
+        Assert.Equal(new SeedStorage("SQLite.MS", null, IsShared: false), SeedStorage.FromSettings(Load()));
 
     private static MonitorSettings Load(params (string Key, string Value)[] environment) =>
         SettingsLoader.Load(environment.ToDictionary(e => e.Key, e => e.Value), HoconObject.Empty);

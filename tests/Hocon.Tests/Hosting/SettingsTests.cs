@@ -7,19 +7,19 @@ public sealed class SettingsTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Without_anything_the_reference_holds()
+    public void Uses_the_reference_defaults_when_nothing_is_configured()
     {
         var settings = Load();
-        Assert.Equal(4053, settings.Port("monitor.seed.port"));
-        Assert.Equal("./data", settings.Text("monitor.data"));
+        Assert.Equal(4053, settings.GetPort("monitor.seed.port"));
+        Assert.Equal("./data", settings.GetString("monitor.data"));
         Assert.Empty(settings.Warnings);
-        Assert.Equal("seed.reference.conf", settings.Origin("monitor.seed.port").Source);
+        Assert.Equal("seed.reference.conf", settings.GetOrigin("monitor.seed.port").Source);
     }
 
     [Fact]
-    public void A_file_goes_over_the_reference_the_environment_over_the_file_and_options_over_all()
+    public void Applies_defaults_then_the_file_then_the_environment_then_options()
     {
-        var file = File("monitor { seed.port = 1, seed.host = one, name = one, log.files = 1 }");
+        var file = WriteConfigFile("monitor { seed.port = 1, seed.host = one, name = one, log.files = 1 }");
         var settings = Load(
             new()
             {
@@ -29,20 +29,20 @@ public sealed class SettingsTests : IDisposable
                 ["MONITOR_LOG_FILE_SIZE"] = "1MiB",
             },
             ("monitor.name", "three"));
-        Assert.Equal(1, settings.Port("monitor.seed.port"));
-        Assert.Equal("two", settings.Host("monitor.seed.host"));
-        Assert.Equal("three", settings.Name("monitor.name", "host"));
-        Assert.Equal(1 << 20, settings.Size("monitor.log.file-size"));
-        Assert.Equal(1, settings.Integer("monitor.log.files"));
-        Assert.Equal("debug", Load(new() { ["MONITOR_LOG_LEVEL"] = "debug" }).Word("monitor.log.level", "debug", "info"));
+        Assert.Equal(1, settings.GetPort("monitor.seed.port"));
+        Assert.Equal("two", settings.GetHost("monitor.seed.host"));
+        Assert.Equal("three", settings.GetNodeName("monitor.name", "host"));
+        Assert.Equal(1 << 20, settings.GetByteSize("monitor.log.file-size"));
+        Assert.Equal(1, settings.GetInt32("monitor.log.files"));
+        Assert.Equal("debug", Load(new() { ["MONITOR_LOG_LEVEL"] = "debug" }).GetChoice("monitor.log.level", "debug", "info"));
     }
 
     [Fact]
-    public void A_file_may_build_on_the_reference_and_the_environment()
+    public void Resolves_substitutions_from_the_reference_config_and_the_environment()
     {
-        var file = File("monitor.name = ${monitor.seed.host}\"-\"${SITE}");
+        var file = WriteConfigFile("monitor.name = ${monitor.seed.host}\"-\"${SITE}");
         var settings = Load(new() { ["SITE"] = "north" }, (SettingsLoader.ConfigKey, file));
-        Assert.Equal("127.0.0.1-north", settings.Text("monitor.name"));
+        Assert.Equal("127.0.0.1-north", settings.GetString("monitor.name"));
     }
 
     [Theory]
@@ -57,48 +57,48 @@ public sealed class SettingsTests : IDisposable
     [InlineData("monitor.name = null", "1:16: monitor.name has no value")]
     [InlineData("monitor.config = x", "1:18: a configuration file can't name another one here")]
     [InlineData("monitor {", "1:9: this { is never closed")]
-    public void A_slip_in_a_file_is_refused_with_its_place_and_a_remedy(string text, string says)
+    public void Reports_the_position_and_cause_of_an_invalid_config_file(string text, string expectedMessage)
     {
-        var file = File(text);
+        var file = WriteConfigFile(text);
         var error = Assert.Throws<UserError>(() => Load([], (SettingsLoader.ConfigKey, file)));
-        Assert.StartsWith($"{file}:{says}", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"{file}:{expectedMessage}", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', error.Message);
     }
 
     [Fact]
-    public void A_missing_file_is_an_error_that_says_who_named_it()
+    public void Missing_file_error_names_the_source_of_the_path()
     {
         var error = Assert.Throws<UserError>(() => Load(new() { ["MONITOR_CONFIG"] = "/no/such.conf" }));
         Assert.Equal("/no/such.conf: no such file (named by environment variable MONITOR_CONFIG)", error.Message);
     }
 
     [Fact]
-    public void Keys_of_the_user_that_are_neither_ours_nor_Akkas_serve_his_substitutions()
+    public void Allows_custom_top_level_keys_for_substitutions()
     {
-        var file = File("site = north\nmonitor.name = ${site}");
-        Assert.Equal("north", Load([], (SettingsLoader.ConfigKey, file)).Text("monitor.name"));
+        var file = WriteConfigFile("site = north\nmonitor.name = ${site}");
+        Assert.Equal("north", Load([], (SettingsLoader.ConfigKey, file)).GetString("monitor.name"));
     }
 
     [Fact]
-    public void Keys_of_Akka_are_kept_for_Akka()
+    public void Passes_Akka_keys_through_as_overrides()
     {
-        var file = File("akka.cluster.gossip-interval = 3s");
+        var file = WriteConfigFile("akka.cluster.gossip-interval = 3s");
         Assert.Equal(
             TimeSpan.FromSeconds(3), Load([], (SettingsLoader.ConfigKey, file)).AkkaOverrides.GetTimeSpan("akka.cluster.gossip-interval"));
         Assert.True(Load().AkkaOverrides.IsEmpty);
     }
 
     [Fact]
-    public void A_variable_that_sets_nothing_is_a_warning_that_names_the_nearest()
+    public void Warns_about_an_unknown_environment_variable_and_suggests_the_closest_match()
     {
         var settings = Load(new() { ["MONITOR_SEED_PROT"] = "1" });
         Assert.Equal(["the environment variable MONITOR_SEED_PROT sets nothing; did you mean MONITOR_SEED_PORT?"], settings.Warnings);
     }
 
     [Fact]
-    public void Settings_that_were_retired_are_accepted_with_a_warning()
+    public void Accepts_obsolete_settings_with_a_warning()
     {
-        var file = File("monitor.cluster {\n  overdue-after = 5s\n  down-after = 30s\n}");
+        var file = WriteConfigFile("monitor.cluster {\n  overdue-after = 5s\n  down-after = 30s\n}");
         var settings = Load(new() { ["MONITOR_CLUSTER_RETRY_AFTER"] = "1s" }, (SettingsLoader.ConfigKey, file));
         Assert.Equal(
             [
@@ -106,7 +106,7 @@ public sealed class SettingsTests : IDisposable
                 $"{file}:2:19: monitor.cluster.overdue-after has no effect; remove it",
             ],
             settings.Warnings);
-        Assert.Equal(TimeSpan.FromSeconds(30), settings.Duration("monitor.cluster.down-after"));
+        Assert.Equal(TimeSpan.FromSeconds(30), settings.GetDuration("monitor.cluster.down-after"));
     }
 
     [Theory]
@@ -116,27 +116,27 @@ public sealed class SettingsTests : IDisposable
     [InlineData("monitor.cluster.down-after = 5000", null)]
     [InlineData("monitor.log.file-size = 1000000", null)]
     [InlineData("monitor { seed.port = 1, log.files = 1, cluster.down-after = 20s }", null)]
-    public void A_number_without_a_unit_that_is_next_to_nothing_is_a_warning(string text, string? says)
+    public void Warns_about_an_implausibly_small_value_without_a_unit(string text, string? expectedMessage)
     {
-        var file = File(text);
+        var file = WriteConfigFile(text);
         var warnings = Load([], (SettingsLoader.ConfigKey, file)).Warnings;
-        if (says is null)
+        if (expectedMessage is null)
         {
             Assert.Empty(warnings);
         }
         else
         {
-            Assert.Contains(says, Assert.Single(warnings), StringComparison.Ordinal);
+            Assert.Contains(expectedMessage, Assert.Single(warnings), StringComparison.Ordinal);
             Assert.StartsWith(file + ":1:", warnings[0], StringComparison.Ordinal);
         }
     }
 
     [Fact]
-    public void Lists_and_groups_in_a_variable_are_separated_by_commas()
+    public void Parses_comma_separated_lists_and_maps_from_environment_variables()
     {
         var settings = Load(new() { ["MONITOR_AGENT_SEEDS"] = "a:1, [::1]:2", ["MONITOR_AGENT_LABELS"] = "rack=a,site=x=y" });
-        Assert.Equal([new HostPort("a", 1), new HostPort("::1", 2)], settings.Addresses("monitor.agent.seeds", 4053));
-        Assert.Equal("x=y", settings.Map("monitor.agent.labels")["site"]);
+        Assert.Equal([new HostPort("a", 1), new HostPort("::1", 2)], settings.GetEndpoints("monitor.agent.seeds", 4053));
+        Assert.Equal("x=y", settings.GetDictionary("monitor.agent.labels")["site"]);
     }
 
     [Theory]
@@ -144,15 +144,15 @@ public sealed class SettingsTests : IDisposable
     [InlineData("-1", "from 0 to 65535")]
     [InlineData("1.5", "from 0 to 65535")]
     [InlineData("", "from 0 to 65535")]
-    public void A_bad_number_is_an_error_that_says_what_is_allowed(string text, string says)
+    public void Invalid_number_error_states_the_allowed_range(string text, string expectedMessage)
     {
         var settings = Load(new() { ["MONITOR_SEED_PORT"] = text });
-        var error = Assert.Throws<UserError>(() => settings.Port("monitor.seed.port"));
+        var error = Assert.Throws<UserError>(() => settings.GetPort("monitor.seed.port"));
         Assert.StartsWith(
             $"environment variable MONITOR_SEED_PORT: monitor.seed.port is \"{text}\"; it must be",
             error.Message,
             StringComparison.Ordinal);
-        Assert.Contains(says, error.Message, StringComparison.Ordinal);
+        Assert.Contains(expectedMessage, error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -160,11 +160,11 @@ public sealed class SettingsTests : IDisposable
     [InlineData("infinite", "a duration such as 10s, 5m, 2h, 1d")]
     [InlineData("10ms", "at least 1s")]
     [InlineData("400", "at least 1s; without a unit it is milliseconds")]
-    public void A_bad_duration_is_an_error_that_says_what_is_allowed(string text, string says)
+    public void Invalid_duration_error_states_the_allowed_values(string text, string expectedMessage)
     {
         var settings = Load(new() { ["MONITOR_CLUSTER_DOWN_AFTER"] = text });
-        var error = Assert.Throws<UserError>(() => settings.Duration("monitor.cluster.down-after", TimeSpan.FromSeconds(1)));
-        Assert.EndsWith($"monitor.cluster.down-after is \"{text}\"; it must be {says}", error.Message, StringComparison.Ordinal);
+        var error = Assert.Throws<UserError>(() => settings.GetDuration("monitor.cluster.down-after", TimeSpan.FromSeconds(1)));
+        Assert.EndsWith($"monitor.cluster.down-after is \"{text}\"; it must be {expectedMessage}", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -172,15 +172,15 @@ public sealed class SettingsTests : IDisposable
     [InlineData("~/state", "/home/ann/state")]
     [InlineData("./~", "./~")]
     [InlineData("/srv/~x", "/srv/~x")]
-    public void A_tilde_that_no_shell_replaced_is_the_home_folder(string typed, string path)
+    public void Expands_a_leading_tilde_to_the_home_directory(string input, string path)
     {
-        Assert.Equal(path, Load(new() { ["HOME"] = "/home/ann", ["MONITOR_DATA"] = typed }).Text("monitor.data"));
-        var file = File($"monitor.seed.alerts.file = \"{typed}\"");
-        Assert.Equal(path, Load(new() { ["HOME"] = "/home/ann" }, (SettingsLoader.ConfigKey, file)).Text("monitor.seed.alerts.file"));
+        Assert.Equal(path, Load(new() { ["HOME"] = "/home/ann", ["MONITOR_DATA"] = input }).GetString("monitor.data"));
+        var file = WriteConfigFile($"monitor.seed.alerts.file = \"{input}\"");
+        Assert.Equal(path, Load(new() { ["HOME"] = "/home/ann" }, (SettingsLoader.ConfigKey, file)).GetString("monitor.seed.alerts.file"));
     }
 
     [Fact]
-    public void The_home_of_somebody_else_is_refused()
+    public void Rejects_a_tilde_path_for_another_user()
     {
         var error = Assert.Throws<UserError>(() => Load(new() { ["HOME"] = "/home/ann", ["MONITOR_DATA"] = "~bob/state" }));
         Assert.StartsWith(
@@ -191,14 +191,14 @@ public sealed class SettingsTests : IDisposable
     [InlineData("MONITOR_DATA", "“/srv/state”")]
     [InlineData("MONITOR_AGENT_SEEDS", "a:1,“b:2”")]
     [InlineData("MONITOR_AGENT_LABELS", "rack=“a”")]
-    public void Curly_quotes_that_a_shell_let_through_are_refused(string variable, string text)
+    public void Rejects_curly_quotes_in_environment_variables(string variable, string text)
     {
         var error = Assert.Throws<UserError>(() => Load(new() { [variable] = text }));
         Assert.Contains("write straight ones", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Every_getter_refuses_what_is_not_its_kind()
+    public void Typed_getters_reject_invalid_values()
     {
         var settings = Load(new()
         {
@@ -210,15 +210,15 @@ public sealed class SettingsTests : IDisposable
             ["MONITOR_DASHBOARD_SEED"] = "host:port",
             ["MONITOR_LOG_LEVEL"] = "loud",
         });
-        Assert.Throws<UserError>(() => settings.Flag("monitor.seed.headless"));
-        Assert.Throws<UserError>(() => settings.Duration("monitor.cluster.down-after"));
-        Assert.Throws<UserError>(() => settings.Size("monitor.log.file-size"));
-        Assert.Throws<UserError>(() => settings.Name("monitor.name", "host"));
-        Assert.Throws<UserError>(() => settings.Host("monitor.seed.host"));
-        Assert.Throws<UserError>(() => settings.Address("monitor.dashboard.seed", 4053));
-        Assert.Throws<UserError>(() => settings.Word("monitor.log.level", "debug", "info"));
-        Assert.Throws<UserError>(() => settings.Integer("monitor.agent.labels"));
-        Assert.Throws<UserError>(() => settings.Map("monitor.seed.host"));
+        Assert.Throws<UserError>(() => settings.GetBoolean("monitor.seed.headless"));
+        Assert.Throws<UserError>(() => settings.GetDuration("monitor.cluster.down-after"));
+        Assert.Throws<UserError>(() => settings.GetByteSize("monitor.log.file-size"));
+        Assert.Throws<UserError>(() => settings.GetNodeName("monitor.name", "host"));
+        Assert.Throws<UserError>(() => settings.GetHost("monitor.seed.host"));
+        Assert.Throws<UserError>(() => settings.GetEndpoint("monitor.dashboard.seed", 4053));
+        Assert.Throws<UserError>(() => settings.GetChoice("monitor.log.level", "debug", "info"));
+        Assert.Throws<UserError>(() => settings.GetInt32("monitor.agent.labels"));
+        Assert.Throws<UserError>(() => settings.GetDictionary("monitor.seed.host"));
     }
 
     private static MonitorSettings Load(Dictionary<string, string>? environment = null, params (string Key, string Text)[] options)
@@ -226,13 +226,13 @@ public sealed class SettingsTests : IDisposable
         var layer = HoconObject.Empty;
         foreach (var (key, text) in options)
         {
-            layer = SettingsLoader.At(key, SettingsLoader.FromTexts(key, [text], new HoconOrigin("option", 0, 0))).Over(layer);
+            layer = SettingsLoader.CreateTree(key, SettingsLoader.CreateValue(key, [text], new HoconOrigin("option", 0, 0))).Over(layer);
         }
 
         return SettingsLoader.Load(environment ?? [], layer);
     }
 
-    private string File(string text)
+    private string WriteConfigFile(string text)
     {
         var path = _folder.File("test.conf");
         System.IO.File.WriteAllText(path, text);

@@ -23,37 +23,37 @@ public sealed class TrustedPathTests : IDisposable
     [InlineData("etc", "775", false)]
     [InlineData("etc", "757", false)]
     [InlineData("etc", "1777", true)]
-    public void Write_access_for_other_users_is_found_in_the_file_and_above_it(string entry, string mode, bool isTrusted)
+    public void Detects_a_file_or_parent_directory_that_is_writable_by_other_users(string entry, string mode, bool isTrusted)
     {
         SetMode(entry, mode);
         var path = _folder.File(entry);
-        Assert.Equal(isTrusted ? null : $"{path} is writable by other users; run chmod go-w {path}", TrustedPath.FindProblem(_file));
+        Assert.Equal(isTrusted ? null : $"{path} is writable by other users; run chmod go-w {path}", TrustedPath.Validate(_file));
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void The_folders_of_a_link_target_are_checked(bool isAbsolute)
+    public void Checks_the_parent_directories_of_a_symbolic_link_target(bool isAbsolute)
     {
         var link = File.CreateSymbolicLink(_folder.File("link"), isAbsolute ? _file : "etc/../etc/agent.conf").FullName;
-        Assert.Null(TrustedPath.FindProblem(link));
+        Assert.Null(TrustedPath.Validate(link));
         SetMode("etc", "777");
-        Assert.StartsWith($"{_folder.File("etc")} is writable", TrustedPath.FindProblem(link));
+        Assert.StartsWith($"{_folder.File("etc")} is writable", TrustedPath.Validate(link));
     }
 
     [Fact]
-    public void A_missing_file_and_a_link_loop_are_not_trusted()
+    public void Rejects_a_missing_file_and_a_symbolic_link_loop()
     {
-        Assert.Contains("does not exist", TrustedPath.FindProblem(_folder.File("missing")));
-        Assert.Contains("can't be resolved", TrustedPath.FindProblem(File.CreateSymbolicLink(_folder.File("loop"), "loop").FullName));
+        Assert.Contains("does not exist", TrustedPath.Validate(_folder.File("missing")));
+        Assert.Contains("can't be resolved", TrustedPath.Validate(File.CreateSymbolicLink(_folder.File("loop"), "loop").FullName));
     }
 
     [FactWith("root chown")]
-    public void A_folder_of_another_user_is_not_trusted()
+    public void Rejects_a_directory_owned_by_another_user()
     {
         using var chown = System.Diagnostics.Process.Start("chown", ["65534", _folder.File("etc")]);
         chown.WaitForExit();
-        Assert.StartsWith($"{_folder.File("etc")} is owned by another user (uid 65534)", TrustedPath.FindProblem(_file));
+        Assert.StartsWith($"{_folder.File("etc")} is owned by another user (uid 65534)", TrustedPath.Validate(_file));
     }
 
     private void SetMode(string entry, string octal) => File.SetUnixFileMode(_folder.File(entry), (UnixFileMode)Convert.ToInt32(octal, 8));

@@ -8,24 +8,24 @@ namespace Hocon.Tests.Links;
 public sealed class FrameTests
 {
     [Fact]
-    public async Task Frames_come_out_as_they_went_in_however_the_stream_cuts_them()
+    public async Task Frames_round_trip_regardless_of_read_boundaries()
     {
-        for (var number = 0; number < 50; number++)
+        for (var seed = 0; seed < 50; seed++)
         {
-            var dice = new Random(number);
+            var random = new Random(seed);
             var sent = Enumerable
-                .Range(0, dice.Next(1, 40))
-                .Select(_ => Bytes(dice, dice.Next(4) == 0 ? dice.Next(60_000) : dice.Next(40)))
+                .Range(0, random.Next(1, 40))
+                .Select(_ => CreateRandomBytes(random, random.Next(4) == 0 ? random.Next(60_000) : random.Next(40)))
                 .ToList();
-            using var stream = new Trickle(sent.SelectMany((body, at) => Whole(FrameKind.Data, at, body)).ToArray(), dice);
+            using var stream = new ChunkedStream(sent.SelectMany((body, channel) => EncodeFrame(FrameKind.Data, channel, body)).ToArray(), random);
             using var reader = new FrameReader(stream, 1 << 20);
             var received = new List<byte[]>();
             do
             {
-                while (reader.TryTake(out var frame))
+                while (reader.TryReadFrame(out var frame))
                 {
-                    Assert.Equal(received.Count, frame.Channel);
-                    received.Add(frame.Content.ToArray());
+                    Assert.Equal(received.Count, frame.ChannelId);
+                    received.Add(frame.Payload.ToArray());
                 }
             }
             while (await reader.FillAsync());
@@ -39,50 +39,50 @@ public sealed class FrameTests
     [InlineData(1001u)]
     [InlineData(0x7fff_ffffu)]
     [InlineData(0xffff_ffffu)]
-    public async Task A_length_that_is_none_is_refused_before_anything_is_kept_for_it(uint length)
+    public async Task Rejects_an_invalid_frame_length_from_the_header_alone(uint length)
     {
         var bytes = new byte[5];
         BinaryPrimitives.WriteUInt32LittleEndian(bytes, length);
         using var reader = new FrameReader(new MemoryStream(bytes), 1000);
         await reader.FillAsync();
         Assert.Contains(
-            $"{length} bytes", Assert.Throws<InvalidDataException>(() => reader.TryTake(out _)).Message, StringComparison.Ordinal);
+            $"{length} bytes", Assert.Throws<InvalidDataException>(() => reader.TryReadFrame(out _)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Texts_survive_and_lose_what_would_harm_a_log()
+    public void Text_fields_round_trip_and_control_characters_are_sanitized()
     {
         Prop.ForAll<string[]>(texts =>
         {
             string[] clean = [.. texts.Select(t => new string([.. (t ?? "").Where(char.IsAsciiLetterOrDigit)]))];
-            var frame = LinkFrame.OfTexts(FrameKind.Refuse, [1, 2], clean);
-            return LinkFrame.Texts(frame.AsMemory(LinkFrame.HeaderSize + 2), clean.Length).SequenceEqual(clean);
+            var frame = LinkFrame.CreateWithStrings(FrameKind.Reject, [1, 2], clean);
+            return LinkFrame.ReadStrings(frame.AsMemory(LinkFrame.HeaderSize + 2), clean.Length).SequenceEqual(clean);
         }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1));
-        var hostile = LinkFrame.OfTexts(FrameKind.Refuse, [], "a\u001b[2Jb\nc");
-        Assert.DoesNotContain('\u001b', LinkFrame.Texts(hostile.AsMemory(LinkFrame.HeaderSize), 1)[0]);
-        Assert.Throws<InvalidDataException>(() => LinkFrame.Texts(hostile.AsMemory(LinkFrame.HeaderSize, 3), 1));
+        var untrustedFrame = LinkFrame.CreateWithStrings(FrameKind.Reject, [], "a\u001b[2Jb\nc");
+        Assert.DoesNotContain('\u001b', LinkFrame.ReadStrings(untrustedFrame.AsMemory(LinkFrame.HeaderSize), 1)[0]);
+        Assert.Throws<InvalidDataException>(() => LinkFrame.ReadStrings(untrustedFrame.AsMemory(LinkFrame.HeaderSize, 3), 1));
     }
 
     [Fact]
-    public async Task What_is_sent_from_many_threads_arrives_whole_and_in_the_order_of_each()
+    public async Task Concurrent_sends_arrive_intact_and_in_order_per_sender()
     {
         var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 4096, resumeWriterThreshold: 2048));
-        var writer = new FrameWriter(pipe.Writer.AsStream(), why => Assert.Fail(why));
-        const int Senders = 8, Each = 500;
-        var sending = Task.WhenAll(Enumerable.Range(0, Senders).Select(sender => Task.Run(() =>
+        var writer = new FrameWriter(pipe.Writer.AsStream(), reason => Assert.Fail(reason));
+        const int SenderCount = 8, FramesPerSender = 500;
+        var sending = Task.WhenAll(Enumerable.Range(0, SenderCount).Select(sender => Task.Run(() =>
         {
-            for (var n = 0; n < Each; n++)
+            for (var n = 0; n < FramesPerSender; n++)
             {
                 writer.Send(FrameKind.Data, sender, BitConverter.GetBytes(n));
             }
         })));
         using var reader = new FrameReader(pipe.Reader.AsStream(), 1000);
-        var next = new int[Senders];
-        while (next.Sum() < Senders * Each)
+        var next = new int[SenderCount];
+        while (next.Sum() < SenderCount * FramesPerSender)
         {
-            if (reader.TryTake(out var frame))
+            if (reader.TryReadFrame(out var frame))
             {
-                Assert.Equal(next[frame.Channel]++, BitConverter.ToInt32(frame.Content.Span));
+                Assert.Equal(next[frame.ChannelId]++, BitConverter.ToInt32(frame.Payload.Span));
             }
             else
             {
@@ -92,27 +92,27 @@ public sealed class FrameTests
 
         await sending;
         await writer.CloseAsync();
-        Assert.Equal(Senders * Each, writer.Frames);
+        Assert.Equal(SenderCount * FramesPerSender, writer.FramesSent);
     }
 
     [Fact]
-    public void A_peer_may_send_its_share_and_waits_for_the_rest()
+    public void Rate_limit_allows_a_burst_and_delays_excess_traffic()
     {
-        var limit = new RateLimit(nowMs: 0);
-        Assert.Equal(TimeSpan.Zero, limit.Take(RateLimit.Burst, 0));
-        Assert.Equal(TimeSpan.FromSeconds(1), limit.Take(RateLimit.Rate, 0));
-        Assert.Equal(TimeSpan.Zero, limit.Take(RateLimit.Rate / 2, 1_500));
-        Assert.Equal(1, limit.Pauses);
+        var limit = new FrameRateLimiter(nowMs: 0);
+        Assert.Equal(TimeSpan.Zero, limit.Consume(FrameRateLimiter.BurstSize, 0));
+        Assert.Equal(TimeSpan.FromSeconds(1), limit.Consume(FrameRateLimiter.FramesPerSecond, 0));
+        Assert.Equal(TimeSpan.Zero, limit.Consume(FrameRateLimiter.FramesPerSecond / 2, 1_500));
+        Assert.Equal(1, limit.ThrottleCount);
     }
 
-    private static byte[] Bytes(Random dice, int count)
+    private static byte[] CreateRandomBytes(Random random, int count)
     {
         var bytes = new byte[count];
-        dice.NextBytes(bytes);
+        random.NextBytes(bytes);
         return bytes;
     }
 
-    private static byte[] Whole(FrameKind kind, int channel, byte[] body)
+    private static byte[] EncodeFrame(FrameKind kind, int channel, byte[] body)
     {
         var frame = new byte[9 + body.Length];
         BinaryPrimitives.WriteInt32LittleEndian(frame, 5 + body.Length);
@@ -122,10 +122,10 @@ public sealed class FrameTests
         return frame;
     }
 
-    /// <summary>Gives as many bytes at a time as the dice say.</summary>
-    private sealed class Trickle(byte[] bytes, Random dice) : MemoryStream(bytes)
+    /// <summary>Returns a random number of bytes from each read.</summary>
+    private sealed class ChunkedStream(byte[] bytes, Random random) : MemoryStream(bytes)
     {
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-            base.ReadAsync(buffer.Length == 0 ? buffer : buffer[..Math.Min(buffer.Length, dice.Next(1, 20_000))], cancellationToken);
+            base.ReadAsync(buffer.Length == 0 ? buffer : buffer[..Math.Min(buffer.Length, random.Next(1, 20_000))], cancellationToken);
     }
 }

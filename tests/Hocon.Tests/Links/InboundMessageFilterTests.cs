@@ -3,15 +3,15 @@ using Google.Protobuf;
 
 namespace Hocon.Tests.Links;
 
-/// <summary>What passes the door, and what does not: payloads that real actor systems said, and made ones.</summary>
-public sealed class InboundMessageFilterTests(AkkaTalk talk) : IClassFixture<AkkaTalk>, IDisposable
+/// <summary>Tests the filter with payloads captured from real actor systems and with constructed payloads.</summary>
+public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : IClassFixture<AkkaTrafficFixture>, IDisposable
 {
-    private const string Daemon = "/system/cluster/core/daemon";
-    private const string ClusterWord = "Akka.Cluster.InternalClusterAction+";
+    private const string ClusterDaemonPath = "/system/cluster/core/daemon";
+    private const string ClusterActionPrefix = "Akka.Cluster.InternalClusterAction+";
 
-    private static readonly Address s_seed = AkkaTalk.AddressOf(AkkaTalk.Seed);
-    private static readonly Address s_agent = AkkaTalk.AddressOf(AkkaTalk.Agent);
-    private static readonly Address s_other = AkkaTalk.AddressOf(AkkaTalk.OtherAgent);
+    private static readonly Address s_seed = AkkaTrafficFixture.GetAddress(AkkaTrafficFixture.Seed);
+    private static readonly Address s_agent = AkkaTrafficFixture.GetAddress(AkkaTrafficFixture.Agent);
+    private static readonly Address s_other = AkkaTrafficFixture.GetAddress(AkkaTrafficFixture.OtherAgent);
 
     private readonly ActorSystem _system = ActorSystem.Create(
         "reader",
@@ -19,47 +19,47 @@ public sealed class InboundMessageFilterTests(AkkaTalk talk) : IClassFixture<Akk
             .Create()
             .WithConfig("akka { loglevel = OFF, stdout-loglevel = OFF, log-serializer-override-on-start = off }")
             .And(MonitorSerializer.Setup));
-    private readonly List<(ActorPath? To, object Message)> _judged = [];
-    private AccessDenied? _refusal;
+    private readonly List<(ActorPath? To, object Message)> _policyCalls = [];
+    private AccessDenied? _denial;
 
     public void Dispose() => _system.Terminate().Wait(TimeSpan.FromSeconds(30));
 
     [Fact]
-    public void All_that_an_agent_has_to_say_to_its_seed_passes()
+    public void Allows_all_traffic_from_an_agent_to_the_seed()
     {
-        Passes(PeerRoles.Agent, AkkaTalk.Agent);
-        string[] needed =
+        AssertAllPayloadsAllowed(PeerRoles.Agent, AkkaTrafficFixture.Agent);
+        string[] requiredKinds =
         [
             "Associate", "Heartbeat", "5 InternalClusterAction+InitJoin", "5 InternalClusterAction+Join",
             "5 InternalClusterAction+ExitingConfirmed", "5 GossipStatus", "5 GossipEnvelope",
             "5 HB", "5 HBR", "22 Watch", "22 Unwatch", "4053 a1", "4053 a6",
         ];
-        Assert.Empty(needed.Except(Kinds(AkkaTalk.Agent, AkkaTalk.Seed)));
+        Assert.Empty(requiredKinds.Except(GetPayloadKinds(AkkaTrafficFixture.Agent, AkkaTrafficFixture.Seed)));
     }
 
     [Fact]
-    public void All_that_a_dashboard_has_to_say_passes()
+    public void Allows_all_traffic_from_a_dashboard_to_the_seed()
     {
-        Passes(PeerRoles.Dashboard, AkkaTalk.Dashboard);
-        Assert.Empty(new[] { "Associate", "Heartbeat", "16 RWHB", "22 Watch", "4053 a1" }.Except(Kinds(AkkaTalk.Dashboard, AkkaTalk.Seed)));
+        AssertAllPayloadsAllowed(PeerRoles.Dashboard, AkkaTrafficFixture.Dashboard);
+        Assert.Empty(new[] { "Associate", "Heartbeat", "16 RWHB", "22 Watch", "4053 a1" }.Except(GetPayloadKinds(AkkaTrafficFixture.Dashboard, AkkaTrafficFixture.Seed)));
     }
 
     [Fact]
-    public void What_agents_tell_each_other_is_passed_on()
+    public void Relays_cluster_traffic_between_agents()
     {
-        var said = talk.Between(AkkaTalk.Agent, AkkaTalk.OtherAgent).ToList();
-        Assert.All(said, p => Assert.True(InboundMessageFilter.MayRelay(p, s_agent, s_other), AkkaReading.Of(p).Kind));
+        var payloads = traffic.GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.OtherAgent).ToList();
+        Assert.All(payloads, p => Assert.True(InboundMessageFilter.CanRelay(p, s_agent, s_other), DecodedAkkaPayload.Decode(p).Kind));
         Assert.Empty(
-            new[] { "Associate", "Heartbeat", "5 GossipStatus", "5 HB", "5 HBR" }.Except(Kinds(AkkaTalk.Agent, AkkaTalk.OtherAgent)));
+            new[] { "Associate", "Heartbeat", "5 GossipStatus", "5 HB", "5 HBR" }.Except(GetPayloadKinds(AkkaTrafficFixture.Agent, AkkaTrafficFixture.OtherAgent)));
 
-        // Nothing of it in another's name, and nothing that is for the seed.
+        // Payloads with a spoofed sender and payloads addressed to the seed are not relayed.
         Assert.DoesNotContain(
-            said,
-            p => AkkaReading.Of(p).Kind is not ("Heartbeat" or "ack" or "Disassociate" or "DisassociateShuttingDown")
-                && InboundMessageFilter.MayRelay(p, s_other, s_agent));
+            payloads,
+            p => DecodedAkkaPayload.Decode(p).Kind is not ("Heartbeat" or "ack" or "Disassociate" or "DisassociateShuttingDown")
+                && InboundMessageFilter.CanRelay(p, s_other, s_agent));
         Assert.All(
-            talk.Between(AkkaTalk.Agent, AkkaTalk.Seed).Where(p => AkkaReading.Of(p) is { Command: null, Serializer: > 0 }),
-            p => Assert.False(InboundMessageFilter.MayRelay(p, s_agent, s_other)));
+            traffic.GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.Seed).Where(p => DecodedAkkaPayload.Decode(p) is { Command: null, SerializerId: > 0 }),
+            p => Assert.False(InboundMessageFilter.CanRelay(p, s_agent, s_other)));
     }
 
     [Theory]
@@ -67,115 +67,115 @@ public sealed class InboundMessageFilterTests(AkkaTalk talk) : IClassFixture<Akk
     [InlineData(PeerRoles.Dashboard)]
     [InlineData(PeerRoles.Operator)]
     [InlineData("king")]
-    public void Nobody_starts_stops_or_restarts_actors_or_has_objects_made_of_any_type(string role)
+    public void Rejects_actor_lifecycle_messages_and_arbitrary_types_for_every_role(string role)
     {
-        var door = Door(role, AkkaTalk.Thief);
-        var said = talk.Between(AkkaTalk.Thief, AkkaTalk.Seed).Where(p => AkkaReading.Of(p) is { Command: null, Serializer: > 0 }).ToList();
-        string[] harmless = ["22 Watch", "22 Unwatch", "16 RWHB", "16 RWHR"];
-        foreach (var payload in said)
+        var filter = CreateFilter(role, AkkaTrafficFixture.Attacker);
+        var payloads = traffic.GetPayloads(AkkaTrafficFixture.Attacker, AkkaTrafficFixture.Seed).Where(p => DecodedAkkaPayload.Decode(p) is { Command: null, SerializerId: > 0 }).ToList();
+        string[] allowedKinds = ["22 Watch", "22 Unwatch", "16 RWHB", "16 RWHR"];
+        foreach (var payload in payloads)
         {
-            var kind = AkkaReading.Of(payload).Kind;
-            var verdict = door.Look(payload);
-            Assert.True(verdict.Passes == harmless.Contains(kind), $"{role} {kind}: {verdict}");
-            Assert.Equal(kind.StartsWith("22 ", StringComparison.Ordinal) && !verdict.Passes, verdict.Breaks);
+            var kind = DecodedAkkaPayload.Decode(payload).Kind;
+            var result = filter.Inspect(payload);
+            Assert.True(result.IsAllowed == allowedKinds.Contains(kind), $"{role} {kind}: {result}");
+            Assert.Equal(kind.StartsWith("22 ", StringComparison.Ordinal) && !result.IsAllowed, result.ShouldCloseLink);
         }
 
-        string[] tried =
+        string[] attemptedKinds =
         [
             "1", "3", "16 ID", "16 K", "16 PP", "16 STF", "17 String", "22 Recreate", "22 Resume", "22 Suspend", "22 Terminate",
         ];
-        Assert.Empty(tried.Except(said.Select(p => AkkaReading.Of(p).Kind)));
-        Assert.All(_judged, j => Assert.IsType<AkkaInternalMessage>(j.Message));
+        Assert.Empty(attemptedKinds.Except(payloads.Select(p => DecodedAkkaPayload.Decode(p).Kind)));
+        Assert.All(_policyCalls, j => Assert.IsType<AkkaInternalMessage>(j.Message));
     }
 
     [Fact]
-    public void Only_agents_talk_with_the_cluster()
+    public void Rejects_cluster_messages_from_roles_other_than_agent()
     {
-        var cluster = talk.Between(AkkaTalk.Agent, AkkaTalk.Seed).Where(p => AkkaReading.Of(p).Serializer == 5).ToList();
+        var cluster = traffic.GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.Seed).Where(p => DecodedAkkaPayload.Decode(p).SerializerId == 5).ToList();
         Assert.NotEmpty(cluster);
         Assert.All(
             new[] { PeerRoles.Dashboard, PeerRoles.Operator, "king" },
             role => Assert.All(
-                cluster, p => Assert.Equal($"{PeerRoles.Called(role)} may not send AkkaInternalMessage there", Door(role).Look(p).Why)));
+                cluster, p => Assert.Equal($"{PeerRoles.FormatWithArticle(role)} may not send AkkaInternalMessage there", CreateFilter(role).Inspect(p).Reason)));
     }
 
     [Fact]
-    public void Only_the_question_whom_to_join_is_for_the_seed_to_place()
+    public void Flags_only_InitJoin_as_a_join_request()
     {
-        var door = Door(PeerRoles.Agent, AkkaTalk.Agent);
-        var asking = talk.Between(AkkaTalk.Agent, AkkaTalk.Seed).Where(p => door.Look(p).AsksToJoin).ToList();
-        Assert.NotEmpty(asking);
-        Assert.All(asking, p => Assert.Equal("5 InternalClusterAction+InitJoin", AkkaReading.Of(p).Kind));
-        Assert.All(asking, p => Assert.StartsWith($"{s_agent}{Daemon}", door.Look(p).Sender, StringComparison.Ordinal));
+        var filter = CreateFilter(PeerRoles.Agent, AkkaTrafficFixture.Agent);
+        var joinRequests = traffic.GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.Seed).Where(p => filter.Inspect(p).IsJoinRequest).ToList();
+        Assert.NotEmpty(joinRequests);
+        Assert.All(joinRequests, p => Assert.Equal("5 InternalClusterAction+InitJoin", DecodedAkkaPayload.Decode(p).Kind));
+        Assert.All(joinRequests, p => Assert.StartsWith($"{s_agent}{ClusterDaemonPath}", filter.Inspect(p).Sender, StringComparison.Ordinal));
     }
 
     [Fact]
-    public void Whatever_comes_in_another_s_name_ends_the_link()
+    public void Closes_the_link_for_a_spoofed_sender()
     {
-        var door = Door(PeerRoles.Agent, AkkaTalk.OtherAgent);
-        var named = talk
-            .Between(AkkaTalk.Agent, AkkaTalk.Seed)
-            .Where(p => AkkaReading.Of(p) is { Origin: not null } or { Sender: not null } or { Serializer: 22 })
+        var filter = CreateFilter(PeerRoles.Agent, AkkaTrafficFixture.OtherAgent);
+        var payloadsWithSender = traffic
+            .GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.Seed)
+            .Where(p => DecodedAkkaPayload.Decode(p) is { Origin: not null } or { Sender: not null } or { SerializerId: 22 })
             .ToList();
-        Assert.NotEmpty(named);
-        Assert.All(named, p => Assert.True(door.Look(p).Breaks, AkkaReading.Of(p).Kind));
-        Assert.True(door.Look(AkkaBytes.Associate(s_agent)).Breaks);
-        Assert.True(door.Look(AkkaBytes.Associate(s_other)).Passes);
+        Assert.NotEmpty(payloadsWithSender);
+        Assert.All(payloadsWithSender, p => Assert.True(filter.Inspect(p).ShouldCloseLink, DecodedAkkaPayload.Decode(p).Kind));
+        Assert.True(filter.Inspect(AkkaPayloadBuilder.Associate(s_agent)).ShouldCloseLink);
+        Assert.True(filter.Inspect(AkkaPayloadBuilder.Associate(s_other)).IsAllowed);
     }
 
     [Fact]
-    public void A_member_speaks_of_itself_only()
+    public void Allows_a_member_to_send_join_and_exit_messages_only_for_itself()
     {
-        var sender = $"{s_agent}{Daemon}";
-        Assert.True(LooksAt("ExitingConfirmed", AkkaBytes.Member(s_agent)));
-        Assert.False(LooksAt("ExitingConfirmed", AkkaBytes.Member(s_other)));
-        Assert.True(LooksAt("Join", AkkaBytes.Message((1, AkkaBytes.Member(s_agent)), (2, "agent"))));
-        Assert.False(LooksAt("Join", AkkaBytes.Message((1, AkkaBytes.Member(s_other)), (2, "agent"))));
-        Assert.False(LooksAt("Join", AkkaBytes.Message((1, AkkaBytes.Member(s_agent)), (2, "seed"))));
-        Assert.False(LooksAt("Join", AkkaBytes.Message((1, AkkaBytes.Member(s_agent)), (2, "agent"), (2, "seed"))));
-        Assert.False(LooksAt("Join", AkkaBytes.Message((1, AkkaBytes.Member(s_agent)))));
-        Assert.False(LooksAt("Welcome", AkkaBytes.Message((1, AkkaBytes.Member(s_agent)))));
-        foreach (var word in new[] { "Down", "Leave" })
+        var sender = $"{s_agent}{ClusterDaemonPath}";
+        Assert.True(IsAllowed("ExitingConfirmed", AkkaPayloadBuilder.UniqueAddress(s_agent)));
+        Assert.False(IsAllowed("ExitingConfirmed", AkkaPayloadBuilder.UniqueAddress(s_other)));
+        Assert.True(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_agent)), (2, "agent"))));
+        Assert.False(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_other)), (2, "agent"))));
+        Assert.False(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_agent)), (2, "seed"))));
+        Assert.False(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_agent)), (2, "agent"), (2, "seed"))));
+        Assert.False(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_agent)))));
+        Assert.False(IsAllowed("Welcome", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_agent)))));
+        foreach (var action in new[] { "Down", "Leave" })
         {
-            var order = AkkaBytes.Tell(
-                $"{s_seed}{Daemon}", sender, 5, $"Akka.Cluster.ClusterUserAction+{word}, Akka.Cluster", AkkaBytes.Member(s_agent));
-            Assert.Equal("an agent may not send AkkaInternalMessage there", Door(PeerRoles.Agent).Look(order).Why);
+            var command = AkkaPayloadBuilder.Tell(
+                $"{s_seed}{ClusterDaemonPath}", sender, 5, $"Akka.Cluster.ClusterUserAction+{action}, Akka.Cluster", AkkaPayloadBuilder.UniqueAddress(s_agent));
+            Assert.Equal("an agent may not send AkkaInternalMessage there", CreateFilter(PeerRoles.Agent).Inspect(command).Reason);
         }
 
-        bool LooksAt(string word, byte[] content) =>
-            Door(PeerRoles.Agent)
-                .Look(AkkaBytes.Tell($"{s_seed}{Daemon}", sender, 5, $"{ClusterWord}{word}, Akka.Cluster", content)).Passes;
+        bool IsAllowed(string action, byte[] content) =>
+            CreateFilter(PeerRoles.Agent)
+                .Inspect(AkkaPayloadBuilder.Tell($"{s_seed}{ClusterDaemonPath}", sender, 5, $"{ClusterActionPrefix}{action}, Akka.Cluster", content)).IsAllowed;
     }
 
     [Fact]
-    public void A_watch_is_of_the_actor_that_gets_it_and_by_the_peer()
+    public void Allows_a_watch_only_from_the_peer_for_the_recipient_actor()
     {
         string nodes = $"{s_seed}/user/nodes#5", watcher = $"{s_agent}/system/remote-watcher#6";
-        Assert.True(Watch(nodes, watcher).Passes);
-        Assert.True(Watch(watcher, nodes).Breaks);
-        Assert.True(Watch(nodes, nodes).Breaks);
-        Assert.True(Watch(nodes, $"{s_other}/system/remote-watcher#6").Breaks);
-        Assert.True(Watch($"{s_seed}/user/alerts#5", watcher).Breaks);
+        Assert.True(FilterWatch(nodes, watcher).IsAllowed);
+        Assert.True(FilterWatch(watcher, nodes).ShouldCloseLink);
+        Assert.True(FilterWatch(nodes, nodes).ShouldCloseLink);
+        Assert.True(FilterWatch(nodes, $"{s_other}/system/remote-watcher#6").ShouldCloseLink);
+        Assert.True(FilterWatch($"{s_seed}/user/alerts#5", watcher).ShouldCloseLink);
 
-        FilterResult Watch(string watchee, string by) => Door(PeerRoles.Agent).Look(AkkaBytes.Tell(
+        FilterResult FilterWatch(string watchee, string watcherPath) => CreateFilter(PeerRoles.Agent).Inspect(AkkaPayloadBuilder.Tell(
             nodes, "", 22, "Akka.Dispatch.SysMsg.Watch, Akka",
-            AkkaBytes.Message((1, AkkaBytes.Message((1, watchee))), (2, AkkaBytes.Message((1, by)))), number: 0));
+            AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.Message((1, watchee))), (2, AkkaPayloadBuilder.Message((1, watcherPath)))), sequenceNumber: 0));
     }
 
     [Fact]
-    public void The_policy_is_asked_about_each_message_of_the_product_and_its_answer_goes_to_the_sender()
+    public void Consults_the_policy_for_application_messages_and_returns_its_denial()
     {
-        var hello = talk.Between(AkkaTalk.Agent, AkkaTalk.Seed).Single(p => AkkaReading.Of(p).Kind == "4053 a1");
-        var door = Door(PeerRoles.Agent);
-        Assert.True(door.Look(hello).Passes);
-        var (to, message) = Assert.Single(_judged);
+        var hello = traffic.GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.Seed).Single(p => DecodedAkkaPayload.Decode(p).Kind == "4053 a1");
+        var filter = CreateFilter(PeerRoles.Agent);
+        Assert.True(filter.Inspect(hello).IsAllowed);
+        var (to, message) = Assert.Single(_policyCalls);
         Assert.Equal(["user", "nodes"], to!.Elements);
         Assert.Equal("id-1", Assert.IsType<NodeHello>(message).NodeId);
 
-        _refusal = new AccessDenied("not today", new QueryRefused());
-        var verdict = door.Look(hello);
-        Assert.Equal(("not today", _refusal.Answer, false), (verdict.Why, verdict.Answer, verdict.Breaks));
-        Assert.Equal(AkkaReading.Of(hello).Sender, verdict.Sender);
+        _denial = new AccessDenied("not today", new QueryRefused());
+        var result = filter.Inspect(hello);
+        Assert.Equal(("not today", _denial.Response, false), (result.Reason, result.Response, result.ShouldCloseLink));
+        Assert.Equal(DecodedAkkaPayload.Decode(hello).Sender, result.Sender);
     }
 
     [Theory]
@@ -187,54 +187,54 @@ public sealed class InboundMessageFilterTests(AkkaTalk talk) : IClassFixture<Akk
     [InlineData("/user/nodes/", null)]
     [InlineData("/user#3/nodes", null)]
     [InlineData("/", null)]
-    public void The_policy_hears_of_recipients_that_are_named_plainly(string path, string? judged)
+    public void Passes_only_canonical_recipient_paths_to_the_policy(string path, string? expectedRecipient)
     {
-        var payload = AkkaBytes.Tell($"{s_seed}{path}", "", 4053, "a6", new LiveSample().ToByteArray());
-        Assert.True(Door(PeerRoles.Agent).Look(payload).Passes);
-        Assert.Equal(judged, _judged.Single().To is { } to ? string.Join('/', to.Elements) : null);
+        var payload = AkkaPayloadBuilder.Tell($"{s_seed}{path}", "", 4053, "a6", new LiveSample().ToByteArray());
+        Assert.True(CreateFilter(PeerRoles.Agent).Inspect(payload).IsAllowed);
+        Assert.Equal(expectedRecipient, _policyCalls.Single().To is { } to ? string.Join('/', to.Elements) : null);
     }
 
     [Fact]
-    public void The_policy_hears_of_no_recipient_at_another_address()
+    public void Passes_a_null_recipient_to_the_policy_for_a_foreign_address()
     {
-        Door(PeerRoles.Agent).Look(AkkaBytes.Tell($"{s_other}/user/nodes", "", 4053, "a6", new LiveSample().ToByteArray()));
-        Assert.Null(_judged.Single().To);
+        CreateFilter(PeerRoles.Agent).Inspect(AkkaPayloadBuilder.Tell($"{s_other}/user/nodes", "", 4053, "a6", new LiveSample().ToByteArray()));
+        Assert.Null(_policyCalls.Single().To);
     }
 
     [Fact]
-    public void What_a_newer_release_says_is_refused_and_its_link_stays()
+    public void Rejects_an_unknown_manifest_without_closing_the_link()
     {
-        var payload = AkkaBytes.Tell($"{s_seed}/user/nodes", "", 4053, "a999", [8, 1]);
-        var verdict = Door(PeerRoles.Agent).Look(payload);
-        Assert.False(verdict.Passes || verdict.Breaks);
-        Assert.Contains("newer release", verdict.Why, StringComparison.Ordinal);
+        var payload = AkkaPayloadBuilder.Tell($"{s_seed}/user/nodes", "", 4053, "a999", [8, 1]);
+        var result = CreateFilter(PeerRoles.Agent).Inspect(payload);
+        Assert.False(result.IsAllowed || result.ShouldCloseLink);
+        Assert.Contains("newer release", result.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_number_is_for_orders_to_actors_only()
+    public void Closes_the_link_for_a_sequence_number_on_a_non_system_message()
     {
-        // Akka would keep this until all before it have come, which is never.
-        var payload = AkkaBytes.Tell($"{s_seed}/user/nodes", "", 4053, "a6", new LiveSample().ToByteArray(), number: 1_000);
-        Assert.True(Door(PeerRoles.Agent).Look(payload).Breaks);
+        // Akka.NET would buffer this message indefinitely while waiting for the earlier sequence numbers.
+        var payload = AkkaPayloadBuilder.Tell($"{s_seed}/user/nodes", "", 4053, "a6", new LiveSample().ToByteArray(), sequenceNumber: 1_000);
+        Assert.True(CreateFilter(PeerRoles.Agent).Inspect(payload).ShouldCloseLink);
     }
 
-    private void Passes(string role, string host)
+    private void AssertAllPayloadsAllowed(string role, string host)
     {
-        var door = Door(role, host);
+        var filter = CreateFilter(role, host);
         Assert.All(
-            talk.Between(host, AkkaTalk.Seed), p => Assert.True(door.Look(p).Passes, $"{AkkaReading.Of(p).Kind}: {door.Look(p).Why}"));
+            traffic.GetPayloads(host, AkkaTrafficFixture.Seed), p => Assert.True(filter.Inspect(p).IsAllowed, $"{DecodedAkkaPayload.Decode(p).Kind}: {filter.Inspect(p).Reason}"));
     }
 
-    private IEnumerable<string> Kinds(string from, string to) => talk.Between(from, to).Select(p => AkkaReading.Of(p).Kind).Distinct();
+    private IEnumerable<string> GetPayloadKinds(string from, string to) => traffic.GetPayloads(from, to).Select(p => DecodedAkkaPayload.Decode(p).Kind).Distinct();
 
-    private InboundMessageFilter Door(string role, string host = AkkaTalk.Agent) => new(
+    private InboundMessageFilter CreateFilter(string role, string host = AkkaTrafficFixture.Agent) => new(
         new PeerIdentity(host, role, "id-1", "01", null),
-        AkkaTalk.AddressOf(host),
+        AkkaTrafficFixture.GetAddress(host),
         s_seed,
         ((ExtendedActorSystem)_system).Serialization,
         (_, to, message) =>
         {
-            _judged.Add((to, message));
-            return _refusal;
+            _policyCalls.Add((to, message));
+            return _denial;
         });
 }

@@ -7,153 +7,153 @@ using ClusterMonitor.Tests;
 
 namespace Hocon.Tests.Links;
 
-/// <summary>An agent's links by the TLS that it has on Windows.</summary>
+/// <summary>Runs the trust tests with the managed TLS implementation that agents use on Windows.</summary>
 public sealed class ManagedLinkTrustTests() : LinkTrustTests(new ManagedSecurity());
 
-/// <summary>Links by .NET's TLS.</summary>
-public sealed class SystemLinkTrustTests() : LinkTrustTests(LinkSecurity.OfThisSystem);
+/// <summary>Runs the trust tests with the .NET TLS implementation.</summary>
+public sealed class SystemLinkTrustTests() : LinkTrustTests(LinkSecurity.Default);
 
-/// <summary>Whom a seed's port and those who dial it trust, over real sockets.</summary>
-/// <param name="dialler">The dialler's TLS. The seed's is always the system's.</param>
-public abstract class LinkTrustTests(LinkSecurity dialler) : IDisposable
+/// <summary>Tests mutual certificate validation between a seed and its clients over real sockets.</summary>
+/// <param name="clientSecurity">The client's TLS implementation. The seed always uses the system implementation.</param>
+public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
 
-    private readonly TestCertificates _ours = new();
-    private readonly TestCertificates _theirs = new();
-    private readonly TaskCompletionSource<string> _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<PeerIdentity> _welcomed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TestCertificates _clusterCa = new();
+    private readonly TestCertificates _foreignCa = new();
+    private readonly TaskCompletionSource<string> _rejected = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<PeerIdentity> _accepted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<LinkListener> _listeners = [];
 
     public void Dispose()
     {
         _listeners.ForEach(l => l.Dispose());
-        _ours.Dispose();
-        _theirs.Dispose();
+        _clusterCa.Dispose();
+        _foreignCa.Dispose();
     }
 
     [Theory]
     [InlineData("127.0.0.1")]
     [InlineData("::1")]
-    public async Task Each_end_knows_whose_certificate_the_other_showed(string host)
+    public async Task Both_peers_are_identified_by_their_certificates(string host)
     {
-        var seed = Listen(_ours.Files("north", PeerRoles.Seed), host);
-        var (stream, peer, address, reader) = await DialAsync(seed, _ours.Files("web-1", PeerRoles.Agent));
+        var seed = Listen(_clusterCa.CreateFiles("north", PeerRoles.Seed), host);
+        var (stream, peer, address, reader) = await DialAsync(seed, _clusterCa.CreateFiles("web-1", PeerRoles.Agent));
         Assert.Equal(("north", PeerRoles.Seed, IPAddress.Parse(host)), (peer.Name, peer.Role, peer.Address));
         Assert.Equal(new LinkAddress("north", 1), address);
-        var agent = await _welcomed.Task.WaitAsync(s_patience);
+        var agent = await _accepted.Task.WaitAsync(s_timeout);
         Assert.Equal(("web-1", PeerRoles.Agent, IPAddress.Parse(host)), (agent.Name, agent.Role, agent.Address));
         stream.Close();
         reader.Dispose();
     }
 
     [Fact]
-    public async Task A_dialler_refuses_a_seed_of_another_cluster_and_says_so()
+    public async Task Client_rejects_a_seed_signed_by_another_CA_and_reports_the_reason()
     {
-        var seed = Listen(_ours.Files("north", PeerRoles.Seed));
+        var seed = Listen(_clusterCa.CreateFiles("north", PeerRoles.Seed));
         Assert.Equal(
             $"no answer from {seed}: TCP connected, TLS refused: certificate not signed by this cluster's CA",
-            await ProblemAsync(seed, _theirs.Files("web-1", PeerRoles.Agent)));
+            await GetConnectErrorAsync(seed, _foreignCa.CreateFiles("web-1", PeerRoles.Agent)));
     }
 
     [Fact]
-    public async Task A_dialler_speaks_with_seeds_only()
+    public async Task Client_rejects_a_server_without_the_seed_role()
     {
-        var agent = Listen(_ours.Files("web-2", PeerRoles.Agent));
+        var agent = Listen(_clusterCa.CreateFiles("web-2", PeerRoles.Agent));
         Assert.Equal(
             $"no answer from {agent}: TCP connected, TLS refused: its certificate is for the role 'agent', not 'seed'",
-            await ProblemAsync(agent, _ours.Files("web-1", PeerRoles.Agent)));
+            await GetConnectErrorAsync(agent, _clusterCa.CreateFiles("web-1", PeerRoles.Agent)));
     }
 
     [Fact]
-    public async Task A_seed_tells_a_stranger_why_it_is_turned_away()
+    public async Task Seed_rejects_an_untrusted_client_and_returns_the_reason()
     {
-        // It trusts this cluster, but another one signed its certificate.
-        var seed = Listen(_ours.Files("north", PeerRoles.Seed));
-        var problem = await ProblemAsync(seed, _theirs.Files("web-x", PeerRoles.Agent, trusts: _ours));
-        Assert.Equal($"no answer from {seed}: it refuses: certificate not signed by this cluster's CA", problem);
+        // The client trusts this cluster's CA, but its own certificate is signed by a different CA.
+        var seed = Listen(_clusterCa.CreateFiles("north", PeerRoles.Seed));
+        var error = await GetConnectErrorAsync(seed, _foreignCa.CreateFiles("web-x", PeerRoles.Agent, trustedCa: _clusterCa));
+        Assert.Equal($"no answer from {seed}: it refuses: certificate not signed by this cluster's CA", error);
         Assert.Equal(
             "connection from web-x (agent at 127.0.0.1) refused: certificate not signed by this cluster's CA",
-            await _refused.Task.WaitAsync(s_patience));
-        Assert.False(_welcomed.Task.IsCompleted);
+            await _rejected.Task.WaitAsync(s_timeout));
+        Assert.False(_accepted.Task.IsCompleted);
     }
 
     [Fact]
-    public async Task An_expired_certificate_is_told_its_dates()
+    public async Task Seed_rejects_an_expired_certificate_and_returns_its_validity_period()
     {
-        var seed = Listen(_ours.Files("north", PeerRoles.Seed));
-        var problem = await ProblemAsync(seed, _ours.Files("web-1", PeerRoles.Agent, fromDays: -20, toDays: -10));
-        Assert.StartsWith($"no answer from {seed}: it refuses: certificate expired: valid from ", problem, StringComparison.Ordinal);
-        Assert.False(_welcomed.Task.IsCompleted);
+        var seed = Listen(_clusterCa.CreateFiles("north", PeerRoles.Seed));
+        var error = await GetConnectErrorAsync(seed, _clusterCa.CreateFiles("web-1", PeerRoles.Agent, fromDays: -20, toDays: -10));
+        Assert.StartsWith($"no answer from {seed}: it refuses: certificate expired: valid from ", error, StringComparison.Ordinal);
+        Assert.False(_accepted.Task.IsCompleted);
     }
 
     [Fact]
-    public async Task Who_offers_only_older_tls_gets_no_handshake()
+    public async Task Handshake_fails_when_the_client_offers_only_TLS_1_2()
     {
-        var seed = Listen(_ours.Files("north", PeerRoles.Seed));
+        var seed = Listen(_clusterCa.CreateFiles("north", PeerRoles.Seed));
         using var socket = new TcpClient();
         await socket.ConnectAsync(IPAddress.Loopback, seed.Port);
         await using var tls = new SslStream(socket.GetStream(), false, (_, _, _, _) => true);
-        using var certificate = _ours.Issue("web-1", PeerRoles.Agent);
+        using var certificate = _clusterCa.Issue("web-1", PeerRoles.Agent);
         await Assert.ThrowsAnyAsync<Exception>(() => tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
         {
             TargetHost = "seed",
             EnabledSslProtocols = SslProtocols.Tls12,
             ClientCertificates = [certificate],
         }));
-        await _refused.Task.WaitAsync(s_patience);
-        Assert.False(_welcomed.Task.IsCompleted);
+        await _rejected.Task.WaitAsync(s_timeout);
+        Assert.False(_accepted.Task.IsCompleted);
     }
 
     [Fact]
-    public async Task A_dial_to_something_silent_says_how_far_it_got()
+    public async Task Timeout_error_includes_the_connection_stage_when_the_server_does_not_respond()
     {
-        using var silent = new TcpListener(IPAddress.Loopback, 0);
-        silent.Start();
-        var there = new HostPort("127.0.0.1", ((IPEndPoint)silent.LocalEndpoint).Port);
+        using var unresponsiveServer = new TcpListener(IPAddress.Loopback, 0);
+        unresponsiveServer.Start();
+        var endpoint = new HostPort("127.0.0.1", ((IPEndPoint)unresponsiveServer.LocalEndpoint).Port);
         Assert.Equal(
-            $"no answer from {there} in 2 s: TCP connected, TLS not answered",
-            await ProblemAsync(there, _ours.Files("web-1", PeerRoles.Agent), TimeSpan.FromSeconds(2)));
+            $"no answer from {endpoint} in 2 s: TCP connected, TLS not answered",
+            await GetConnectErrorAsync(endpoint, _clusterCa.CreateFiles("web-1", PeerRoles.Agent), TimeSpan.FromSeconds(2)));
     }
 
     [Fact]
-    public async Task Where_nothing_listens_the_diagnosis_names_the_address()
+    public async Task Connection_refused_error_includes_the_address()
     {
-        var gone = Listen(_ours.Files("north", PeerRoles.Seed));
+        var closedEndpoint = Listen(_clusterCa.CreateFiles("north", PeerRoles.Seed));
         _listeners.ForEach(l => l.Dispose());
         Assert.Equal(
-            $"no answer from {gone}: connection refused, nothing listens there",
-            await ProblemAsync(gone, _ours.Files("web-1", PeerRoles.Agent)));
+            $"no answer from {closedEndpoint}: connection refused, nothing listens there",
+            await GetConnectErrorAsync(closedEndpoint, _clusterCa.CreateFiles("web-1", PeerRoles.Agent)));
     }
 
     [Fact]
-    public void A_missing_certificate_file_is_named()
+    public void Load_error_includes_the_path_of_a_missing_certificate_file()
     {
-        var error = Assert.Throws<UserError>(() => LinkTls.Load(new CertificateFiles("no-such.pfx", "no-such.crt"), dialler));
+        var error = Assert.Throws<UserError>(() => LinkTls.Load(new CertificateFiles("no-such.pfx", "no-such.crt"), clientSecurity));
         Assert.StartsWith("can't read the certificate no-such.pfx: ", error.Message, StringComparison.Ordinal);
     }
 
-    private static LinkSettings Settings(CertificateFiles files, string host = "127.0.0.1", TimeSpan? patience = null) =>
-        new(host, 0, "", true, files, 1 << 20, TimeSpan.FromSeconds(1), patience ?? s_patience);
+    private static LinkSettings CreateSettings(CertificateFiles files, string host = "127.0.0.1", TimeSpan? timeout = null) =>
+        new(host, 0, "", true, files, 1 << 20, TimeSpan.FromSeconds(1), timeout ?? s_timeout);
 
     private async Task<(LinkStream Stream, PeerIdentity Peer, LinkAddress Address, FrameReader Reader)> DialAsync(
-        HostPort seed, CertificateFiles files, TimeSpan? patience = null) =>
-        await new LinkDialler(Settings(files, patience: patience), () => DateTimeOffset.UtcNow).DialAsync(
-            LinkTls.Load(files, dialler), new LinkAddress("web-1", 2), seed, CancellationToken.None);
+        HostPort seed, CertificateFiles files, TimeSpan? timeout = null) =>
+        await new LinkDialer(CreateSettings(files, timeout: timeout), () => DateTimeOffset.UtcNow).DialAsync(
+            LinkTls.Load(files, clientSecurity), new LinkAddress("web-1", 2), seed, CancellationToken.None);
 
-    private async Task<string> ProblemAsync(HostPort seed, CertificateFiles files, TimeSpan? patience = null) =>
-        (await Assert.ThrowsAsync<LinkException>(() => DialAsync(seed, files, patience))).Message;
+    private async Task<string> GetConnectErrorAsync(HostPort seed, CertificateFiles files, TimeSpan? timeout = null) =>
+        (await Assert.ThrowsAsync<LinkException>(() => DialAsync(seed, files, timeout))).Message;
 
-    /// <summary>A port that answers hellos.</summary>
+    /// <summary>Starts a listener that responds to hello frames.</summary>
     private HostPort Listen(CertificateFiles files, string host = "127.0.0.1")
     {
-        var listener = new LinkListener(Settings(files, host), () => DateTimeOffset.UtcNow, why => _refused.TrySetResult(why));
+        var listener = new LinkListener(CreateSettings(files, host), () => DateTimeOffset.UtcNow, reason => _rejected.TrySetResult(reason));
         _listeners.Add(listener);
         var tls = LinkTls.Load(files);
-        _ = listener.AcceptAsync(() => tls, OpenDoor.Guard, async (stream, peer, hello, reader) =>
+        _ = listener.AcceptAsync(() => tls, AllowAllEnrollmentHandler.Authorizer, async (stream, peer, hello, reader) =>
         {
-            _welcomed.TrySetResult(peer);
-            await stream.WriteAsync(new LinkHello("north:1", hello.Own).ToFrame());
+            _accepted.TrySetResult(peer);
+            await stream.WriteAsync(new LinkHello("north:1", hello.SenderAddress).ToFrame());
             reader.Dispose();
         });
         return new HostPort(host, listener.Port);

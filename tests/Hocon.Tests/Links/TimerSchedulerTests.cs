@@ -2,57 +2,57 @@ namespace Hocon.Tests.Links;
 
 public sealed class TimerSchedulerTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
     private readonly TimerScheduler _scheduler = new(ConfigurationFactory.Empty, NoLogger.Instance);
 
-    private IActionScheduler Actions => _scheduler;
+    private IActionScheduler ActionScheduler => _scheduler;
 
     public void Dispose() => _scheduler.Dispose();
 
     [Fact]
-    public async Task What_is_due_runs_once_and_not_before_its_time()
+    public async Task ScheduleOnce_does_not_run_before_the_delay_elapses()
     {
-        var began = _scheduler.MonotonicClock;
+        var start = _scheduler.MonotonicClock;
         var ran = new TaskCompletionSource<TimeSpan>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Actions.ScheduleOnce(TimeSpan.FromMilliseconds(60), () => ran.SetResult(_scheduler.MonotonicClock));
-        Assert.True(await ran.Task.WaitAsync(Patience) - began >= TimeSpan.FromMilliseconds(60));
+        ActionScheduler.ScheduleOnce(TimeSpan.FromMilliseconds(60), () => ran.SetResult(_scheduler.MonotonicClock));
+        Assert.True(await ran.Task.WaitAsync(TestTimeout) - start >= TimeSpan.FromMilliseconds(60));
     }
 
     [Fact]
-    public async Task What_repeats_ends_when_it_is_cancelled_and_outlives_its_own_failure()
+    public async Task ScheduleRepeatedly_continues_after_an_exception_and_stops_when_canceled()
     {
-        using var cancel = new Cancelable(Actions);
+        using var cancel = new Cancelable(ActionScheduler);
         var runs = 0;
-        var third = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Actions.ScheduleRepeatedly(TimeSpan.Zero, TimeSpan.FromMilliseconds(1), () =>
+        var thirdRun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        ActionScheduler.ScheduleRepeatedly(TimeSpan.Zero, TimeSpan.FromMilliseconds(1), () =>
         {
             if (Interlocked.Increment(ref runs) == 3)
             {
                 cancel.Cancel();
-                third.SetResult();
+                thirdRun.SetResult();
             }
 
             throw new InvalidOperationException("on purpose");
         }, cancel);
-        await third.Task.WaitAsync(Patience);
+        await thirdRun.Task.WaitAsync(TestTimeout);
 
-        // Whatever was due at the same moment has run when something later has.
-        var later = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Actions.ScheduleOnce(TimeSpan.FromMilliseconds(50), later.SetResult);
-        await later.Task.WaitAsync(Patience);
+        // Wait for a later timer so that any callback that was already due has run.
+        var sentinel = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        ActionScheduler.ScheduleOnce(TimeSpan.FromMilliseconds(50), sentinel.SetResult);
+        await sentinel.Task.WaitAsync(TestTimeout);
         Assert.InRange(runs, 3, 4);
     }
 
     [Fact]
-    public async Task Nothing_runs_after_its_end()
+    public async Task Scheduled_actions_do_not_run_after_Dispose()
     {
         var ran = false;
-        Actions.ScheduleOnce(TimeSpan.FromMilliseconds(20), () => ran = true);
+        ActionScheduler.ScheduleOnce(TimeSpan.FromMilliseconds(20), () => ran = true);
         _scheduler.Dispose();
         using var other = new TimerScheduler(ConfigurationFactory.Empty, NoLogger.Instance);
-        var later = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        ((IActionScheduler)other).ScheduleOnce(TimeSpan.FromMilliseconds(60), later.SetResult);
-        await later.Task.WaitAsync(Patience);
+        var sentinel = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        ((IActionScheduler)other).ScheduleOnce(TimeSpan.FromMilliseconds(60), sentinel.SetResult);
+        await sentinel.Task.WaitAsync(TestTimeout);
         Assert.False(ran);
     }
 }

@@ -38,12 +38,12 @@ public sealed class ErrorTests
     [InlineData("a = \"Z\uffffrich\"", 1, 7, "not in UTF-8")]
     [InlineData("a = \"\"\"Z\uffffrich\"\"\"", 1, 9, "not in UTF-8")]
     [InlineData("a = 1\rb = “x”", 2, 5, "'“' does not quote")]
-    public void A_mistake_is_named_with_line_column_and_remedy(string text, int line, int column, string says)
+    public void Syntax_error_includes_line_column_and_description(string text, int line, int column, string expectedMessage)
     {
-        var error = Read.Fails(text);
+        var error = TestHocon.AssertParseFails(text);
         Assert.Equal((line, column), (error.Origin.Line, error.Origin.Column));
         Assert.StartsWith($"test.conf:{line}:{column}: ", error.Message, StringComparison.Ordinal);
-        Assert.Contains(says, error.Message, StringComparison.Ordinal);
+        Assert.Contains(expectedMessage, error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', error.Message);
     }
 }

@@ -3,43 +3,43 @@ using System.Text;
 
 namespace Hocon.Tests.Reader;
 
-/// <summary>Files as people and their programs save them.</summary>
+/// <summary>Tests reading configuration from disk, including encodings and special files.</summary>
 public sealed class FileTests : IDisposable
 {
     private const string Settings = "# Büro\r\nplace = \"Zürich\" # größer\r\n";
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly TemporaryFolder _directory = new();
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _directory.Dispose();
 
     [Theory]
     [InlineData("utf-8", false)]
     [InlineData("utf-8", true)]
     [InlineData("utf-16", true)]
     [InlineData("utf-16BE", true)]
-    public void What_an_editor_marks_is_understood(string encoding, bool marked)
+    public void Reads_UTF8_and_encodings_identified_by_a_byte_order_mark(string encoding, bool withBom)
     {
-        var letters = Encoding.GetEncoding(encoding);
-        byte[] mark = marked ? letters.GetPreamble() : [];
-        Assert.Equal("{place:Zürich}", Plain([.. mark, .. letters.GetBytes(Settings)]));
+        var textEncoding = Encoding.GetEncoding(encoding);
+        byte[] bom = withBom ? textEncoding.GetPreamble() : [];
+        Assert.Equal("{place:Zürich}", ParseBytes([.. bom, .. textEncoding.GetBytes(Settings)]));
     }
 
     [Fact]
-    public void Letters_of_another_encoding_are_refused_where_they_stand_and_do_no_harm_in_comments()
+    public void Rejects_invalid_UTF8_with_its_position_except_in_comments()
     {
-        var error = Assert.Throws<HoconException>(() => Plain(Encoding.Latin1.GetBytes(Settings)));
+        var error = Assert.Throws<HoconException>(() => ParseBytes(Encoding.Latin1.GetBytes(Settings)));
         Assert.Equal((2, 11), (error.Origin.Line, error.Origin.Column));
         Assert.Contains("save the file as UTF-8", error.Message, StringComparison.Ordinal);
 
-        Assert.Equal("{a:1}", Plain(Encoding.Latin1.GetBytes("# Büro\na = 1 // größer")));
+        Assert.Equal("{a:1}", ParseBytes(Encoding.Latin1.GetBytes("# Büro\na = 1 // größer")));
         Assert.Contains(
             "not in UTF-8",
-            Assert.Throws<HoconException>(() => Plain(Encoding.Unicode.GetBytes(Settings))).Message,
+            Assert.Throws<HoconException>(() => ParseBytes(Encoding.Unicode.GetBytes(Settings))).Message,
             StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_device_without_an_end_is_refused()
+    public void Rejects_a_device_with_unbounded_content()
     {
         var error = Assert.Throws<HoconException>(() => HoconFile.Read("/dev/zero", _ => null));
         Assert.StartsWith("/dev/zero: can't read this file: it is longer than", error.Message, StringComparison.Ordinal);
@@ -48,37 +48,37 @@ public sealed class FileTests : IDisposable
     [Theory]
     [InlineData("include \"pipe\"")]
     [InlineData("include required(file(\"pipe\"))")]
-    public async Task A_pipe_to_which_nobody_writes_is_refused(string text)
+    public async Task Rejects_an_included_pipe_that_has_no_writer(string text)
     {
-        using (var mkfifo = Process.Start("mkfifo", _folder.File("pipe")))
+        using (var mkfifo = Process.Start("mkfifo", _directory.File("pipe")))
         {
             mkfifo.WaitForExit();
         }
 
-        File.WriteAllText(_folder.File("main.conf"), text);
+        File.WriteAllText(_directory.File("main.conf"), text);
         Assert.Contains(
             "pipe to which nobody writes",
-            Assert.Throws<HoconException>(() => HoconFile.Read(_folder.File("main.conf"), _ => null)).Message,
+            Assert.Throws<HoconException>(() => HoconFile.Read(_directory.File("main.conf"), _ => null)).Message,
             StringComparison.Ordinal);
 
-        // Nobody who waited too long takes what is written later.
-        // The writer has a thread of its own, as a busy pool may start it too late.
-        var writing = Task.Factory.StartNew(
-            () => File.WriteAllText(_folder.File("pipe"), "a = 1"),
+        // A read that timed out must not consume data that is written later. The writer uses a dedicated thread because a busy thread pool
+        // could start it too late.
+        var writeTask = Task.Factory.StartNew(
+            () => File.WriteAllText(_directory.File("pipe"), "a = 1"),
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
-        Assert.Equal("{a:1}", HoconFile.Read(_folder.File("main.conf"), _ => null).Plain());
-        await writing;
+        Assert.Equal("{a:1}", HoconFile.Read(_directory.File("main.conf"), _ => null).ToCompactString());
+        await writeTask;
     }
 
     [Fact]
-    public void A_tilde_is_the_home_folder_also_in_an_include()
+    public void Expands_a_tilde_to_the_home_directory_in_paths_and_includes()
     {
-        File.WriteAllText(_folder.File("main.conf"), "include \"~/other.conf\"");
-        File.WriteAllText(_folder.File("other.conf"), "a = 1");
+        File.WriteAllText(_directory.File("main.conf"), "include \"~/other.conf\"");
+        File.WriteAllText(_directory.File("other.conf"), "a = 1");
 
-        Assert.Equal("{a:1}", HoconFile.Read("~/main.conf", name => name == "HOME" ? _folder.Path : null).Plain());
+        Assert.Equal("{a:1}", HoconFile.Read("~/main.conf", name => name == "HOME" ? _directory.Path : null).ToCompactString());
         Assert.Contains(
             "write the whole path",
             Assert.Throws<HoconException>(() => HoconFile.Read("~/main.conf", _ => null)).Message,
@@ -89,9 +89,9 @@ public sealed class FileTests : IDisposable
             StringComparison.Ordinal);
     }
 
-    private string Plain(byte[] content)
+    private string ParseBytes(byte[] content)
     {
-        File.WriteAllBytes(_folder.File("test.conf"), content);
-        return HoconFile.Read(_folder.File("test.conf"), _ => null).Plain();
+        File.WriteAllBytes(_directory.File("test.conf"), content);
+        return HoconFile.Read(_directory.File("test.conf"), _ => null).ToCompactString();
     }
 }

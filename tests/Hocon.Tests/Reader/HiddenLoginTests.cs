@@ -15,5 +15,5 @@ public sealed class HiddenLoginTests
     [InlineData(
         "to is \"ops@example.org\"; at 20:15 from https://example.org:8065/a",
         "to is \"ops@example.org\"; at 20:15 from https://example.org:8065/a")]
-    public void Logins_are_cut_out_of_addresses_and_nothing_else(string text, string shown) => Assert.Equal(shown, HiddenLogin.In(text));
+    public void Redacts_credentials_and_leaves_other_text_unchanged(string text, string expected) => Assert.Equal(expected, HiddenLogin.In(text));
 }

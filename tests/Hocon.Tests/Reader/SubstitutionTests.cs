@@ -16,8 +16,8 @@ public sealed class SubstitutionTests
     [InlineData("a = pre${?nothing}post", "{a:prepost}")]
     [InlineData("a = null\nb = x${a}", "{a:null,b:x}")]
     [InlineData("\"a.b\" = 1\nc = ${\"a.b\"}", "{a.b:1,c:1}")]
-    public void A_substitution_takes_the_value_of_its_path(string text, string expected) =>
-        Assert.Equal(expected, Read.Text(text).Plain());
+    public void Substitution_resolves_to_the_value_at_its_path(string text, string expected) =>
+        Assert.Equal(expected, TestHocon.Parse(text).ToCompactString());
 
     [Theory]
     [InlineData("path = \"a\"\npath = ${path}\":b\"", "{path:a:b}")]
@@ -32,23 +32,23 @@ public sealed class SubstitutionTests
     [InlineData("a = [1]\na += ${a}", "{a:[1,[1]]}")]
     [InlineData("a += 1\na = [2]\na += 3", "{a:[2,3]}")]
     [InlineData("a { k { x = 1 } }\na = ${b}\na { k { y = 2 } }\nb { k = 5 }", "{a:{k:{y:2}},b:{k:5}}")]
-    public void A_value_may_build_on_what_it_was_before(string text, string expected) =>
-        Assert.Equal(expected, Read.Text(text).Plain());
+    public void Self_referential_substitution_uses_the_previous_value(string text, string expected) =>
+        Assert.Equal(expected, TestHocon.Parse(text).ToCompactString());
 
     [Fact]
-    public void A_hidden_substitution_is_not_looked_up() =>
-        Assert.Equal("{a:1}", Read.Text("a = ${nothing}\na = 1").Plain());
+    public void Overridden_substitution_is_not_resolved() =>
+        Assert.Equal("{a:1}", TestHocon.Parse("a = ${nothing}\na = 1").ToCompactString());
 
     [Fact]
-    public void What_the_text_does_not_set_comes_from_the_environment()
+    public void Undefined_path_falls_back_to_an_environment_variable()
     {
-        var tree = Read.Text("home = ${HOME}\nport = ${?PORT}\nhost = local\nhost = ${?HOST}", name => name == "HOME" ? "/root" : null);
-        Assert.Equal("{home:/root,host:local}", tree.Plain());
+        var tree = TestHocon.Parse("home = ${HOME}\nport = ${?PORT}\nhost = local\nhost = ${?HOST}", name => name == "HOME" ? "/root" : null);
+        Assert.Equal("{home:/root,host:local}", tree.ToCompactString());
     }
 
     [Fact]
-    public void What_the_text_sets_wins_over_the_environment() =>
-        Assert.Equal("{a:1,b:1}", Read.Text("a = 1\nb = ${a}", _ => "outside").Plain());
+    public void Configured_value_takes_precedence_over_an_environment_variable() =>
+        Assert.Equal("{a:1,b:1}", TestHocon.Parse("a = 1\nb = ${a}", _ => "outside").ToCompactString());
 
     [Theory]
     [InlineData("a = ${b}\nb = ${a}")]
@@ -56,12 +56,12 @@ public sealed class SubstitutionTests
     [InlineData("a = { b = ${a} }")]
     [InlineData("a = ${b}\nb = ${c}\nc = ${a}")]
     [InlineData("bar : { a : ${foo} }\nfoo : { b : ${bar} }")]
-    public void A_circle_is_an_error(string text) => Read.Fails(text);
+    public void Rejects_a_substitution_cycle(string text) => TestHocon.AssertParseFails(text);
 
     [Fact]
-    public void A_missing_path_is_an_error_that_names_the_place_and_the_remedy()
+    public void Unresolved_substitution_error_includes_the_position_and_a_suggestion()
     {
-        var error = Read.Fails("x = 1\na = 5${no.such}");
+        var error = TestHocon.AssertParseFails("x = 1\na = 5${no.such}");
         Assert.StartsWith("test.conf:2:6: ${no.such} is set neither here nor in the environment", error.Message, StringComparison.Ordinal);
         Assert.Contains("${?no.such}", error.Message, StringComparison.Ordinal);
     }

@@ -40,8 +40,8 @@ public sealed class SyntaxTests
     [InlineData("a = 10.0.0.5", "{a:10.0.0.5}")]
     [InlineData("include = 1", "{include:1}")]
     [InlineData("included = 1\nincludes { x = 1 }", "{included:1,includes:{x:1}}")]
-    public void Text_is_read_as_the_specification_says(string text, string expected) =>
-        Assert.Equal(expected, Read.Text(text).Plain());
+    public void Parses_input_according_to_the_HOCON_specification(string text, string expected) =>
+        Assert.Equal(expected, TestHocon.Parse(text).ToCompactString());
 
     [Theory]
     [InlineData("a = 1\na = 2", "{a:2}")]
@@ -50,28 +50,28 @@ public sealed class SyntaxTests
     [InlineData("a { x = 1 }\na = null\na { y = 2 }", "{a:{y:2}}")]
     [InlineData("a { x { p = 1 } }\na.x.q = 2", "{a:{x:{p:1,q:2}}}")]
     [InlineData("a = [1]\na = [2]", "{a:[2]}")]
-    public void Later_settings_win_and_objects_merge(string text, string expected) =>
-        Assert.Equal(expected, Read.Text(text).Plain());
+    public void Later_values_override_earlier_values_and_objects_are_merged(string text, string expected) =>
+        Assert.Equal(expected, TestHocon.Parse(text).ToCompactString());
 
     [Theory]
     [InlineData("a += 1", "{a:[1]}")]
     [InlineData("a = [1]\na += 2\na += 3", "{a:[1,2,3]}")]
     [InlineData("a = null\na += 2", "{a:[2]}")]
     [InlineData("b { a = [x] }\nb.a += y", "{b:{a:[x,y]}}")]
-    public void Plus_equals_adds_to_a_list(string text, string expected) =>
-        Assert.Equal(expected, Read.Text(text).Plain());
+    public void Plus_equals_appends_to_a_list(string text, string expected) =>
+        Assert.Equal(expected, TestHocon.Parse(text).ToCompactString());
 
     [Fact]
-    public void A_value_knows_where_it_was_written()
+    public void Value_origin_contains_the_file_line_and_column()
     {
-        var tree = Read.Text("a = 1\n  b { c = \"x\" }");
+        var tree = TestHocon.Parse("a = 1\n  b { c = \"x\" }");
         Assert.Equal(new HoconOrigin("test.conf", 2, 11), tree.Find("b.c")!.Origin);
     }
 
     [Fact]
-    public void A_quoted_null_is_text_and_a_bare_one_is_none()
+    public void Quoted_null_is_a_string_and_unquoted_null_is_null()
     {
-        var tree = Read.Text("a = null\nb = \"null\"");
+        var tree = TestHocon.Parse("a = null\nb = \"null\"");
         Assert.True(((HoconScalar)tree.Find("a")!).IsNull);
         Assert.False(((HoconScalar)tree.Find("b")!).IsNull);
     }

@@ -12,7 +12,7 @@ public sealed class UnitsTests
     [InlineData("1d", 86400)]
     [InlineData("100us", 0.0001)]
     [InlineData("1000 ns", 0.000001)]
-    public void Durations_are_a_number_and_a_unit(string text, double seconds)
+    public void TryDuration_parses_a_number_with_an_optional_unit(string text, double seconds)
     {
         Assert.True(HoconUnits.TryDuration(text, out var value));
         Assert.Equal(seconds, value.TotalSeconds, 7);
@@ -28,10 +28,10 @@ public sealed class UnitsTests
     [InlineData("99999999999999999d")]
     [InlineData("999999999999999999999999999999999999d")]
     [InlineData("ten seconds")]
-    public void What_is_no_duration_is_refused(string text) => Assert.False(HoconUnits.TryDuration(text, out _));
+    public void TryDuration_returns_false_for_invalid_input(string text) => Assert.False(HoconUnits.TryDuration(text, out _));
 
     [Fact]
-    public void Infinite_is_a_duration()
+    public void TryDuration_parses_infinite()
     {
         Assert.True(HoconUnits.TryDuration("infinite", out var value));
         Assert.Equal(Timeout.InfiniteTimeSpan, value);
@@ -47,7 +47,7 @@ public sealed class UnitsTests
     [InlineData("1.5M", 3 << 19)]
     [InlineData("2GB", 2_000_000_000)]
     [InlineData("1 TiB", 1L << 40)]
-    public void Sizes_are_a_number_and_a_unit(string text, long bytes)
+    public void TrySize_parses_a_number_with_an_optional_unit(string text, long bytes)
     {
         Assert.True(HoconUnits.TrySize(text, out var value));
         Assert.Equal(bytes, value);
@@ -59,7 +59,7 @@ public sealed class UnitsTests
     [InlineData("-1k")]
     [InlineData("10 EiB")]
     [InlineData("1kb")]
-    public void What_is_no_size_is_refused(string text) => Assert.False(HoconUnits.TrySize(text, out _));
+    public void TrySize_returns_false_for_invalid_input(string text) => Assert.False(HoconUnits.TrySize(text, out _));
 
     [Theory]
     [InlineData("on", true)]
@@ -68,7 +68,7 @@ public sealed class UnitsTests
     [InlineData("off", false)]
     [InlineData("no", false)]
     [InlineData("false", false)]
-    public void Truth_has_three_pairs_of_words(string text, bool expected)
+    public void TryBoolean_accepts_lowercase_on_off_yes_no_true_and_false(string text, bool expected)
     {
         Assert.True(HoconUnits.TryBoolean(text, out var value));
         Assert.Equal(expected, value);

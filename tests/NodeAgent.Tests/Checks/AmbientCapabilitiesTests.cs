@@ -10,23 +10,23 @@ public sealed class AmbientCapabilitiesTests
     [Theory]
     [InlineData("agent")]
     [InlineData("seed")]
-    public void The_packaged_services_may_ping(string program) => Assert.Contains(
-        "AmbientCapabilities=CAP_NET_RAW", File.ReadAllLines(Path.Combine(Clone.Root, $"packaging/clustermonitor-{program}.service")));
+    public void Packaged_systemd_units_grant_CAP_NET_RAW(string program) => Assert.Contains(
+        "AmbientCapabilities=CAP_NET_RAW", File.ReadAllLines(Path.Combine(RepositoryPaths.Root, $"packaging/clustermonitor-{program}.service")));
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_child_process_gets_the_capability_for_pings_only_on_request(bool inherit)
+    public async Task Child_process_inherits_CAP_NET_RAW_only_when_requested(bool inherit)
     {
-        var start = ChildStartInfo.Create(["/bin/cat", "/proc/self/status"], []) with
+        var startInfo = ChildStartInfo.Create(["/bin/cat", "/proc/self/status"], []) with
         {
             Output = ChildStream.Pipe,
             InheritNetRaw = inherit,
         };
 
-        // On a thread of its own, whose capabilities end with it.
+        // Capabilities are per thread, so a dedicated thread keeps the change from affecting other tests.
         var (isRaised, started) = await Task.Factory.StartNew(
-            () => (TryRaiseAmbient(), ChildProcess.Start(start)),
+            () => (TryRaiseAmbient(), ChildProcess.Start(startInfo)),
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
@@ -37,11 +37,13 @@ public sealed class AmbientCapabilitiesTests
         Assert.Equal(inherit && isRaised, (Convert.ToUInt64(ambient.Split()[^1], 16) & (1UL << NetRaw)) != 0);
     }
 
-    /// <summary>Does what systemd does for <c>AmbientCapabilities=</c>. False without the privilege.</summary>
+    /// <summary>
+    /// Raises the ambient capability, as systemd does for <c>AmbientCapabilities=</c>. Returns false if the process lacks the privilege.
+    /// </summary>
     private static bool TryRaiseAmbient()
     {
         const int Inheritable = 2, PrCapAmbient = 47, Raise = 2;
-        uint[] header = [0x20080522, 0]; // version 3, this thread
+        uint[] header = [0x20080522, 0]; // version 3, current thread
         var sets = new uint[6];
         Assert.Equal(0, CapGet(header, sets));
         sets[Inheritable] |= 1 << NetRaw;

@@ -18,10 +18,10 @@ public sealed class EgressPolicyTests
     [InlineData("::1", false)]
     [InlineData("10.0.0.1", false)]
     [InlineData("2001:db8::a9fe:a9fe", false)]
-    public void Link_local_and_metadata_addresses_are_never_looked_at(string address, bool isForbidden)
+    public void Link_local_and_metadata_addresses_are_always_blocked(string address, bool isForbidden)
     {
-        Assert.Equal(isForbidden, EgressPolicy.IsForbidden(IPAddress.Parse(address)));
-        Assert.Equal(isForbidden, EgressPolicy.Any.Refusal("web.test", IPAddress.Parse(address), 80) is not null);
+        Assert.Equal(isForbidden, EgressPolicy.IsBlocked(IPAddress.Parse(address)));
+        Assert.Equal(isForbidden, EgressPolicy.AllowAll.GetDenialReason("web.test", IPAddress.Parse(address), 80) is not null);
     }
 
     [Theory]
@@ -34,8 +34,8 @@ public sealed class EgressPolicyTests
     [InlineData("192.0.2.1", "192.0.2.1", "192.0.2.1", 0, true)]
     [InlineData("[2001:db8::1]:80", "web.test", "2001:db8::1", 80, true)]
     [InlineData("2001:db8::/32", "web.test", "2001:db9::1", 80, false)]
-    public void An_owner_may_name_what_is_allowed(string item, string host, string address, int port, bool isAllowed) =>
-        Assert.Equal(isAllowed, EgressPolicy.Parse([item], out _)!.Refusal(host, IPAddress.Parse(address), port) is null);
+    public void Allowlist_matches_by_host_network_and_port(string entry, string host, string address, int port, bool isAllowed) =>
+        Assert.Equal(isAllowed, EgressPolicy.Parse([entry], out _)!.GetDenialReason(host, IPAddress.Parse(address), port) is null);
 
     [Theory]
     [InlineData("")]
@@ -45,28 +45,28 @@ public sealed class EgressPolicyTests
     [InlineData("10.0.0.0/33")]
     [InlineData(":")]
     [InlineData("]")]
-    public void What_names_no_place_is_told_apart(string item)
+    public void Parse_returns_the_invalid_entry(string entry)
     {
-        Assert.Null(EgressPolicy.Parse(["web.test", item], out var wrong));
-        Assert.Equal(item, wrong);
+        Assert.Null(EgressPolicy.Parse(["web.test", entry], out var invalidEntry));
+        Assert.Equal(entry, invalidEntry);
     }
 
-    /// <summary>No connection is tried: the address is refused before.</summary>
+    /// <summary>The address is rejected before any connection is attempted.</summary>
     [Fact]
-    public async Task A_name_that_leads_to_a_link_local_address_is_refused_after_its_lookup()
+    public async Task Host_that_resolves_to_a_link_local_address_is_blocked()
     {
-        await Looks.LookAsync(Looks.Task(CheckKind.Tcp, "web.test:80"), names: _ => [IPAddress.Parse("169.254.0.1")]).IsNotDoneAsync(
+        await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Tcp, "web.test:80"), resolver: _ => [IPAddress.Parse("169.254.0.1")]).AssertSkippedAsync(
             "web.test is at 169.254.0.1, where clouds keep secrets of their machines: agents look at no link-local address");
     }
 
     [Fact]
-    public async Task A_redirect_to_a_link_local_address_is_refused()
+    public async Task Redirect_to_a_link_local_address_is_blocked()
     {
-        await using var server = LoopbackServer.Pages(
+        await using var server = LoopbackServer.RespondWith(
             _ => "HTTP/1.1 302 Found\r\nLocation: http://secrets.test/\r\nContent-Length: 0\r\n\r\n");
-        var result = await Looks.LookAsync(
-            Looks.Http(server.Url.Replace("127.0.0.1", "web.test", StringComparison.Ordinal)),
-            names: name => [name == "web.test" ? IPAddress.Loopback : IPAddress.Parse("169.254.0.1")]);
+        var result = await ProbeHelpers.ProbeAsync(
+            ProbeHelpers.CreateHttpTask(server.Url.Replace("127.0.0.1", "web.test", StringComparison.Ordinal)),
+            resolver: name => [name == "web.test" ? IPAddress.Loopback : IPAddress.Parse("169.254.0.1")]);
         Assert.Equal(CheckOutcome.NotDone, result.Outcome);
         Assert.StartsWith("secrets.test is at 169.254.0.1", result.Reason, StringComparison.Ordinal);
     }

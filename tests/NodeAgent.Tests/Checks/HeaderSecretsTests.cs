@@ -9,12 +9,12 @@ public sealed class HeaderSecretsTests
     [InlineData(
         $"302 Found\r\nLocation: app://sign-in/again?token={Token}", "redirects to \"app://sign-in/again?token=***…\", which is no page")]
     [InlineData("406 No application/json", "status 406 No application/json")]
-    public async Task Credentials_that_a_server_echoes_are_redacted(string status, string reason)
+    public async Task Credentials_echoed_by_the_server_are_redacted(string status, string reason)
     {
-        await using var server = LoopbackServer.Pages(_ => $"HTTP/1.1 {status}\r\nContent-Length: 0\r\n\r\n");
+        await using var server = LoopbackServer.RespondWith(_ => $"HTTP/1.1 {status}\r\nContent-Length: 0\r\n\r\n");
 
-        await Looks
-            .PageAsync(server.Url, e => (e.Headers["Authorization"], e.Headers["Accept"]) = ($"Bearer {Token}", "application/json"))
-            .IsBadAsync(reason);
+        await ProbeHelpers
+            .ProbeHttpAsync(server.Url, e => (e.Headers["Authorization"], e.Headers["Accept"]) = ($"Bearer {Token}", "application/json"))
+            .AssertFailedAsync(reason);
     }
 }

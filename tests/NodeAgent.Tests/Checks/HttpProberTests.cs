@@ -4,13 +4,13 @@ namespace ClusterMonitor.NodeAgent.Tests.Checks;
 
 public sealed class HttpProberTests
 {
-    private const string Fine = "HTTP/1.1 200 OK\r\nContent-Length: 5\r\nServer: test\r\n\r\nhello";
+    private const string OkResponse = "HTTP/1.1 200 OK\r\nContent-Length: 5\r\nServer: test\r\n\r\nhello";
 
     [Fact]
-    public async Task A_page_that_answers_is_good_and_each_phase_is_measured()
+    public async Task Successful_response_passes_and_records_each_phase()
     {
-        await using var server = LoopbackServer.Pages(_ => Fine);
-        var result = await Looks.PageAsync($"http://web.test:{server.Port}/").IsGoodAsync();
+        await using var server = LoopbackServer.RespondWith(_ => OkResponse);
+        var result = await ProbeHelpers.ProbeHttpAsync($"http://web.test:{server.Port}/").AssertPassedAsync();
         Assert.Equal(("web", 3UL, 200), (result.Check, result.Revision, result.Status));
         var phases = result.Phases;
         Assert.All(new[] { phases.DnsUs, phases.ConnectUs, phases.FirstByteUs }, us => Assert.InRange(us, 1, phases.AllUs));
@@ -26,123 +26,123 @@ public sealed class HttpProberTests
     [InlineData(
         "HTTP/1.1 200 OK\r\nContent-Encoding: gzip\r\nContent-Length: 4\r\n\r\nzzzz", "the body is not gzip, though its header says so")]
     [InlineData("HTTP/1.1 302 Found\r\nLocation: ftp://x/\r\nContent-Length: 0\r\n\r\n", "redirects to \"ftp://x/\", which is no page")]
-    public async Task What_is_not_as_expected_is_said_in_a_line(string answer, string reason)
+    public async Task Unexpected_response_fails_with_a_descriptive_reason(string response, string reason)
     {
-        await using var server = LoopbackServer.Pages(_ => answer);
-        await Looks.PageAsync(server.Url, e => e.Text = "hello").IsBadAsync(reason);
+        await using var server = LoopbackServer.RespondWith(_ => response);
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = "hello").AssertFailedAsync(reason);
     }
 
     [Fact]
-    public async Task Statuses_headers_and_size_can_be_expected()
+    public async Task Validates_expected_status_codes_headers_and_body_size()
     {
-        await using var server = LoopbackServer.Pages(_ => Fine);
-        await Looks.PageAsync(server.Url, e => e.Statuses.Add(404)).IsBadAsync("status 200 OK; expected 404");
-        await Looks.PageAsync(server.Url, e => e.AnswerHeaders["X-Other"] = "").IsBadAsync("the answer has no header X-Other");
-        await Looks.PageAsync(server.Url, e => e.AnswerHeaders["Server"] = "x")
-            .IsBadAsync("the header Server is \"test\"; expected \"x\"");
-        await Looks.PageAsync(server.Url, e => e.MinBytes = 6).IsBadAsync("the body has 5 bytes; expected at least 6");
-        await Looks.PageAsync(server.Url, e => e.MaxBytes = 4).IsBadAsync("the body has 5 bytes; expected at most 4");
-        await Looks.PageAsync(server.Url, e =>
+        await using var server = LoopbackServer.RespondWith(_ => OkResponse);
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Statuses.Add(404)).AssertFailedAsync("status 200 OK; expected 404");
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.AnswerHeaders["X-Other"] = "").AssertFailedAsync("the answer has no header X-Other");
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.AnswerHeaders["Server"] = "x")
+            .AssertFailedAsync("the header Server is \"test\"; expected \"x\"");
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.MinBytes = 6).AssertFailedAsync("the body has 5 bytes; expected at least 6");
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.MaxBytes = 4).AssertFailedAsync("the body has 5 bytes; expected at most 4");
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e =>
         {
             e.Statuses.AddRange([200, 404]);
             e.AnswerHeaders["server"] = "test";
             (e.MinBytes, e.MaxBytes, e.Text) = (5, 5, "hello");
-        }).IsGoodAsync();
+        }).AssertPassedAsync();
     }
 
     [Fact]
-    public async Task Redirects_are_followed_and_keys_stay_with_the_host_they_are_for()
+    public async Task Follows_redirects_without_forwarding_custom_headers_to_another_host()
     {
-        var heard = "";
-        await using var other = LoopbackServer.Pages(request =>
+        var redirectedRequest = "";
+        await using var redirectTarget = LoopbackServer.RespondWith(request =>
         {
-            heard = request;
-            return Fine;
+            redirectedRequest = request;
+            return OkResponse;
         });
-        await using var server = LoopbackServer.Pages(
+        await using var server = LoopbackServer.RespondWith(
             request => request.StartsWith("GET / ", StringComparison.Ordinal) && request.Contains("X-Key: secret", StringComparison.Ordinal)
-                ? $"HTTP/1.1 301 Moved\r\nLocation: http://other.test:{other.Port}/there\r\nContent-Length: 0\r\n\r\n"
+                ? $"HTTP/1.1 301 Moved\r\nLocation: http://other.test:{redirectTarget.Port}/there\r\nContent-Length: 0\r\n\r\n"
                 : "HTTP/1.1 400 Bad\r\nContent-Length: 0\r\n\r\n");
-        await Looks.PageAsync(server.Url, e => e.Headers["X-Key"] = "secret").IsGoodAsync();
-        Assert.StartsWith("GET /there HTTP/1.1", heard, StringComparison.Ordinal);
-        Assert.DoesNotContain("secret", heard, StringComparison.Ordinal);
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Headers["X-Key"] = "secret").AssertPassedAsync();
+        Assert.StartsWith("GET /there HTTP/1.1", redirectedRequest, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", redirectedRequest, StringComparison.Ordinal);
 
-        // Who expects the redirect itself gets it.
-        await Looks.PageAsync(server.Url, e =>
+        // The redirect is not followed when its status code is expected.
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e =>
         {
             e.Headers["X-Key"] = "secret";
             e.Statuses.Add(301);
-        }).IsGoodAsync();
+        }).AssertPassedAsync();
     }
 
     [Fact]
-    public async Task A_redirect_loop_ends()
+    public async Task Fails_after_ten_redirects()
     {
-        await using var server = LoopbackServer.Pages(_ => "HTTP/1.1 302 Found\r\nLocation: /again\r\nContent-Length: 0\r\n\r\n");
-        await Looks.PageAsync(server.Url).IsBadAsync($"more than 10 redirects, the last to \"{server.Url}again\"");
-        Assert.Equal(11, server.Visits);
+        await using var server = LoopbackServer.RespondWith(_ => "HTTP/1.1 302 Found\r\nLocation: /again\r\nContent-Length: 0\r\n\r\n");
+        await ProbeHelpers.ProbeHttpAsync(server.Url).AssertFailedAsync($"more than 10 redirects, the last to \"{server.Url}again\"");
+        Assert.Equal(11, server.ConnectionCount);
     }
 
     [Fact]
-    public async Task Endless_headers_end_as_a_reason()
+    public async Task Fails_when_the_response_headers_are_unbounded()
     {
-        await using var server = LoopbackServer.Begins("HTTP/1.1 200 OK\r\n", async (stream, stop) =>
+        await using var server = LoopbackServer.StreamResponse("HTTP/1.1 200 OK\r\n", async (stream, cancellationToken) =>
         {
             var header = Encoding.ASCII.GetBytes($"X: {new string('x', 1000)}\r\n");
             while (true)
             {
-                await stream.WriteAsync(header, stop);
+                await stream.WriteAsync(header, cancellationToken);
             }
         });
-        var result = await Looks.PageAsync(server.Url);
+        var result = await ProbeHelpers.ProbeHttpAsync(server.Url);
         Assert.Equal(CheckOutcome.Bad, result.Outcome);
         Assert.StartsWith("answer failed: ", result.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Of_an_endless_body_the_beginning_is_read()
+    public async Task Reads_only_the_first_4_MiB_of_an_unbounded_body()
     {
-        await using var server = LoopbackServer.Begins("HTTP/1.1 200 OK\r\n\r\n", async (stream, stop) =>
+        await using var server = LoopbackServer.StreamResponse("HTTP/1.1 200 OK\r\n\r\n", async (stream, cancellationToken) =>
         {
-            var part = new byte[65536];
+            var chunk = new byte[65536];
             while (true)
             {
-                await stream.WriteAsync(part, stop);
+                await stream.WriteAsync(chunk, cancellationToken);
             }
         });
-        await Looks.PageAsync(server.Url).IsGoodAsync();
-        await Looks.PageAsync(server.Url, e => e.Text = "hello").IsBadAsync("\"hello\" is not in the first 4 MiB of the body");
+        await ProbeHelpers.ProbeHttpAsync(server.Url).AssertPassedAsync();
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = "hello").AssertFailedAsync("\"hello\" is not in the first 4 MiB of the body");
     }
 
     [Fact]
-    public async Task A_slow_drip_takes_no_longer_than_the_check_may()
+    public async Task Slow_body_is_limited_by_the_check_timeout()
     {
-        await using var server = LoopbackServer.Begins("HTTP/1.1 200 OK\r\n\r\n", async (stream, stop) =>
+        await using var server = LoopbackServer.StreamResponse("HTTP/1.1 200 OK\r\n\r\n", async (stream, cancellationToken) =>
         {
             while (true)
             {
-                await stream.WriteAsync("."u8.ToArray(), stop);
-                await Task.Delay(20, stop);
+                await stream.WriteAsync("."u8.ToArray(), cancellationToken);
+                await Task.Delay(20, cancellationToken);
             }
         });
-        var task = Looks.Http(server.Url, e => e.Text = "hello");
+        var task = ProbeHelpers.CreateHttpTask(server.Url, e => e.Text = "hello");
         task.TimeoutMs = 300;
-        var result = await Looks.LookAsync(task).IsBadAsync("body timed out after 0.3s");
+        var result = await ProbeHelpers.ProbeAsync(task).AssertFailedAsync("body timed out after 0.3s");
         Assert.InRange(result.Phases.AllUs, 1, 5_000_000);
     }
 
     [Fact]
-    public async Task A_text_is_found_wherever_the_network_cuts_it()
+    public async Task Finds_expected_text_that_is_split_across_reads()
     {
-        for (var cut = 1; cut < 5; cut++)
+        for (var splitIndex = 1; splitIndex < 5; splitIndex++)
         {
-            var at = cut;
-            await using var server = LoopbackServer.Begins("HTTP/1.1 200 OK\r\n\r\nxxhe" + "hello"[..at], async (stream, stop) =>
+            var index = splitIndex;
+            await using var server = LoopbackServer.StreamResponse("HTTP/1.1 200 OK\r\n\r\nxxhe" + "hello"[..index], async (stream, cancellationToken) =>
             {
-                await Task.Delay(20, stop);
-                await stream.WriteAsync(Encoding.UTF8.GetBytes("hello"[at..]), stop);
+                await Task.Delay(20, cancellationToken);
+                await stream.WriteAsync(Encoding.UTF8.GetBytes("hello"[index..]), cancellationToken);
             });
-            await Looks.PageAsync(server.Url, e => e.Text = "hello").IsGoodAsync();
+            await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = "hello").AssertPassedAsync();
         }
     }
 
@@ -150,19 +150,19 @@ public sealed class HttpProberTests
     [InlineData("utf-16", "über", "utf-16")]
     [InlineData("iso-8859-1", "über", "iso-8859-1")]
     [InlineData("no-such-thing", "uber", "us-ascii")]
-    public async Task A_text_is_looked_for_in_the_encoding_of_the_page(string charset, string text, string written)
+    public async Task Searches_for_expected_text_using_the_response_charset(string charset, string text, string encodingName)
     {
-        await using var server = LoopbackServer.Begins(
+        await using var server = LoopbackServer.StreamResponse(
             $"HTTP/1.1 200 OK\r\nContent-Type: text/html; charset={charset}\r\n\r\n",
-            async (stream, stop) => await stream.WriteAsync(Encoding.GetEncoding(written).GetBytes($"<p>{text}</p>"), stop));
-        await Looks.PageAsync(server.Url, e => e.Text = text).IsGoodAsync();
+            async (stream, cancellationToken) => await stream.WriteAsync(Encoding.GetEncoding(encodingName).GetBytes($"<p>{text}</p>"), cancellationToken));
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = text).AssertPassedAsync();
     }
 
     [Fact]
-    public async Task What_is_no_url_was_not_looked_at()
+    public async Task Check_is_skipped_when_the_target_is_not_a_URL()
     {
-        var result = await Looks.PageAsync("web.test")
-            .IsNotDoneAsync("the target is \"web.test\"; it must be a URL that starts with http:// or https://");
+        var result = await ProbeHelpers.ProbeHttpAsync("web.test")
+            .AssertSkippedAsync("the target is \"web.test\"; it must be a URL that starts with http:// or https://");
         Assert.Equal("0", result.Phases.AllUs.ToString(CultureInfo.InvariantCulture));
     }
 }

@@ -2,18 +2,18 @@ using System.Net.Sockets;
 
 namespace ClusterMonitor.NodeAgent.Tests.Checks;
 
-/// <summary>Checks of the machine that the agent runs on, and pings.</summary>
+/// <summary>Tests process, command, and ping checks.</summary>
 public sealed class LocalProberTests
 {
     [Fact]
-    public async Task A_program_must_run()
+    public async Task Process_check_passes_only_when_the_process_is_running()
     {
-        var own = Path.GetFileName(Environment.ProcessPath)!;
-        var result = await Looks.LookAsync(Looks.Task(CheckKind.Process, own));
+        var processName = Path.GetFileName(Environment.ProcessPath)!;
+        var result = await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Process, processName));
         Assert.Equal(CheckOutcome.Good, result.Outcome);
         Assert.Matches(@"^\d+ process(es)?$", result.Reason);
-        await Looks.LookAsync(Looks.Task(CheckKind.Process, "no-such-program")).IsBadAsync("no process is no-such-program");
-        Assert.Equal(CheckOutcome.NotDone, (await Looks.LookAsync(Looks.Task(CheckKind.Process, ""))).Outcome);
+        await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Process, "no-such-program")).AssertFailedAsync("no process is no-such-program");
+        Assert.Equal(CheckOutcome.NotDone, (await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Process, ""))).Outcome);
     }
 
     [Theory]
@@ -25,59 +25,59 @@ public sealed class LocalProberTests
     [InlineData("yes | head -c 3000000", CheckOutcome.Good, "y")]
     [InlineData("(yes 2>&3 | head -n 1 >/dev/null) 3>&1; echo no broken pipe", CheckOutcome.Good, "no broken pipe")]
     [InlineData("(while echo; do sleep 0.1; done) & echo started", CheckOutcome.Good, "started")]
-    public async Task A_command_of_the_owner_says_it_by_its_exit_code_and_first_line(string command, CheckOutcome outcome, string reason) =>
-        await Looks.LookAsync(Looks.Task(CheckKind.Command, "own"), Rights(command)).IsAsync(outcome, reason);
+    public async Task Command_check_reports_the_exit_code_and_first_output_line(string command, CheckOutcome outcome, string reason) =>
+        await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Command, "own"), AllowCommand(command)).AssertOutcomeAsync(outcome, reason);
 
     [Fact]
-    public async Task A_command_does_not_inherit_the_agents_secrets()
+    public async Task Command_does_not_inherit_secrets_from_the_agent_environment()
     {
         Environment.SetEnvironmentVariable("CHECK_TEST_SECRET", "swordfish");
-        await Looks.LookAsync(Looks.Task(CheckKind.Command, "own"), Rights("echo ${CHECK_TEST_SECRET-unset} ${PATH:+path}"))
-            .IsAsync(CheckOutcome.Good, "unset path");
+        await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Command, "own"), AllowCommand("echo ${CHECK_TEST_SECRET-unset} ${PATH:+path}"))
+            .AssertOutcomeAsync(CheckOutcome.Good, "unset path");
     }
 
     [Fact]
-    public async Task A_command_that_hangs_is_ended_with_all_that_it_started()
+    public async Task Timed_out_command_is_killed_along_with_its_child_processes()
     {
-        var folder = Directory.CreateTempSubdirectory();
-        var pid = Path.Combine(folder.FullName, "pid");
-        var task = Looks.Task(CheckKind.Command, "own", t => t.TimeoutMs = 1000);
-        await Looks.LookAsync(task, Rights($"(sleep 1000 & echo $! > {pid}); sleep 1000")).IsBadAsync("command timed out after 1s");
-        var sleeper = $"/proc/{File.ReadAllText(pid).Trim()}/cmdline";
-        Assert.True(SpinWait.SpinUntil(() => !File.Exists(sleeper) || File.ReadAllText(sleeper).Length == 0, TimeSpan.FromSeconds(20)));
-        folder.Delete(recursive: true);
+        var directory = Directory.CreateTempSubdirectory();
+        var pidFile = Path.Combine(directory.FullName, "pid");
+        var task = ProbeHelpers.CreateTask(CheckKind.Command, "own", t => t.TimeoutMs = 1000);
+        await ProbeHelpers.ProbeAsync(task, AllowCommand($"(sleep 1000 & echo $! > {pidFile}); sleep 1000")).AssertFailedAsync("command timed out after 1s");
+        var childCmdlinePath = $"/proc/{File.ReadAllText(pidFile).Trim()}/cmdline";
+        Assert.True(SpinWait.SpinUntil(() => !File.Exists(childCmdlinePath) || File.ReadAllText(childCmdlinePath).Length == 0, TimeSpan.FromSeconds(20)));
+        directory.Delete(recursive: true);
     }
 
     [Fact]
-    public async Task A_seed_can_run_nothing_that_the_owner_has_not_named() =>
-        await Looks.LookAsync(Looks.Task(CheckKind.Command, "echo hello"), Rights("true"))
-            .IsNotDoneAsync("this machine has no command echo hello: write it into monitor.agent.commands of its agent");
+    public async Task Check_is_skipped_when_the_command_is_not_configured_on_the_agent() =>
+        await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Command, "echo hello"), AllowCommand("true"))
+            .AssertSkippedAsync("this machine has no command echo hello: write it into monitor.agent.commands of its agent");
 
     [Fact]
-    public async Task An_owner_who_says_no_has_nothing_done()
+    public async Task All_check_kinds_are_skipped_when_checks_are_disabled()
     {
         foreach (var kind in Enum.GetValues<CheckKind>())
         {
-            await Looks.LookAsync(Looks.Task(kind, "own"), Rights("true") with { Reach = null })
-                .IsNotDoneAsync("monitor.agent.checks is off on this machine");
+            await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(kind, "own"), AllowCommand("true") with { Egress = null })
+                .AssertSkippedAsync("monitor.agent.checks is off on this machine");
         }
     }
 
     [Fact]
-    public async Task A_kind_of_a_later_release_is_not_done() =>
-        Assert.Equal(CheckOutcome.NotDone, (await Looks.LookAsync(Looks.Task((CheckKind)99, "x"))).Outcome);
+    public async Task Check_is_skipped_when_its_kind_is_unknown() =>
+        Assert.Equal(CheckOutcome.NotDone, (await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask((CheckKind)99, "x"))).Outcome);
 
     /// <summary>
-    /// Which of both is so stands in a setting of the kernel: nobody's group, or everybody's. Somewhere between, either may be.
+    /// The expected outcome depends on net.ipv4.ping_group_range. If the range covers only some groups, either outcome is accepted.
     /// </summary>
     [Fact]
-    public async Task A_ping_is_answered_where_the_kernel_lets_it_out()
+    public async Task Ping_succeeds_when_the_kernel_permits_ICMP_sockets()
     {
         const int NetRaw = 13;
         var groups = File.ReadAllText("/proc/sys/net/ipv4/ping_group_range").Split();
         var capabilities = File.ReadLines("/proc/self/status").Single(l => l.StartsWith("CapEff:", StringComparison.Ordinal)).Split()[^1];
         var hasRawSockets = (Convert.ToUInt64(capabilities, 16) & (1UL << NetRaw)) != 0;
-        var result = await Looks.LookAsync(Looks.Task(CheckKind.Ping, "127.0.0.1"));
+        var result = await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Ping, "127.0.0.1"));
         Assert.True(
             result.Outcome == CheckOutcome.Good
                 || (result.Outcome == CheckOutcome.NotDone && !hasRawSockets && groups[..2] is not ["0", "2147483647"]),
@@ -97,45 +97,45 @@ public sealed class LocalProberTests
     [InlineData(0)]
     [InlineData(0xf7ff)]
     [InlineData(0xffff)]
-    public void A_raw_ping_has_a_valid_checksum_and_ignores_replies_to_others(ushort identifier)
+    public void Raw_ping_has_a_valid_checksum_and_ignores_replies_with_another_identifier(ushort identifier)
     {
-        var packet = PingProber.Request(AddressFamily.InterNetwork, 2, identifier);
+        var packet = PingProber.CreateEchoRequest(AddressFamily.InterNetwork, 2, identifier);
         Assert.Equal(0, packet.Chunk(2).Sum(word => (word[0] << 8) | word[1]) % 0xffff);
 
         byte[] reply = [0x45, .. new byte[19], 0, .. packet[1..]];
-        Assert.Equal(2, PingProber.AnsweredRaw(AddressFamily.InterNetwork, reply, identifier));
-        Assert.Null(PingProber.AnsweredRaw(AddressFamily.InterNetwork, reply, (ushort)(identifier ^ 1)));
-        Assert.Null(PingProber.AnsweredRaw(AddressFamily.InterNetwork, reply.AsSpan(0, 24), identifier));
+        Assert.Equal(2, PingProber.ParseRawEchoReply(AddressFamily.InterNetwork, reply, identifier));
+        Assert.Null(PingProber.ParseRawEchoReply(AddressFamily.InterNetwork, reply, (ushort)(identifier ^ 1)));
+        Assert.Null(PingProber.ParseRawEchoReply(AddressFamily.InterNetwork, reply.AsSpan(0, 24), identifier));
     }
 
     [Fact]
-    public async Task How_far_another_agent_is_can_be_measured_whatever_the_kernel_allows_but_not_against_the_owners_will()
+    public async Task Peer_ping_works_regardless_of_ICMP_permissions_but_respects_the_egress_policy()
     {
-        var peer = Looks.Task(CheckKind.Ping, "127.0.0.1", t => t.Peer = "b");
-        var result = await Looks.LookAsync(peer);
+        var peer = ProbeHelpers.CreateTask(CheckKind.Ping, "127.0.0.1", t => t.Peer = "b");
+        var result = await ProbeHelpers.ProbeAsync(peer);
         Assert.Equal((CheckOutcome.Good, ""), (result.Outcome, result.Reason));
         Assert.InRange(result.Phases.AllUs, 1, 10_000_000);
 
-        await Looks.LookAsync(peer, new CheckRights(null, new Dictionary<string, string>()))
-            .IsNotDoneAsync("monitor.agent.checks is off on this machine");
-        var elsewhere = new CheckRights(EgressPolicy.Parse(["10.0.0.0/8"], out _), new Dictionary<string, string>());
-        await Looks.LookAsync(peer, elsewhere).IsNotDoneAsync("monitor.agent.checks of this machine does not allow 127.0.0.1");
+        await ProbeHelpers.ProbeAsync(peer, new CheckPermissions(null, new Dictionary<string, string>()))
+            .AssertSkippedAsync("monitor.agent.checks is off on this machine");
+        var restricted = new CheckPermissions(EgressPolicy.Parse(["10.0.0.0/8"], out _), new Dictionary<string, string>());
+        await ProbeHelpers.ProbeAsync(peer, restricted).AssertSkippedAsync("monitor.agent.checks of this machine does not allow 127.0.0.1");
     }
 
     [Fact]
-    public void Only_the_answer_to_a_ping_of_ours_counts()
+    public void Accepts_only_echo_replies_that_match_a_request()
     {
-        foreach (var (family, answer) in new[] { (AddressFamily.InterNetwork, 0), (AddressFamily.InterNetworkV6, 129) })
+        foreach (var (family, replyType) in new[] { (AddressFamily.InterNetwork, 0), (AddressFamily.InterNetworkV6, 129) })
         {
-            var packet = PingProber.Request(family, 2);
-            Assert.Null(PingProber.Answered(family, packet));
-            packet[0] = (byte)answer;
-            Assert.Equal(2, PingProber.Answered(family, packet));
-            Assert.Null(PingProber.Answered(family, packet.AsSpan(0, 7)));
+            var packet = PingProber.CreateEchoRequest(family, 2);
+            Assert.Null(PingProber.ParseEchoReply(family, packet));
+            packet[0] = (byte)replyType;
+            Assert.Equal(2, PingProber.ParseEchoReply(family, packet));
+            Assert.Null(PingProber.ParseEchoReply(family, packet.AsSpan(0, 7)));
             packet[7] = 9;
-            Assert.Null(PingProber.Answered(family, packet));
+            Assert.Null(PingProber.ParseEchoReply(family, packet));
         }
     }
 
-    private static CheckRights Rights(string command) => new(EgressPolicy.Any, new Dictionary<string, string> { ["own"] = command });
+    private static CheckPermissions AllowCommand(string command) => new(EgressPolicy.AllowAll, new Dictionary<string, string> { ["own"] = command });
 }

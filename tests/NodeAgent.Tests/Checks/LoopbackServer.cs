@@ -3,50 +3,50 @@ using System.Net.Sockets;
 
 namespace ClusterMonitor.NodeAgent.Tests.Checks;
 
-/// <summary>A server of the test's own, on a free port of loopback. Says what the test wants, byte by byte, to whoever connects.</summary>
+/// <summary>A TCP server on an ephemeral loopback port that passes each connection's raw stream to a handler.</summary>
 internal sealed class LoopbackServer : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly CancellationTokenSource _stop = new();
-    private readonly Func<Stream, CancellationToken, Task> _serve;
-    private readonly Task _accepting;
-    private int _visits;
+    private readonly CancellationTokenSource _stopCts = new();
+    private readonly Func<Stream, CancellationToken, Task> _handler;
+    private readonly Task _acceptTask;
+    private int _connectionCount;
 
-    public LoopbackServer(Func<Stream, CancellationToken, Task> serve)
+    public LoopbackServer(Func<Stream, CancellationToken, Task> handler)
     {
-        _serve = serve;
+        _handler = handler;
         _listener.Start();
-        _accepting = AcceptAsync();
+        _acceptTask = AcceptAsync();
     }
 
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-    public int Visits => Volatile.Read(ref _visits);
+    public int ConnectionCount => Volatile.Read(ref _connectionCount);
 
     public string Url => $"http://127.0.0.1:{Port}/";
 
-    /// <summary>Answers each request by its first line, <c>GET /path HTTP/1.1</c>, and closes.</summary>
-    public static LoopbackServer Pages(Func<string, string> answer) => new(async (stream, stop) =>
+    /// <summary>Creates a server that maps the request line and headers to a raw response and then closes the connection.</summary>
+    public static LoopbackServer RespondWith(Func<string, string> createResponse) => new(async (stream, cancellationToken) =>
     {
-        var request = await ReadRequestAsync(stream, stop);
-        await stream.WriteAsync(Encoding.Latin1.GetBytes(answer(request)), stop);
+        var request = await ReadRequestAsync(stream, cancellationToken);
+        await stream.WriteAsync(Encoding.Latin1.GetBytes(createResponse(request)), cancellationToken);
     });
 
-    /// <summary>Answers each request by this first, and then goes on as the test wants.</summary>
-    public static LoopbackServer Begins(string answer, Func<Stream, CancellationToken, Task> goOn) => new(async (stream, stop) =>
+    /// <summary>Creates a server that responds with a fixed prefix and then passes the stream to a callback.</summary>
+    public static LoopbackServer StreamResponse(string prefix, Func<Stream, CancellationToken, Task> writeRemainder) => new(async (stream, cancellationToken) =>
     {
-        await ReadRequestAsync(stream, stop);
-        await stream.WriteAsync(Encoding.UTF8.GetBytes(answer), stop);
-        await goOn(stream, stop);
+        await ReadRequestAsync(stream, cancellationToken);
+        await stream.WriteAsync(Encoding.UTF8.GetBytes(prefix), cancellationToken);
+        await writeRemainder(stream, cancellationToken);
     });
 
-    public static async Task<string> ReadRequestAsync(Stream stream, CancellationToken stop)
+    public static async Task<string> ReadRequestAsync(Stream stream, CancellationToken cancellationToken)
     {
         var text = new StringBuilder();
-        var one = new byte[1];
-        while (!text.ToString().EndsWith("\r\n\r\n", StringComparison.Ordinal) && await stream.ReadAsync(one, stop) > 0)
+        var buffer = new byte[1];
+        while (!text.ToString().EndsWith("\r\n\r\n", StringComparison.Ordinal) && await stream.ReadAsync(buffer, cancellationToken) > 0)
         {
-            text.Append((char)one[0]);
+            text.Append((char)buffer[0]);
         }
 
         return text.ToString();
@@ -54,20 +54,20 @@ internal sealed class LoopbackServer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
+        await _stopCts.CancelAsync();
         _listener.Stop();
-        await _accepting;
-        _stop.Dispose();
+        await _acceptTask;
+        _stopCts.Dispose();
     }
 
     private async Task AcceptAsync()
     {
-        while (!_stop.IsCancellationRequested)
+        while (!_stopCts.IsCancellationRequested)
         {
             try
             {
-                var socket = await _listener.AcceptSocketAsync(_stop.Token);
-                Interlocked.Increment(ref _visits);
+                var socket = await _listener.AcceptSocketAsync(_stopCts.Token);
+                Interlocked.Increment(ref _connectionCount);
                 _ = ServeAsync(new NetworkStream(socket, ownsSocket: true));
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
@@ -82,11 +82,11 @@ internal sealed class LoopbackServer : IAsyncDisposable
         await using var connection = stream;
         try
         {
-            await _serve(stream, _stop.Token);
+            await _handler(stream, _stopCts.Token);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or ObjectDisposedException)
         {
-            // The visitor has had enough, or the test is over.
+            // The client disconnected or the server was disposed.
         }
     }
 }

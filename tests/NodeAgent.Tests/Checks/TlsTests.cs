@@ -7,58 +7,58 @@ namespace ClusterMonitor.NodeAgent.Tests.Checks;
 
 public sealed class TlsTests : IDisposable
 {
-    private const string Unknown =
+    private const string UnknownCaReason =
         "the certificate is not trusted here: its authority \"test CA\" is unknown, or the server leaves out a part of the chain";
 
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
-    private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-    private readonly X509Certificate2 _authority;
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory();
+    private readonly ECDsa _caKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+    private readonly X509Certificate2 _ca;
 
     public TlsTests()
     {
-        var request = new CertificateRequest("CN=test CA", _key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest("CN=test CA", _caKey, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        _authority = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-100), DateTimeOffset.UtcNow.AddDays(100));
-        File.WriteAllText(Trusted, _authority.ExportCertificatePem());
+        _ca = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-100), DateTimeOffset.UtcNow.AddDays(100));
+        File.WriteAllText(TrustedCaPath, _ca.ExportCertificatePem());
     }
 
-    private string Trusted => Path.Combine(_folder.FullName, "ca.crt");
+    private string TrustedCaPath => Path.Combine(_directory.FullName, "ca.crt");
 
     public void Dispose()
     {
-        _authority.Dispose();
-        _key.Dispose();
-        _folder.Delete(recursive: true);
+        _ca.Dispose();
+        _caKey.Dispose();
+        _directory.Delete(recursive: true);
     }
 
     [Fact]
-    public async Task A_certificate_that_is_trusted_and_lasts_is_good()
+    public async Task Trusted_certificate_passes_only_with_enough_days_remaining()
     {
-        await using var server = Serve(Certificate(30.5));
-        var result = await Look(server, t => t.Days = 30).IsGoodAsync();
+        await using var server = CreateServer(CreateCertificate(30.5));
+        var result = await ProbeAsync(server, t => t.Days = 30).AssertPassedAsync();
         Assert.InRange(result.Phases.TlsUs, 1, result.Phases.AllUs);
         Assert.Equal(
             DateTimeOffset.UtcNow.AddDays(30.5),
             DateTimeOffset.FromUnixTimeMilliseconds(result.CertificateUntilMs),
             TimeSpan.FromMinutes(5));
-        await Look(server, t => t.Days = 31)
-            .IsBadAsync($"the certificate ends in 30 days, on {DateTime.UtcNow.AddDays(30.5):yyyy-MM-dd}; expected at least 31");
+        await ProbeAsync(server, t => t.Days = 31)
+            .AssertFailedAsync($"the certificate ends in 30 days, on {DateTime.UtcNow.AddDays(30.5):yyyy-MM-dd}; expected at least 31");
     }
 
     [Theory]
     [InlineData("200 OK", CheckOutcome.Good)]
     [InlineData("500 Broken", CheckOutcome.Bad)]
-    public async Task A_certificate_that_expires_soon_is_a_warning_and_the_page_is_still_checked(string status, CheckOutcome outcome)
+    public async Task Expiring_certificate_produces_a_warning_and_the_response_is_still_checked(string status, CheckOutcome outcome)
     {
-        await using var server = Serve(Certificate(10.5), async (stream, stop) =>
+        await using var server = CreateServer(CreateCertificate(10.5), async (stream, cancellationToken) =>
         {
-            await LoopbackServer.ReadRequestAsync(stream, stop);
-            await stream.WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nContent-Length: 0\r\n\r\n"), stop);
+            await LoopbackServer.ReadRequestAsync(stream, cancellationToken);
+            await stream.WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nContent-Length: 0\r\n\r\n"), cancellationToken);
         });
-        var page = Looks.Http($"https://web.test:{server.Port}/");
-        (page.Tls, page.AllowWarnings) = (new TlsExpected { Days = 14 }, true);
+        var httpTask = ProbeHelpers.CreateHttpTask($"https://web.test:{server.Port}/");
+        (httpTask.Tls, httpTask.AllowWarnings) = (new TlsExpected { Days = 14 }, true);
 
-        var result = await Looks.LookAsync(page, authorities: Trusted);
+        var result = await ProbeHelpers.ProbeAsync(httpTask, caFiles: TrustedCaPath);
 
         Assert.Equal((outcome, CheckWarningKind.Certificate), (result.Outcome, result.Warning.Kind));
         Assert.StartsWith("the certificate ends in 10 days", result.Warning.Text, StringComparison.Ordinal);
@@ -72,21 +72,21 @@ public sealed class TlsTests : IDisposable
     [InlineData(6, 0.9, true)]
     [InlineData(0.5, 0.15, false)]
     [InlineData(0.5, 0.05, true)]
-    public async Task The_default_expiry_warning_scales_with_the_certificate_lifetime(double lifetimeDays, double daysLeft, bool warns)
+    public async Task Default_expiry_warning_scales_with_the_certificate_lifetime(double lifetimeDays, double daysLeft, bool shouldWarn)
     {
-        await using var server = Serve(Certificate(daysLeft, lifetimeDays: lifetimeDays));
-        var task = Task(server);
+        await using var server = CreateServer(CreateCertificate(daysLeft, lifetimeDays: lifetimeDays));
+        var task = CreateTask(server);
         (task.DefaultExpiryDays, task.AllowWarnings) = (14, true);
 
-        var result = await Looks.LookAsync(task, authorities: Trusted);
+        var result = await ProbeHelpers.ProbeAsync(task, caFiles: TrustedCaPath);
 
-        Assert.Equal((CheckOutcome.Good, warns), (result.Outcome, result.Warning is { Kind: CheckWarningKind.Certificate }));
+        Assert.Equal((CheckOutcome.Good, shouldWarn), (result.Outcome, result.Warning is { Kind: CheckWarningKind.Certificate }));
     }
 
     [Theory]
     [InlineData(5, 100)]
     [InlineData(100, 5)]
-    public async Task The_longest_lasting_path_of_a_cross_signed_chain_counts_whichever_root_was_seen_before(int crossDays, int rootDays)
+    public async Task Cross_signed_chain_uses_the_longest_valid_path_regardless_of_earlier_probes(int crossDays, int rootDays)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=new CA", key, HashAlgorithmName.SHA256);
@@ -94,161 +94,161 @@ public sealed class TlsTests : IDisposable
         var now = DateTimeOffset.UtcNow;
         using var root = request.CreateSelfSigned(now.AddDays(-9), now.AddDays(rootDays));
         using var cross = request.Create(
-            _authority.SubjectName, X509SignatureGenerator.CreateForECDsa(_key), now.AddDays(-9), now.AddDays(crossDays), [4]);
-        await File.AppendAllTextAsync(Trusted, "\n" + root.ExportCertificatePem());
-        using var leaf = Certificate(30, issuer: (root.SubjectName, key));
+            _ca.SubjectName, X509SignatureGenerator.CreateForECDsa(_caKey), now.AddDays(-9), now.AddDays(crossDays), [4]);
+        await File.AppendAllTextAsync(TrustedCaPath, "\n" + root.ExportCertificatePem());
+        using var leaf = CreateCertificate(30, issuer: (root.SubjectName, key));
         var options = new SslServerAuthenticationOptions
         {
             ServerCertificateContext = SslStreamCertificateContext.Create(leaf, [cross], offline: true),
         };
-        await using var crossSigned = new LoopbackServer(async (stream, stop) =>
+        await using var crossSigned = new LoopbackServer(async (stream, cancellationToken) =>
         {
             await using var tls = new SslStream(stream);
-            await tls.AuthenticateAsServerAsync(options, stop);
+            await tls.AuthenticateAsServerAsync(options, cancellationToken);
         });
-        await using var other = Serve(Certificate(30));
+        await using var other = CreateServer(CreateCertificate(30));
 
-        await Look(crossSigned, t => t.Days = 14).IsGoodAsync();
-        var prober = Looks.Prober(authorities: Trusted);
-        await prober.LookAsync(Task(other)).IsGoodAsync();
-        await prober.LookAsync(Task(crossSigned, t => t.Days = 14)).IsGoodAsync();
+        await ProbeAsync(crossSigned, t => t.Days = 14).AssertPassedAsync();
+        var prober = ProbeHelpers.CreateProber(caFiles: TrustedCaPath);
+        await prober.ProbeAsync(CreateTask(other)).AssertPassedAsync();
+        await prober.ProbeAsync(CreateTask(crossSigned, t => t.Days = 14)).AssertPassedAsync();
     }
 
     [Fact]
-    public async Task Each_flaw_of_a_certificate_has_a_reason()
+    public async Task Reports_expired_mismatched_and_untrusted_certificates()
     {
-        await using (var server = Serve(Certificate(-2.5)))
+        await using (var server = CreateServer(CreateCertificate(-2.5)))
         {
-            await Look(server).IsBadAsync($"the certificate ended 2 days ago, on {DateTime.UtcNow.AddDays(-2.5):yyyy-MM-dd}");
+            await ProbeAsync(server).AssertFailedAsync($"the certificate ended 2 days ago, on {DateTime.UtcNow.AddDays(-2.5):yyyy-MM-dd}");
         }
 
-        await using (var server = Serve(Certificate(30, "other.test")))
+        await using (var server = CreateServer(CreateCertificate(30, "other.test")))
         {
-            await Look(server).IsBadAsync("the certificate is for \"other.test\", not for web.test");
-            await Look(server, t => t.Name = "other.test").IsGoodAsync();
+            await ProbeAsync(server).AssertFailedAsync("the certificate is for \"other.test\", not for web.test");
+            await ProbeAsync(server, t => t.Name = "other.test").AssertPassedAsync();
         }
 
-        await using (var server = Serve(Certificate(30, "web.test")))
+        await using (var server = CreateServer(CreateCertificate(30, "web.test")))
         {
-            await Looks.LookAsync(Task(server))
-                .IsBadAsync(Unknown);
-            await Looks.LookAsync(Task(server, t => t.AnyChain = true)).IsGoodAsync();
+            await ProbeHelpers.ProbeAsync(CreateTask(server))
+                .AssertFailedAsync(UnknownCaReason);
+            await ProbeHelpers.ProbeAsync(CreateTask(server, t => t.AnyChain = true)).AssertPassedAsync();
         }
     }
 
     [Fact]
-    public async Task A_certificate_whose_name_is_not_where_browsers_look_is_bad()
+    public async Task Certificate_without_a_subjectAltName_fails_unless_verification_is_skipped()
     {
-        await using var server = Serve(Certificate(30, isWritten: false));
-        await Look(server)
-            .IsBadAsync("the certificate has no subjectAltName, so browsers refuse it: have one made that has web.test there");
+        await using var server = CreateServer(CreateCertificate(30, includeSan: false));
+        await ProbeAsync(server)
+            .AssertFailedAsync("the certificate has no subjectAltName, so browsers refuse it: have one made that has web.test there");
 
-        // Own devices may have older ones.
-        await Look(server, t => t.AnyChain = true).IsGoodAsync();
+        // Skipping verification allows older devices whose certificates have no subjectAltName.
+        await ProbeAsync(server, t => t.AnyChain = true).AssertPassedAsync();
     }
 
     [Fact]
-    public async Task The_days_of_the_authority_count_too()
+    public async Task Minimum_validity_also_applies_to_the_CA_certificate()
     {
-        await using var server = Serve(Certificate(150));
-        await Look(server, t => t.Days = 99).IsGoodAsync();
-        await Look(server, t => t.Days = 120)
-            .IsBadAsync(
-                $"the certificate of its authority \"test CA\" ends in 99 days, on {_authority.NotAfter.ToUniversalTime():yyyy-MM-dd}; "
+        await using var server = CreateServer(CreateCertificate(150));
+        await ProbeAsync(server, t => t.Days = 99).AssertPassedAsync();
+        await ProbeAsync(server, t => t.Days = 120)
+            .AssertFailedAsync(
+                $"the certificate of its authority \"test CA\" ends in 99 days, on {_ca.NotAfter.ToUniversalTime():yyyy-MM-dd}; "
                     + "expected at least 120");
     }
 
     [Fact]
-    public async Task The_name_in_the_header_Host_is_the_one_that_the_certificate_must_have()
+    public async Task Host_header_is_used_for_SNI_and_certificate_validation()
     {
-        var (heard, asked) = ("", "");
-        await using var server = Serve(Certificate(30), async (stream, stop) =>
+        var (sniHostName, requestText) = ("", "");
+        await using var server = CreateServer(CreateCertificate(30), async (stream, cancellationToken) =>
         {
-            heard = ((SslStream)stream).TargetHostName;
-            asked = await LoopbackServer.ReadRequestAsync(stream, stop);
-            await stream.WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"u8.ToArray(), stop);
+            sniHostName = ((SslStream)stream).TargetHostName;
+            requestText = await LoopbackServer.ReadRequestAsync(stream, cancellationToken);
+            await stream.WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"u8.ToArray(), cancellationToken);
         });
-        var page = Looks.Http($"https://127.0.0.1:{server.Port}/", e => e.Headers["host"] = "web.test");
-        await Looks.LookAsync(page, authorities: Trusted).IsGoodAsync();
-        Assert.Equal("web.test", heard);
-        Assert.Contains("\r\nHost: web.test\r\n", asked, StringComparison.OrdinalIgnoreCase);
+        var httpTask = ProbeHelpers.CreateHttpTask($"https://127.0.0.1:{server.Port}/", e => e.Headers["host"] = "web.test");
+        await ProbeHelpers.ProbeAsync(httpTask, caFiles: TrustedCaPath).AssertPassedAsync();
+        Assert.Equal("web.test", sniHostName);
+        Assert.Contains("\r\nHost: web.test\r\n", requestText, StringComparison.OrdinalIgnoreCase);
     }
 
     [Fact]
-    public async Task Http_and_https_at_the_wrong_port_say_so()
+    public async Task Reports_a_mismatch_between_the_URL_scheme_and_the_server_protocol()
     {
-        await using var plain = new LoopbackServer(async (stream, stop) =>
+        await using var plain = new LoopbackServer(async (stream, cancellationToken) =>
         {
-            await stream.ReadExactlyAsync(new byte[20], stop);
-            await stream.WriteAsync("HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n"u8.ToArray(), stop);
+            await stream.ReadExactlyAsync(new byte[20], cancellationToken);
+            await stream.WriteAsync("HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n"u8.ToArray(), cancellationToken);
         });
-        var result = await Looks.PageAsync($"https://web.test:{plain.Port}/");
+        var result = await ProbeHelpers.ProbeHttpAsync($"https://web.test:{plain.Port}/");
         Assert.Equal(CheckOutcome.Bad, result.Outcome);
         Assert.Contains("speaks without TLS", result.Reason, StringComparison.Ordinal);
-        await Looks.PageAsync(plain.Url).IsBadAsync("status 400 Bad Request");
+        await ProbeHelpers.ProbeHttpAsync(plain.Url).AssertFailedAsync("status 400 Bad Request");
 
-        await using var server = Serve(Certificate(30));
-        await Looks.PageAsync($"http://web.test:{server.Port}/")
-            .IsBadAsync($"port {server.Port} wants TLS: start the address with https://");
+        await using var server = CreateServer(CreateCertificate(30));
+        await ProbeHelpers.ProbeHttpAsync($"http://web.test:{server.Port}/")
+            .AssertFailedAsync($"port {server.Port} wants TLS: start the address with https://");
     }
 
     [Fact]
-    public async Task An_authority_counts_for_as_long_as_the_machine_trusts_it()
+    public async Task Reloads_trusted_CAs_when_the_bundle_changes()
     {
-        await using var server = Serve(Certificate(30));
+        await using var server = CreateServer(CreateCertificate(30));
 
-        // Fedora, RHEL and openSUSE have a link there.
-        var (bundle, written) = (Path.Combine(_folder.FullName, "bundle.pem"), DateTime.UtcNow);
-        File.Delete(Trusted);
-        File.CreateSymbolicLink(Trusted, bundle);
-        var prober = Looks.Prober(authorities: Trusted);
-        foreach (var (file, reason) in new[] { ("", Unknown), (_authority.ExportCertificatePem(), ""), (null, ""), ("", Unknown) })
+        // On Fedora, RHEL, and openSUSE, the CA bundle path is a symbolic link.
+        var (bundle, lastWriteTime) = (Path.Combine(_directory.FullName, "bundle.pem"), DateTime.UtcNow);
+        File.Delete(TrustedCaPath);
+        File.CreateSymbolicLink(TrustedCaPath, bundle);
+        var prober = ProbeHelpers.CreateProber(caFiles: TrustedCaPath);
+        foreach (var (file, reason) in new[] { ("", UnknownCaReason), (_ca.ExportCertificatePem(), ""), (null, ""), ("", UnknownCaReason) })
         {
             if (file is not null)
             {
                 await File.WriteAllTextAsync(bundle, file);
-                File.SetLastWriteTimeUtc(bundle, written = written.AddSeconds(1));
+                File.SetLastWriteTimeUtc(bundle, lastWriteTime = lastWriteTime.AddSeconds(1));
             }
 
-            Assert.Equal(reason, (await prober.LookAsync(Task(server))).Reason);
+            Assert.Equal(reason, (await prober.ProbeAsync(CreateTask(server))).Reason);
         }
     }
 
     [Fact]
-    public async Task Strange_names_in_a_certificate_do_no_harm()
+    public async Task Certificate_names_are_escaped_and_truncated_in_the_reason()
     {
-        await using var server = Serve(Certificate(30, $"\u001b[31m{new string('x', 5000)}", isWritten: false));
-        var result = await Look(server);
+        await using var server = CreateServer(CreateCertificate(30, $"\u001b[31m{new string('x', 5000)}", includeSan: false));
+        var result = await ProbeAsync(server);
         Assert.StartsWith("the certificate is for \"\\u001b[31mxxx", result.Reason, StringComparison.Ordinal);
         Assert.InRange(result.Reason.Length, 50, 300);
     }
 
     [Fact]
-    public async Task A_page_over_tls_is_asked_for_only_when_the_certificate_is_good()
+    public async Task Https_request_is_sent_only_after_the_certificate_is_validated()
     {
-        var asked = 0;
-        await using var server = Serve(Certificate(30), async (stream, stop) =>
+        var requestCount = 0;
+        await using var server = CreateServer(CreateCertificate(30), async (stream, cancellationToken) =>
         {
-            if ((await LoopbackServer.ReadRequestAsync(stream, stop)).Length > 0)
+            if ((await LoopbackServer.ReadRequestAsync(stream, cancellationToken)).Length > 0)
             {
-                Interlocked.Increment(ref asked);
-                await stream.WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"u8.ToArray(), stop);
+                Interlocked.Increment(ref requestCount);
+                await stream.WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"u8.ToArray(), cancellationToken);
             }
         });
-        var page = Looks.Http($"https://web.test:{server.Port}/");
-        Assert.Equal(CheckOutcome.Bad, (await Looks.LookAsync(page)).Outcome);
-        Assert.Equal(0, asked);
-        var result = await Looks.LookAsync(page, authorities: Trusted).IsGoodAsync();
+        var httpTask = ProbeHelpers.CreateHttpTask($"https://web.test:{server.Port}/");
+        Assert.Equal(CheckOutcome.Bad, (await ProbeHelpers.ProbeAsync(httpTask)).Outcome);
+        Assert.Equal(0, requestCount);
+        var result = await ProbeHelpers.ProbeAsync(httpTask, caFiles: TrustedCaPath).AssertPassedAsync();
         Assert.InRange(result.Phases.TlsUs, 1, result.Phases.AllUs);
-        Assert.Equal(1, asked);
+        Assert.Equal(1, requestCount);
     }
 
     [Fact]
-    public async Task A_port_that_does_not_speak_tls_says_so()
+    public async Task Reports_a_handshake_failure_when_the_server_does_not_use_TLS()
     {
         await using var server = new LoopbackServer(
-            async (stream, stop) => await stream.WriteAsync("220 mail.test ESMTP\r\n"u8.ToArray(), stop));
-        var result = await Look(server);
+            async (stream, cancellationToken) => await stream.WriteAsync("220 mail.test ESMTP\r\n"u8.ToArray(), cancellationToken));
+        var result = await ProbeAsync(server);
         Assert.Equal(CheckOutcome.Bad, result.Outcome);
         Assert.StartsWith("TLS handshake failed: ", result.Reason, StringComparison.Ordinal);
     }
@@ -257,33 +257,34 @@ public sealed class TlsTests : IDisposable
     [InlineData(TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA)]
     [InlineData(TlsCipherSuite.TLS_RSA_WITH_AES_128_GCM_SHA256)]
     [InlineData(TlsCipherSuite.TLS_RSA_WITH_AES_256_CBC_SHA)]
-    public async Task Old_devices_that_browsers_open_are_good(TlsCipherSuite only)
+    public async Task Accepts_legacy_cipher_suites_that_browsers_support(TlsCipherSuite cipherSuite)
     {
         using var key = RSA.Create(2048);
         var request = new CertificateRequest("CN=web.test", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
         using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
-        await using var server = new LoopbackServer((stream, stop) => Old(stream, certificate, only, stop));
-        await Look(server, t => t.AnyChain = true).IsGoodAsync();
+        await using var server = new LoopbackServer((stream, cancellationToken) => AcceptTls12Async(stream, certificate, cipherSuite, cancellationToken));
+        await ProbeAsync(server, t => t.AnyChain = true).AssertPassedAsync();
     }
 
     [Fact]
-    public async Task The_service_is_told_that_the_connection_ends()
+    public async Task Sends_close_notify_before_closing_the_connection()
     {
-        using var certificate = Certificate(30);
-        var record = new TaskCompletionSource<int>();
-        await using var server = new LoopbackServer(async (stream, stop) =>
+        using var certificate = CreateCertificate(30);
+        var recordType = new TaskCompletionSource<int>();
+        await using var server = new LoopbackServer(async (stream, cancellationToken) =>
         {
-            await Old(stream, certificate, TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, stop);
-            record.SetResult(stream.ReadByte());
+            await AcceptTls12Async(stream, certificate, TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, cancellationToken);
+            recordType.SetResult(stream.ReadByte());
         });
-        await Look(server).IsGoodAsync();
+        await ProbeAsync(server).AssertPassedAsync();
 
-        // RFC 5246, 6.2.1: the type of a record is its first byte, 21 for an alert. The only one left is close_notify.
-        Assert.Equal(21, await record.Task.WaitAsync(TimeSpan.FromSeconds(30)));
+        // The first byte of a record is its content type, and 21 is an alert (RFC 5246, section 6.2.1). The only alert possible at this
+        // point is close_notify.
+        Assert.Equal(21, await recordType.Task.WaitAsync(TimeSpan.FromSeconds(30)));
     }
 
-    /// <summary>Begins TLS 1.2, and leaves the connection open.</summary>
-    private static async Task Old(Stream stream, X509Certificate2 certificate, TlsCipherSuite only, CancellationToken stop)
+    /// <summary>Completes a TLS 1.2 handshake and leaves the underlying connection open.</summary>
+    private static async Task AcceptTls12Async(Stream stream, X509Certificate2 certificate, TlsCipherSuite cipherSuite, CancellationToken cancellationToken)
     {
         await using var tls = new SslStream(stream, leaveInnerStreamOpen: true);
         await tls.AuthenticateAsServerAsync(
@@ -291,40 +292,40 @@ public sealed class TlsTests : IDisposable
             {
                 ServerCertificate = certificate,
                 EnabledSslProtocols = SslProtocols.Tls12,
-                CipherSuitesPolicy = OperatingSystem.IsWindows() ? null : new CipherSuitesPolicy([only]),
+                CipherSuitesPolicy = OperatingSystem.IsWindows() ? null : new CipherSuitesPolicy([cipherSuite]),
             },
-            stop);
+            cancellationToken);
     }
 
-    private static CheckTask Task(
-        LoopbackServer server, Action<TlsExpected>? expected = null) => Looks.Task(CheckKind.Tls, $"web.test:{server.Port}", t =>
+    private static CheckTask CreateTask(
+        LoopbackServer server, Action<TlsExpected>? configure = null) => ProbeHelpers.CreateTask(CheckKind.Tls, $"web.test:{server.Port}", t =>
     {
         t.Tls = new TlsExpected();
-        expected?.Invoke(t.Tls);
+        configure?.Invoke(t.Tls);
     });
 
-    private static LoopbackServer Serve(
-        X509Certificate2 certificate, Func<Stream, CancellationToken, Task>? talk = null) => new(async (stream, stop) =>
+    private static LoopbackServer CreateServer(
+        X509Certificate2 certificate, Func<Stream, CancellationToken, Task>? handler = null) => new(async (stream, cancellationToken) =>
     {
         await using var tls = new SslStream(stream);
         try
         {
-            await tls.AuthenticateAsServerAsync(new SslServerAuthenticationOptions { ServerCertificate = certificate }, stop);
-            await (talk?.Invoke(tls, stop) ?? System.Threading.Tasks.Task.CompletedTask);
+            await tls.AuthenticateAsServerAsync(new SslServerAuthenticationOptions { ServerCertificate = certificate }, cancellationToken);
+            await (handler?.Invoke(tls, cancellationToken) ?? System.Threading.Tasks.Task.CompletedTask);
         }
         catch (AuthenticationException)
         {
-            // The visitor did not like it.
+            // The client rejected the certificate.
         }
     });
 
-    private Task<CheckResult> Look(LoopbackServer server, Action<TlsExpected>? expected = null) =>
-        Looks.LookAsync(Task(server, expected), authorities: Trusted);
+    private Task<CheckResult> ProbeAsync(LoopbackServer server, Action<TlsExpected>? configure = null) =>
+        ProbeHelpers.ProbeAsync(CreateTask(server, configure), caFiles: TrustedCaPath);
 
-    private X509Certificate2 Certificate(
-        double days,
+    private X509Certificate2 CreateCertificate(
+        double daysUntilExpiry,
         string name = "web.test",
-        bool isWritten = true,
+        bool includeSan = true,
         (X500DistinguishedName Name, ECDsa Key)? issuer = null,
         double? lifetimeDays = null)
     {
@@ -332,7 +333,7 @@ public sealed class TlsTests : IDisposable
         var subject = new X500DistinguishedNameBuilder();
         subject.AddCommonName(name);
         var request = new CertificateRequest(subject.Build(), key, HashAlgorithmName.SHA256);
-        if (isWritten)
+        if (includeSan)
         {
             var names = new SubjectAlternativeNameBuilder();
             names.AddDnsName(name);
@@ -340,10 +341,10 @@ public sealed class TlsTests : IDisposable
         }
 
         using var signed = request.Create(
-            issuer?.Name ?? _authority.SubjectName,
-            X509SignatureGenerator.CreateForECDsa(issuer?.Key ?? _key),
-            DateTimeOffset.UtcNow.AddDays((days - lifetimeDays) ?? (Math.Min(days, 0) - 1)),
-            DateTimeOffset.UtcNow.AddDays(days),
+            issuer?.Name ?? _ca.SubjectName,
+            X509SignatureGenerator.CreateForECDsa(issuer?.Key ?? _caKey),
+            DateTimeOffset.UtcNow.AddDays((daysUntilExpiry - lifetimeDays) ?? (Math.Min(daysUntilExpiry, 0) - 1)),
+            DateTimeOffset.UtcNow.AddDays(daysUntilExpiry),
             [1, 2, 3]);
         return signed.CopyWithPrivateKey(key);
     }

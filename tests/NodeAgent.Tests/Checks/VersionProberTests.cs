@@ -14,23 +14,23 @@ public sealed class VersionProberTests
     [InlineData("3.1.0-rc1", "", "next", CheckOutcome.Bad, "3.1.0-rc.2 is out; 3.1.0-rc1 runs here")]
     [InlineData("3.0-beta", "stable", "", CheckOutcome.Bad, "3.0 is out; 3.0-beta runs here")]
     [InlineData("3.0", "tag", "", CheckOutcome.Good, "3.0 is the newest")]
-    public async Task What_a_page_says_is_compared_with_what_runs(
-        string runs, string text, string path, CheckOutcome outcome, string reason)
+    public async Task Compares_the_published_version_with_the_current_version(
+        string currentVersion, string text, string path, CheckOutcome outcome, string reason)
     {
-        const string Page = """{"beta":"v2.4.1","stable":"v3.0","tag":"release-15","next":"v3.1.0-rc.2","last":"v3.0"}""";
-        await using var server = LoopbackServer.Pages(_ => $"HTTP/1.1 200 OK\r\nContent-Length: {Page.Length}\r\n\r\n{Page}");
-        var task = Looks.Http(server.Url, e => (e.Text, e.JsonPath) = (text, path));
-        (task.Kind, task.Version) = (CheckKind.Version, runs);
-        await Looks.LookAsync(task).IsAsync(outcome, reason);
+        const string Body = """{"beta":"v2.4.1","stable":"v3.0","tag":"release-15","next":"v3.1.0-rc.2","last":"v3.0"}""";
+        await using var server = LoopbackServer.RespondWith(_ => $"HTTP/1.1 200 OK\r\nContent-Length: {Body.Length}\r\n\r\n{Body}");
+        var task = ProbeHelpers.CreateHttpTask(server.Url, e => (e.Text, e.JsonPath) = (text, path));
+        (task.Kind, task.Version) = (CheckKind.Version, currentVersion);
+        await ProbeHelpers.ProbeAsync(task).AssertOutcomeAsync(outcome, reason);
     }
 
     [Fact]
-    public async Task A_newer_version_is_a_warning_for_seeds_that_understand_warnings()
+    public async Task Newer_version_is_a_warning_when_warnings_are_allowed()
     {
-        await using var server = LoopbackServer.Pages(_ => "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\n2.5");
-        var task = Looks.Task(CheckKind.Version, server.Url, t => (t.Version, t.AllowWarnings) = ("2.4", true));
+        await using var server = LoopbackServer.RespondWith(_ => "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\n2.5");
+        var task = ProbeHelpers.CreateTask(CheckKind.Version, server.Url, t => (t.Version, t.AllowWarnings) = ("2.4", true));
 
-        var result = await Looks.LookAsync(task).IsGoodAsync("2.5 is out; 2.4 runs here");
+        var result = await ProbeHelpers.ProbeAsync(task).AssertPassedAsync("2.5 is out; 2.4 runs here");
 
         Assert.Equal(CheckWarningKind.Version, result.Warning.Kind);
     }
@@ -44,21 +44,21 @@ public sealed class VersionProberTests
     [InlineData("2.0.0-rc.1", "1.9.9", 1)]
     [InlineData("2.0.0-rc10", "2.0.0-rc2", 1)]
     [InlineData("2.0.0+build.5", "2.0.0", 0)]
-    public void Versions_are_numbers(string left, string right, int order)
+    public void Compare_orders_versions_numerically(string left, string right, int expectedSign)
     {
-        Assert.Equal(order, Math.Sign(VersionProber.Compare(left, right)));
-        Assert.Equal(-order, Math.Sign(VersionProber.Compare(right, left)));
+        Assert.Equal(expectedSign, Math.Sign(VersionProber.Compare(left, right)));
+        Assert.Equal(-expectedSign, Math.Sign(VersionProber.Compare(right, left)));
     }
 
     [Fact]
-    public void Versions_before_a_release_have_the_order_of_semver()
+    public void Prerelease_versions_follow_SemVer_precedence()
     {
-        string[] order =
+        string[] sortedVersions =
         [
             "1.0.0-0.3.7", "1.0.0-alpha", "1.0.0-alpha.1", "1.0.0-alpha.beta", "1.0.0-beta", "1.0.0-beta.2", "1.0.0-beta.11", "1.0.0-rc.1",
             "1.0.0",
         ];
-        Assert.Equal(order, order.Reverse().Order(Comparer<string>.Create(VersionProber.Compare)));
+        Assert.Equal(sortedVersions, sortedVersions.Reverse().Order(Comparer<string>.Create(VersionProber.Compare)));
     }
 
     [Theory]
@@ -71,5 +71,5 @@ public sealed class VersionProberTests
     [InlineData("OpenSSL 1.1.1a", "1.1.1")]
     [InlineData("no number", null)]
     [InlineData("1 and 2", null)]
-    public void A_version_is_found_in_a_text(string text, string? version) => Assert.Equal(version, VersionProber.Find(text));
+    public void Find_extracts_a_version_from_text(string text, string? expected) => Assert.Equal(expected, VersionProber.ExtractVersion(text));
 }

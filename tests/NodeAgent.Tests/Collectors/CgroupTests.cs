@@ -6,37 +6,37 @@ namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
 public sealed class CgroupTests : IDisposable
 {
-    private const string A = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa";
-    private const string B = "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb";
+    private const string ContainerIdA = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa";
+    private const string ContainerIdB = "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb";
 
     private readonly KernelTree _tree = new();
-    private readonly List<ContainerInfo> _engine = [];
+    private readonly List<ContainerInfo> _engineContainers = [];
     private readonly TestClock _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(1_000_000_000));
-    private readonly ContainerNames _names;
-    private int _asked;
-    private long _number;
+    private readonly ContainerNameResolver _names;
+    private int _engineRequestCount;
+    private long _tick;
 
-    public CgroupTests() => _names = new ContainerNames(_tree.Root, new EnginePoller(_tree.Root, _clock, _ =>
+    public CgroupTests() => _names = new ContainerNameResolver(_tree.Root, new EnginePoller(_tree.Root, _clock, _ =>
     {
-        _asked++;
-        return Task.FromResult(new EngineReport([.. _engine]));
+        _engineRequestCount++;
+        return Task.FromResult(new EngineReport([.. _engineContainers]));
     }));
 
     public void Dispose() => _tree.Dispose();
 
     [Theory]
-    [InlineData($"system.slice/docker-{A}.scope", "Docker", A, "")]
-    [InlineData($"docker/{A}", "Docker", A, "")]
-    [InlineData($"shop.slice/docker-{A}.scope", "Docker", A, "")]
-    [InlineData($"machine.slice/libpod-{A}.scope", "Podman", A, "")]
-    [InlineData($"libpod_parent/libpod-{A}", "Podman", A, "")]
-    [InlineData($"user.slice/user-1000.slice/user@1000.service/user.slice/libpod-{A}.scope", "Podman", A, "")]
-    [InlineData($"kubepods.slice/kubepods-burstable-podab_c1.slice/cri-containerd-{A}.scope", "Kubernetes", A, "ab-c1")]
-    [InlineData($"kubepods/besteffort/podab-c1/{A}", "Kubernetes", A, "ab-c1")]
-    [InlineData($"kubepods.slice/kubepods-podab_c1.slice/crio-{A}.scope", "Kubernetes", A, "ab-c1")]
-    [InlineData($"kubepods.slice/kubepods-podab_c1.slice/docker-{A}.scope", "Kubernetes", A, "ab-c1")]
-    [InlineData($"system.slice/containerd.service/kubepods-besteffort-podab_c1.slice:cri-containerd:{A}", "Kubernetes", A, "ab-c1")]
-    [InlineData($"system.slice/web.service/libpod-payload-{A}", "Podman", A, "")]
+    [InlineData($"system.slice/docker-{ContainerIdA}.scope", "Docker", ContainerIdA, "")]
+    [InlineData($"docker/{ContainerIdA}", "Docker", ContainerIdA, "")]
+    [InlineData($"shop.slice/docker-{ContainerIdA}.scope", "Docker", ContainerIdA, "")]
+    [InlineData($"machine.slice/libpod-{ContainerIdA}.scope", "Podman", ContainerIdA, "")]
+    [InlineData($"libpod_parent/libpod-{ContainerIdA}", "Podman", ContainerIdA, "")]
+    [InlineData($"user.slice/user-1000.slice/user@1000.service/user.slice/libpod-{ContainerIdA}.scope", "Podman", ContainerIdA, "")]
+    [InlineData($"kubepods.slice/kubepods-burstable-podab_c1.slice/cri-containerd-{ContainerIdA}.scope", "Kubernetes", ContainerIdA, "ab-c1")]
+    [InlineData($"kubepods/besteffort/podab-c1/{ContainerIdA}", "Kubernetes", ContainerIdA, "ab-c1")]
+    [InlineData($"kubepods.slice/kubepods-podab_c1.slice/crio-{ContainerIdA}.scope", "Kubernetes", ContainerIdA, "ab-c1")]
+    [InlineData($"kubepods.slice/kubepods-podab_c1.slice/docker-{ContainerIdA}.scope", "Kubernetes", ContainerIdA, "ab-c1")]
+    [InlineData($"system.slice/containerd.service/kubepods-besteffort-podab_c1.slice:cri-containerd:{ContainerIdA}", "Kubernetes", ContainerIdA, "ab-c1")]
+    [InlineData($"system.slice/web.service/libpod-payload-{ContainerIdA}", "Podman", ContainerIdA, "")]
     [InlineData("lxc.payload.web", "Lxc", "web", "")]
     [InlineData("lxc/101", "Lxc", "101", "")]
     [InlineData(@"machine.slice/machine-qemu\x2d3\x2dbuild\x2dhost.scope", "VirtualMachine", "build-host", "")]
@@ -44,19 +44,19 @@ public sealed class CgroupTests : IDisposable
     [InlineData("machine.slice/systemd-nspawn@lab.service", "VirtualMachine", "lab", "")]
     [InlineData("qemu.slice/100.scope", "VirtualMachine", "100", "")]
     [InlineData(@"system.slice/dev\x2dsync.service", "Unit", "dev-sync.service", "")]
-    public void A_cgroup_is_known_by_its_path(string path, string kind, string id, string pod) =>
-        Assert.Equal(new CgroupName(Enum.Parse<CgroupKind>(kind), id, pod), CgroupName.Of(path));
+    public void Parses_the_kind_id_and_pod_from_a_cgroup_path(string path, string kind, string id, string pod) =>
+        Assert.Equal(new CgroupName(Enum.Parse<CgroupKind>(kind), id, pod), CgroupName.FromPath(path));
 
     [Theory]
-    [InlineData($"machine.slice/libpod-conmon-{A}.scope")]
-    [InlineData($"kubepods.slice/kubepods-pod1.slice/crio-conmon-{A}.scope")]
+    [InlineData($"machine.slice/libpod-conmon-{ContainerIdA}.scope")]
+    [InlineData($"kubepods.slice/kubepods-pod1.slice/crio-conmon-{ContainerIdA}.scope")]
     [InlineData("libpod_parent/conmon")]
     [InlineData("lxc.monitor.web")]
     [InlineData("system.slice")]
     [InlineData("init.scope")]
     [InlineData("user.slice/user-1000.slice/session-2.scope")]
     [InlineData("")]
-    public void What_is_no_container_is_not_taken_for_one(string path) => Assert.Null(CgroupName.Of(path));
+    public void Returns_null_for_cgroups_that_are_not_containers(string path) => Assert.Null(CgroupName.FromPath(path));
 
     [Theory]
     [InlineData("web-7d9c6bd5f-x8z2k_default_nginx", "default/web/nginx")]
@@ -70,21 +70,21 @@ public sealed class CgroupTests : IDisposable
         "nightly-export-of-all-orders-and-customers-to-the-dwh-2910x8z2k_a_b", "a/nightly-export-of-all-orders-and-customers-to-the-dwh/b")]
     [InlineData("report-2024-x8z2k_shop_report", "shop/report-2024/report")]
     [InlineData("nonsense", null)]
-    public void A_pod_is_called_by_its_workload(string log, string? name) => Assert.Equal(name, ContainerNames.OfLog($"{log}-{A}.log"));
+    public void Kubernetes_container_is_named_after_its_workload(string log, string? name) => Assert.Equal(name, ContainerNameResolver.ParseLogFileName($"{log}-{ContainerIdA}.log"));
 
     [Theory]
     [InlineData("web.1.x8z3kq9w0d1m2n3b4v5c6x7z8", "web.1")]
     [InlineData("shop-app-1", "shop-app-1")]
     [InlineData("app.example.com", "app.example.com")]
-    public void A_task_of_swarm_is_called_by_its_place(string name, string lasting) => Assert.Equal(lasting, ContainerNames.Lasting(name));
+    public void Swarm_task_is_named_after_its_service_and_slot(string name, string expected) => Assert.Equal(expected, ContainerNameResolver.RemoveSwarmTaskId(name));
 
     [Fact]
-    public void Version_2_is_read_as_docker_stats_shows_it()
+    public void Reads_cgroup_v2_with_the_same_values_as_docker_stats()
     {
-        Disks("8:0/device", "253:0/slaves/sda");
-        Second($"system.slice/docker-{A}.scope", 2_500_000);
-        _engine.Add(new("docker", A, "web", "nginx", "running", ""));
-        using var collector = Collector();
+        AddBlockDevices("8:0/device", "253:0/slaves/sda");
+        WriteCgroupV2($"system.slice/docker-{ContainerIdA}.scope", 2_500_000);
+        _engineContainers.Add(new("docker", ContainerIdA, "web", "nginx", "running", ""));
+        using var collector = CreateCollector();
         Assert.Equal(
             new Dictionary<string, long>
             {
@@ -97,181 +97,181 @@ public sealed class CgroupTests : IDisposable
                 ["container.restarts{container=web}"] = 0,
                 ["container.oom_kills{container=web}"] = 2,
             },
-            Run(collector, 10));
+            CollectFor(collector, 10));
     }
 
     [Fact]
-    public void Version_1_is_read_by_its_controllers()
+    public void Reads_cgroup_v1_from_per_controller_directories()
     {
-        Disks("8:0/device");
-        _tree.With($"sys/fs/cgroup/cpuacct/docker/{A}/cpuacct.usage", "2500000999\n")
-            .With($"sys/fs/cgroup/cpu/docker/{A}/cpu.stat", "nr_periods 9\nnr_throttled 1\nthrottled_time 7999\n")
-            .With($"sys/fs/cgroup/memory/docker/{A}/memory.usage_in_bytes", "100000\n")
-            .With($"sys/fs/cgroup/memory/docker/{A}/memory.stat", "cache 5\ninactive_file 3\ntotal_cache 6\ntotal_inactive_file 40000\n")
-            .With($"sys/fs/cgroup/memory/docker/{A}/memory.limit_in_bytes", "9223372036854771712\n")
-            .With($"sys/fs/cgroup/memory/docker/{A}/memory.oom_control", "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n")
-            .With(
-                $"sys/fs/cgroup/blkio/docker/{A}/blkio.throttle.io_service_bytes_recursive",
+        AddBlockDevices("8:0/device");
+        _tree.WithFile($"sys/fs/cgroup/cpuacct/docker/{ContainerIdA}/cpuacct.usage", "2500000999\n")
+            .WithFile($"sys/fs/cgroup/cpu/docker/{ContainerIdA}/cpu.stat", "nr_periods 9\nnr_throttled 1\nthrottled_time 7999\n")
+            .WithFile($"sys/fs/cgroup/memory/docker/{ContainerIdA}/memory.usage_in_bytes", "100000\n")
+            .WithFile($"sys/fs/cgroup/memory/docker/{ContainerIdA}/memory.stat", "cache 5\ninactive_file 3\ntotal_cache 6\ntotal_inactive_file 40000\n")
+            .WithFile($"sys/fs/cgroup/memory/docker/{ContainerIdA}/memory.limit_in_bytes", "9223372036854771712\n")
+            .WithFile($"sys/fs/cgroup/memory/docker/{ContainerIdA}/memory.oom_control", "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n")
+            .WithFile(
+                $"sys/fs/cgroup/blkio/docker/{ContainerIdA}/blkio.throttle.io_service_bytes_recursive",
                 "8:0 Read 4096\n8:0 Write 512\n8:0 Sync 1\n8:0 Total 4608\nTotal 4608\n");
-        _engine.Add(new("docker", A, "web", "nginx", "running", ""));
-        using var collector = Collector();
-        Assert.Equal([2_500_000, 7, 60_000, MetricValue.Missing, 4096, 512, 0, 2], Run(collector, 10).Values);
+        _engineContainers.Add(new("docker", ContainerIdA, "web", "nginx", "running", ""));
+        using var collector = CreateCollector();
+        Assert.Equal([2_500_000, 7, 60_000, MetricValue.Missing, 4096, 512, 0, 2], CollectFor(collector, 10).Values);
     }
 
     [Theory]
     [InlineData(4096)]
     [InlineData(65536)]
-    public void Version_1_has_no_limit_whatever_the_page_size(long page) =>
-        Assert.Equal(MetricValue.Missing, CgroupUsage.ParseLimit(Encoding.ASCII.GetBytes($"{long.MaxValue / page * page}\n")));
+    public void Cgroup_v1_unlimited_memory_is_detected_for_any_page_size(long pageSize) =>
+        Assert.Equal(MetricValue.Missing, CgroupUsage.ParseLimit(Encoding.ASCII.GetBytes($"{long.MaxValue / pageSize * pageSize}\n")));
 
     [Fact]
-    public void Without_containers_there_are_no_columns_and_nobody_is_asked()
+    public void Reports_no_series_and_does_not_query_the_engine_without_containers()
     {
-        Second("system.slice/ssh.service", 1);
-        using var collector = Collector();
-        Assert.Empty(Run(collector, 100));
-        Assert.Equal(0, _asked);
+        WriteCgroupV2("system.slice/ssh.service", 1);
+        using var collector = CreateCollector();
+        Assert.Empty(CollectFor(collector, 100));
+        Assert.Equal(0, _engineRequestCount);
     }
 
     [Fact]
-    public void A_container_that_is_started_again_keeps_its_name_and_counts_a_restart()
+    public void Restarted_container_keeps_its_name_and_increments_the_restart_count()
     {
-        Second($"docker/{A}", 1_000);
-        _engine.Add(new("docker", A, "web", "nginx", "running", ""));
-        using var collector = Collector();
-        Run(collector, 10);
+        WriteCgroupV2($"docker/{ContainerIdA}", 1_000);
+        _engineContainers.Add(new("docker", ContainerIdA, "web", "nginx", "running", ""));
+        using var collector = CreateCollector();
+        CollectFor(collector, 10);
 
-        Remove(collector, $"docker/{A}");
-        var gone = Run(collector, 3);
-        Assert.Equal((MetricValue.Missing, 0L), (gone["container.cpu.time{container=web}"], gone["container.restarts{container=web}"]));
+        RemoveCgroup(collector, $"docker/{ContainerIdA}");
+        var afterRemoval = CollectFor(collector, 3);
+        Assert.Equal((MetricValue.Missing, 0L), (afterRemoval["container.cpu.time{container=web}"], afterRemoval["container.restarts{container=web}"]));
 
-        Second($"docker/{A}", 10);
-        var back = Run(collector, 1);
-        Assert.Equal((10L, 1L), (back["container.cpu.time{container=web}"], back["container.restarts{container=web}"]));
-        Assert.Equal(4, back["container.oom_kills{container=web}"]);
+        WriteCgroupV2($"docker/{ContainerIdA}", 10);
+        var afterRestart = CollectFor(collector, 1);
+        Assert.Equal((10L, 1L), (afterRestart["container.cpu.time{container=web}"], afterRestart["container.restarts{container=web}"]));
+        Assert.Equal(4, afterRestart["container.oom_kills{container=web}"]);
     }
 
     [Fact]
-    public void A_service_has_columns_while_a_rule_names_it_and_no_other()
+    public void Reports_series_for_a_unit_only_while_it_is_watched()
     {
-        Second("system.slice/web.service", 1_000);
-        Second("system.slice/ssh.service", 1_000);
+        WriteCgroupV2("system.slice/web.service", 1_000);
+        WriteCgroupV2("system.slice/ssh.service", 1_000);
         var watched = new WatchedCommands();
         using var collector = new CgroupCollector(_tree.Root, _names, watched);
-        Assert.Empty(Run(collector, 5));
+        Assert.Empty(CollectFor(collector, 5));
 
-        watched.Use([], ["web.service", "later.service"]);
-        var first = Run(collector, 10);
+        watched.Update([], ["web.service", "later.service"]);
+        var first = CollectFor(collector, 10);
         Assert.Equal(8, first.Count);
         Assert.Equal(
             (1_000, 60_000),
             (first["systemd.unit.cpu.time{unit=web.service}"], first["systemd.unit.memory.working_set{unit=web.service}"]));
 
-        Remove(collector, "system.slice/web.service");
-        Run(collector, 2);
-        Second("system.slice/web.service", 10);
-        Assert.Equal(1, Run(collector, 1)["systemd.unit.restarts{unit=web.service}"]);
+        RemoveCgroup(collector, "system.slice/web.service");
+        CollectFor(collector, 2);
+        WriteCgroupV2("system.slice/web.service", 10);
+        Assert.Equal(1, CollectFor(collector, 1)["systemd.unit.restarts{unit=web.service}"]);
 
-        watched.Use([], []);
-        Assert.Empty(Run(collector, 100));
+        watched.Update([], []);
+        Assert.Empty(CollectFor(collector, 100));
     }
 
     [Fact]
-    public void A_container_that_ended_for_want_of_memory_has_one_more_kill()
+    public void OOM_killed_container_increments_the_OOM_kill_count()
     {
-        Second($"docker/{A}", 1_000);
-        Second($"docker/{B}", 1_000);
-        _engine.AddRange([new("docker", A, "web", "nginx", "running", ""), new("docker", B, "db", "postgres", "running", "")]);
-        using var collector = Collector();
-        Run(collector, 10);
+        WriteCgroupV2($"docker/{ContainerIdA}", 1_000);
+        WriteCgroupV2($"docker/{ContainerIdB}", 1_000);
+        _engineContainers.AddRange([new("docker", ContainerIdA, "web", "nginx", "running", ""), new("docker", ContainerIdB, "db", "postgres", "running", "")]);
+        using var collector = CreateCollector();
+        CollectFor(collector, 10);
 
-        // The first is killed whole, the second loses a process and goes on.
-        _tree.With("proc/vmstat", "nr_free_pages 1\noom_kill 2\n")
-            .With($"sys/fs/cgroup/docker/{B}/memory.events", "oom 3\noom_kill 3\n");
-        Remove(collector, $"docker/{A}");
-        var after = Run(collector, 1);
+        // The first container is OOM-killed entirely, while the second loses one process and keeps running.
+        _tree.WithFile("proc/vmstat", "nr_free_pages 1\noom_kill 2\n")
+            .WithFile($"sys/fs/cgroup/docker/{ContainerIdB}/memory.events", "oom 3\noom_kill 3\n");
+        RemoveCgroup(collector, $"docker/{ContainerIdA}");
+        var after = CollectFor(collector, 1);
         Assert.Equal((3L, 3L), (after["container.oom_kills{container=web}"], after["container.oom_kills{container=db}"]));
 
-        // Another one that is stopped has none.
-        Remove(collector, $"docker/{B}");
-        Assert.Equal(3, Run(collector, 1)["container.oom_kills{container=db}"]);
+        // A normal stop does not count as an OOM kill.
+        RemoveCgroup(collector, $"docker/{ContainerIdB}");
+        Assert.Equal(3, CollectFor(collector, 1)["container.oom_kills{container=db}"]);
     }
 
     [Fact]
-    public void A_container_that_is_made_anew_goes_on_in_the_same_columns()
+    public void Recreated_container_continues_the_same_series()
     {
-        Second($"docker/{A}", 1_000);
-        _engine.Add(new("docker", A, "web", "nginx:1", "running", ""));
-        using var collector = Collector();
-        Run(collector, 100);
+        WriteCgroupV2($"docker/{ContainerIdA}", 1_000);
+        _engineContainers.Add(new("docker", ContainerIdA, "web", "nginx:1", "running", ""));
+        using var collector = CreateCollector();
+        CollectFor(collector, 100);
         var columns = collector.Descriptors;
 
-        Remove(collector, $"docker/{A}");
-        Second($"docker/{B}", 10);
-        _engine[0] = new("docker", B, "web", "nginx:2", "running", "");
-        var next = Run(collector, 70);
+        RemoveCgroup(collector, $"docker/{ContainerIdA}");
+        WriteCgroupV2($"docker/{ContainerIdB}", 10);
+        _engineContainers[0] = new("docker", ContainerIdB, "web", "nginx:2", "running", "");
+        var next = CollectFor(collector, 70);
         Assert.Equal(columns, collector.Descriptors);
         Assert.Equal((10L, 0L), (next["container.cpu.time{container=web}"], next["container.restarts{container=web}"]));
     }
 
     [Fact]
-    public void A_machine_that_starts_a_container_every_ten_seconds_keeps_its_columns()
+    public void Short_lived_containers_do_not_change_the_schema()
     {
-        Second($"docker/{A}", 1_000);
-        _engine.Add(new("docker", A, "runner", "runner", "running", ""));
-        using var collector = Collector();
-        Run(collector, 10);
+        WriteCgroupV2($"docker/{ContainerIdA}", 1_000);
+        _engineContainers.Add(new("docker", ContainerIdA, "runner", "runner", "running", ""));
+        using var collector = CreateCollector();
+        CollectFor(collector, 10);
         var columns = collector.Descriptors;
         for (var job = 0; job < 60; job++)
         {
             var id = $"{job:x64}";
-            Second($"docker/{id}", 5);
-            _engine.Add(new("docker", id, $"job-{job}", "build", "running", ""));
-            Run(collector, 10);
-            Remove(collector, $"docker/{id}");
+            WriteCgroupV2($"docker/{id}", 5);
+            _engineContainers.Add(new("docker", id, $"job-{job}", "build", "running", ""));
+            CollectFor(collector, 10);
+            RemoveCgroup(collector, $"docker/{id}");
         }
 
         Assert.Equal(columns, collector.Descriptors);
-        Assert.InRange(_asked, 1, 2);
+        Assert.InRange(_engineRequestCount, 1, 2);
     }
 
     [Fact]
-    public void Only_the_busiest_fifty_have_columns_and_the_set_changes_less_often_the_more_it_changes()
+    public void Selects_the_50_busiest_containers_and_limits_schema_changes_under_churn()
     {
-        var columns = new ContainerColumns();
-        var dice = new Random(29);
-        var all = new List<ColumnCandidate>();
+        var columns = new ContainerSelector();
+        var random = new Random(29);
+        var candidates = new List<ContainerCandidate>();
         var changes = 0;
         for (var now = 0L; now < 86_400; now += 20)
         {
-            all.RemoveAll(c => c.Ended < now - 7200);
-            all = [.. all.Select(c => c.Ended is null && dice.Next(20) == 0 ? c with { Ended = now } : c)];
-            all.Add(new ColumnCandidate($"job-{now}", now, null, dice.Next(1000)));
-            changes += columns.Choose(all, now) ? 1 : 0;
-            Assert.InRange(columns.Names.Length, 0, ContainerColumns.Most);
+            candidates.RemoveAll(c => c.ExitedAt < now - 7200);
+            candidates = [.. candidates.Select(c => c.ExitedAt is null && random.Next(20) == 0 ? c with { ExitedAt = now } : c)];
+            candidates.Add(new ContainerCandidate($"job-{now}", now, null, random.Next(1000)));
+            changes += columns.Update(candidates, now) ? 1 : 0;
+            Assert.InRange(columns.Names.Length, 0, ContainerSelector.MaxContainers);
             Assert.Equal(columns.Names.Distinct(), columns.Names);
         }
 
         Assert.InRange(changes, 20, 120);
 
-        var busiest = new ContainerColumns();
-        Assert.True(busiest.Choose(Enumerable.Range(0, 80).Select(n => new ColumnCandidate($"{n:00}", 0, null, n)), 0));
+        var busiest = new ContainerSelector();
+        Assert.True(busiest.Update(Enumerable.Range(0, 80).Select(n => new ContainerCandidate($"{n:00}", 0, null, n)), 0));
         Assert.Equal(Enumerable.Range(30, 50).Select(n => $"{n:00}"), busiest.Names);
     }
 
     [Fact]
-    public void Steady_disk_traffic_has_a_steady_rate_although_it_is_read_every_five_seconds()
+    public void Constant_disk_IO_has_a_constant_rate_despite_the_five_second_read_interval()
     {
         const string Path = "lxc.payload.web";
-        var written = MetricDescriptor.Of("container.disk.io", "By", MetricKind.Counter, 0, ("container", "web"), ("direction", "write"));
-        Second(Path, cpu: 1);
-        using var set = new CollectorSet([Collector()], _clock, _ => { });
+        var writeBytesMetric = MetricDescriptor.Of("container.disk.io", "By", MetricKind.Counter, 0, ("container", "web"), ("direction", "write"));
+        WriteCgroupV2(Path, cpuMicroseconds: 1);
+        using var set = new CollectorSet([CreateCollector()], _clock, _ => { });
         var rates = new List<double>();
         for (var second = 0; second < 20; second++)
         {
-            _tree.With($"sys/fs/cgroup/{Path}/io.stat", $"8:0 rbytes=0 wbytes={second * 10} rios=1 wios=1 dbytes=0 dios=0\n");
+            _tree.WithFile($"sys/fs/cgroup/{Path}/io.stat", $"8:0 rbytes=0 wbytes={second * 10} rios=1 wios=1 dbytes=0 dios=0\n");
             var (schema, values, _) = set.Collect();
-            var column = schema.Rates.Of(schema.IndexOf(written));
+            var column = schema.Rates.Of(schema.IndexOf(writeBytesMetric));
             rates.Add(schema.Descriptors[column].ToDouble(values[column]));
             _clock.Advance(TimeSpan.FromSeconds(1));
         }
@@ -280,43 +280,43 @@ public sealed class CgroupTests : IDisposable
         Assert.Equal(3, Enumerable.Range(0, set.Schema.Count).Count(set.Schema.Rates.IsRate));
     }
 
-    private void Remove(CgroupCollector collector, string path)
+    private void RemoveCgroup(CgroupCollector collector, string path)
     {
         Directory.Delete($"{_tree.Sys}/fs/cgroup/{path}", recursive: true);
 
-        // The kernel's files can't be read any more when their folder is gone; these can, while they are open.
+        // Open cgroup files become unreadable when the cgroup is removed, but regular files do not. Closing them simulates that behavior.
         collector.Dispose();
     }
 
-    private void Disks(params string[] below)
+    private void AddBlockDevices(params string[] paths)
     {
-        foreach (var path in below)
+        foreach (var path in paths)
         {
             Directory.CreateDirectory($"{_tree.Sys}/dev/block/{path}");
         }
     }
 
-    private void Second(string path, long cpu) => _tree
-        .With("sys/fs/cgroup/cgroup.controllers", "cpu io memory\n")
-        .With("proc/vmstat", "nr_free_pages 1\noom_kill 0\n")
-        .With($"sys/fs/cgroup/{path}/cpu.stat", $"usage_usec {cpu}\nuser_usec 1\nnr_throttled 1\nthrottled_usec 7\n")
-        .With($"sys/fs/cgroup/{path}/memory.current", "100000\n")
-        .With($"sys/fs/cgroup/{path}/memory.stat", "anon 1\nfile 50000\nactive_file 10000\ninactive_file 40000\n")
-        .With($"sys/fs/cgroup/{path}/memory.max", "134217728\n")
-        .With($"sys/fs/cgroup/{path}/memory.events", "low 0\nhigh 0\nmax 3\noom 2\noom_kill 2\noom_group_kill 0\n")
-        .With(
+    private void WriteCgroupV2(string path, long cpuMicroseconds) => _tree
+        .WithFile("sys/fs/cgroup/cgroup.controllers", "cpu io memory\n")
+        .WithFile("proc/vmstat", "nr_free_pages 1\noom_kill 0\n")
+        .WithFile($"sys/fs/cgroup/{path}/cpu.stat", $"usage_usec {cpuMicroseconds}\nuser_usec 1\nnr_throttled 1\nthrottled_usec 7\n")
+        .WithFile($"sys/fs/cgroup/{path}/memory.current", "100000\n")
+        .WithFile($"sys/fs/cgroup/{path}/memory.stat", "anon 1\nfile 50000\nactive_file 10000\ninactive_file 40000\n")
+        .WithFile($"sys/fs/cgroup/{path}/memory.max", "134217728\n")
+        .WithFile($"sys/fs/cgroup/{path}/memory.events", "low 0\nhigh 0\nmax 3\noom 2\noom_kill 2\noom_group_kill 0\n")
+        .WithFile(
             $"sys/fs/cgroup/{path}/io.stat",
             "8:0 rbytes=4096 wbytes=512 rios=1 wios=1 dbytes=0 dios=0\n253:0 rbytes=4096 wbytes=512 rios=1 wios=1 dbytes=0 dios=0\n");
 
-    private CgroupCollector Collector() => new(_tree.Root, _names);
+    private CgroupCollector CreateCollector() => new(_tree.Root, _names);
 
-    private Dictionary<string, long> Run(CgroupCollector collector, int seconds)
+    private Dictionary<string, long> CollectFor(CgroupCollector collector, int seconds)
     {
         for (var s = 0; s < seconds; s++)
         {
             _clock.Advance(TimeSpan.FromSeconds(1));
-            collector.Read(new CollectorTick(_number, TimeSpan.FromSeconds(_number++ == 0 ? 0 : 1)));
-            Assert.True(_names.Engines.Pending.Wait(TimeSpan.FromSeconds(10)));
+            collector.Read(new CollectorTick(_tick, TimeSpan.FromSeconds(_tick++ == 0 ? 0 : 1)));
+            Assert.True(_names.Engines.PendingPoll.Wait(TimeSpan.FromSeconds(10)));
         }
 
         var values = new long[collector.Descriptors.Length];

@@ -1,13 +1,13 @@
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
-/// <summary>Reads a collector in simulated seconds and returns its values by column.</summary>
+/// <summary>Drives a collector in simulated time and returns its values keyed by series.</summary>
 internal sealed class CollectorDriver(ICollector collector) : IDisposable
 {
     private long _tick = -1;
 
-    public IReadOnlyList<string> Faults => collector.Faults;
+    public IReadOnlyList<string> Faults => collector.Errors;
 
-    /// <summary>Skips ahead and reads once.</summary>
+    /// <summary>Advances time by the specified number of seconds and performs a single read.</summary>
     public Dictionary<string, long> Advance(int seconds)
     {
         collector.Read(new CollectorTick(_tick += seconds, TimeSpan.FromSeconds(seconds)));
@@ -16,8 +16,10 @@ internal sealed class CollectorDriver(ICollector collector) : IDisposable
         return collector.Descriptors.Select((d, i) => KeyValuePair.Create(d.ToString(), values[i])).ToDictionary(StringComparer.Ordinal);
     }
 
-    /// <summary>Reads second by second until the condition holds, for sources that answer on another thread.</summary>
-    public Dictionary<string, long> Until(Func<Dictionary<string, long>, bool> condition)
+    /// <summary>
+    /// Reads once per simulated second until the condition is met. Use this method for sources that are read on a background thread.
+    /// </summary>
+    public Dictionary<string, long> AdvanceUntil(Func<Dictionary<string, long>, bool> condition)
     {
         var start = TimeProvider.System.GetTimestamp();
         while (true)

@@ -7,26 +7,26 @@ public sealed class CollectorSetTests
     private readonly List<string> _log = [];
 
     [Fact]
-    public void A_collector_that_throws_is_off_said_once_and_harms_no_other()
+    public void Failing_collector_is_disabled_and_logged_once_without_affecting_others()
     {
         var broken = new FakeCollector("broken") { Error = new IOException("no such file") };
-        using var set = Set(broken, new FakeCollector("good", "a"));
+        using var set = CreateSet(broken, new FakeCollector("good", "a"));
         for (var tick = 0; tick < 5; tick++)
         {
             var collected = set.Collect();
             Assert.Equal([7], collected.Values);
         }
 
-        Assert.Equal(["broken"], set.Failed);
-        Assert.Equal(1, broken.Reads);
+        Assert.Equal(["broken"], set.Failures);
+        Assert.Equal(1, broken.ReadCount);
         Assert.Contains("no such file", Assert.Single(_log), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_source_that_comes_back_after_a_minute_is_read_again_and_said()
+    public void Failed_collector_is_retried_after_one_minute_and_its_recovery_is_logged()
     {
         var broken = new FakeCollector("late", "b") { Error = new IOException("not yet") };
-        using var set = Set(broken, new FakeCollector("good", "a"));
+        using var set = CreateSet(broken, new FakeCollector("good", "a"));
         set.Collect();
         broken.Error = null;
         for (var tick = 0; tick < 59; tick++)
@@ -35,15 +35,15 @@ public sealed class CollectorSetTests
         }
 
         Assert.Equal([7, 7], set.Collect().Values);
-        Assert.Empty(set.Failed);
+        Assert.Empty(set.Failures);
         Assert.Contains(_log, l => l.Contains("late is back", StringComparison.Ordinal));
     }
 
     [Fact]
-    public void A_source_that_fails_later_keeps_its_columns_without_values()
+    public void Collector_that_fails_later_keeps_its_series_with_missing_values()
     {
         var flaky = new FakeCollector("flaky", "a", "b");
-        using var set = Set(flaky);
+        using var set = CreateSet(flaky);
         var schema = set.Collect().Schema;
         flaky.Error = new UnauthorizedAccessException("taken away");
         var collected = set.Collect();
@@ -52,10 +52,10 @@ public sealed class CollectorSetTests
     }
 
     [Fact]
-    public void Columns_that_change_give_a_new_schema_in_the_same_order()
+    public void Descriptor_change_produces_a_new_schema_that_preserves_the_order()
     {
         var devices = new FakeCollector("devices", "x");
-        using var set = Set(devices, new FakeCollector("tail", "z"));
+        using var set = CreateSet(devices, new FakeCollector("tail", "z"));
         var first = set.Collect().Schema;
         devices.SetColumns("x", "y");
         var second = set.Collect();
@@ -66,19 +66,19 @@ public sealed class CollectorSetTests
     }
 
     [Fact]
-    public void A_source_with_too_many_columns_is_left_out()
+    public void Collector_with_too_many_series_is_excluded()
     {
-        using var set = Set(
+        using var set = CreateSet(
             new FakeCollector("good", "a"),
             new FakeCollector("wide", [.. Enumerable.Range(0, MetricSchema.MaxColumns).Select(i => $"c{i}")]));
         Assert.Single(set.Collect().Values);
-        Assert.Equal(["wide"], set.Failed);
+        Assert.Equal(["wide"], set.Failures);
     }
 
     [Fact]
-    public void All_collectors_of_this_machine_agree_on_their_columns_tick_after_tick()
+    public void Real_collectors_return_values_that_match_the_schema_on_every_tick()
     {
-        using var set = new CollectorSet(CollectorCatalog.All(new LinuxMachine("", TimeProvider.System)), TimeProvider.System, _log.Add);
+        using var set = new CollectorSet(CollectorCatalog.CreateAll(new LinuxMachine("", TimeProvider.System)), TimeProvider.System, _log.Add);
         for (var tick = 0; tick < 3; tick++)
         {
             var collected = set.Collect();
@@ -86,12 +86,12 @@ public sealed class CollectorSetTests
             Assert.InRange(collected.Processes.Length, 1, 5);
         }
 
-        Assert.DoesNotContain("stat", set.Failed);
-        Assert.DoesNotContain("process", set.Failed);
+        Assert.DoesNotContain("stat", set.Failures);
+        Assert.DoesNotContain("process", set.Failures);
         Assert.True(set.Schema.IndexOf(MetricDescriptor.Of("system.cpu.utilization", "1", MetricKind.Gauge, -4, ("state", "idle"))) >= 0);
     }
 
-    private CollectorSet Set(params ICollector[] collectors) => new(collectors, TimeProvider.System, _log.Add);
+    private CollectorSet CreateSet(params ICollector[] collectors) => new(collectors, TimeProvider.System, _log.Add);
 
     private sealed class FakeCollector(string name, params string[] columns) : ICollector
     {
@@ -99,15 +99,15 @@ public sealed class CollectorSetTests
 
         public Exception? Error { get; set; }
 
-        public int Reads { get; private set; }
+        public int ReadCount { get; private set; }
 
-        public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = Describe(columns);
+        public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = CreateDescriptors(columns);
 
-        public void SetColumns(params string[] names) => Descriptors = Describe(names);
+        public void SetColumns(params string[] names) => Descriptors = CreateDescriptors(names);
 
         public void Read(in CollectorTick tick)
         {
-            Reads++;
+            ReadCount++;
             if (Error is not null)
             {
                 throw Error;
@@ -116,7 +116,7 @@ public sealed class CollectorSetTests
 
         public void Write(Span<long> values) => values.Fill(7);
 
-        private static ImmutableArray<MetricDescriptor> Describe(
+        private static ImmutableArray<MetricDescriptor> CreateDescriptors(
             string[] names) => [.. names.Select(n => MetricDescriptor.Of(n, "1", MetricKind.Gauge, 0))];
     }
 }

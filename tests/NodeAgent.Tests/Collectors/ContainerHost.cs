@@ -3,19 +3,19 @@ using ClusterMonitor.NodeAgent.Tests.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
-/// <summary>A machine with cgroup v2 and the helper, measured by the container collector in simulated time.</summary>
+/// <summary>A fake host with cgroup v2 and a helper process, on which the container collector runs in simulated time.</summary>
 internal sealed class ContainerHost : IDisposable
 {
-    private readonly StandInHelper _helper;
-    private readonly ContainerNames _names;
+    private readonly FakeHelperHost _helper;
+    private readonly ContainerNameResolver _names;
     private readonly Dictionary<string, long> _increases = [];
     private long _tick;
 
     public ContainerHost()
     {
-        Files.With("sys/fs/cgroup/cgroup.controllers", "cpu\n").With("proc/stat", "cpu 1\nbtime 1000\n");
-        _helper = new StandInHelper(Files.Root, "containers");
-        _names = ContainerNames.Of(Files.Root, Clock);
+        Files.WithFile("sys/fs/cgroup/cgroup.controllers", "cpu\n").WithFile("proc/stat", "cpu 1\nbtime 1000\n");
+        _helper = new FakeHelperHost(Files.Root, "containers");
+        _names = ContainerNameResolver.Resolve(Files.Root, Clock);
         Collector = new CgroupCollector(Files.Root, _names);
     }
 
@@ -25,43 +25,46 @@ internal sealed class ContainerHost : IDisposable
 
     public CgroupCollector Collector { get; }
 
-    /// <summary>The latest sample.</summary>
+    /// <summary>The values of the latest sample, keyed by series.</summary>
     public Dictionary<string, long> Values { get; private set; } = [];
 
     public IEnumerable<string> Containers => Collector.Descriptors.Where(d => d.Name == "container.cpu.time")
         .Select(d => d.Attributes.Single().Value);
 
-    /// <summary>The restarts that a rule has seen: increases between two samples with the same columns.</summary>
-    public long RestartsOf(string name) => _increases.GetValueOrDefault($"container.restarts{{container={name}}}");
+    /// <summary>
+    /// Returns the number of restarts visible to an alert rule, which is the sum of increases between consecutive samples with the same
+    /// schema.
+    /// </summary>
+    public long GetRestartCount(string name) => _increases.GetValueOrDefault($"container.restarts{{container={name}}}");
 
-    public void AddCgroup(string path, int? process = null) => Files
-        .With($"sys/fs/cgroup/{path}/cpu.stat", "usage_usec 5\n")
-        .With($"sys/fs/cgroup/{path}/cgroup.procs", process is null ? "" : $"{process}\n");
+    public void AddCgroup(string path, int? pid = null) => Files
+        .WithFile($"sys/fs/cgroup/{path}/cpu.stat", "usage_usec 5\n")
+        .WithFile($"sys/fs/cgroup/{path}/cgroup.procs", pid is null ? "" : $"{pid}\n");
 
     public void RemoveCgroup(string path)
     {
-        // The kernel's open files can't be read after their cgroup is removed.
-        Files.With($"sys/fs/cgroup/{path}/cpu.stat", "");
+        // Open cgroup files become unreadable when the cgroup is removed. Truncating the file simulates that behavior.
+        Files.WithFile($"sys/fs/cgroup/{path}/cpu.stat", "");
         Directory.Delete($"{Files.Sys}/fs/cgroup/{path}", recursive: true);
     }
 
     public void AddProcess(int id, int parent, params string[] command) => Files
-        .With($"proc/{id}/stat", $"{id} (x) S {parent} 1 1\n")
-        .With($"proc/{id}/cmdline", string.Join('\0', command) + '\0');
+        .WithFile($"proc/{id}/stat", $"{id} (x) S {parent} 1 1\n")
+        .WithFile($"proc/{id}/cmdline", string.Join('\0', command) + '\0');
 
-    public void Run(int seconds)
+    public void CollectFor(int seconds)
     {
         for (var s = 0; s < seconds; s++)
         {
             Clock.Advance(TimeSpan.FromSeconds(1));
-            var columns = Collector.Descriptors;
+            var previousDescriptors = Collector.Descriptors;
             Collector.Read(new CollectorTick(_tick, TimeSpan.FromSeconds(_tick++ == 0 ? 0 : 1)));
-            Assert.True(_names.Engines.Pending.Wait(TimeSpan.FromSeconds(30)));
+            Assert.True(_names.Engines.PendingPoll.Wait(TimeSpan.FromSeconds(30)));
             var values = new long[Collector.Descriptors.Length];
             Collector.Write(values);
             var previous = Values;
             Values = Collector.Descriptors.Zip(values).ToDictionary(p => p.First.ToString(), p => p.Second);
-            foreach (var (key, value) in Values.Where(_ => columns == Collector.Descriptors))
+            foreach (var (key, value) in Values.Where(_ => previousDescriptors == Collector.Descriptors))
             {
                 _increases[key] = _increases.GetValueOrDefault(key) + value - previous[key];
             }

@@ -4,7 +4,7 @@ namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
 public sealed class ContainerStatusTests : IDisposable
 {
-    private const string Unhealthy = "container.unhealthy{container=shop}";
+    private const string UnhealthySeries = "container.unhealthy{container=shop}";
 
     private readonly ContainerHost _host = new();
     private readonly FakeDocker _docker;
@@ -18,62 +18,62 @@ public sealed class ContainerStatusTests : IDisposable
     }
 
     [Fact]
-    public void A_crash_loop_is_counted_although_its_cgroup_is_never_seen()
+    public void Crash_loop_is_counted_even_when_the_cgroup_is_never_observed()
     {
-        Run("db");
-        _host.Run(5);
+        StartContainer("db");
+        _host.CollectFor(5);
         var shop = _docker.Run("shop");
         for (var i = 0; i < 5; i++)
         {
             _docker.Exit(shop, 1, restart: true);
-            _host.Run(1 << i);
+            _host.CollectFor(1 << i);
             _docker.Start(shop);
         }
 
-        _host.Run(30);
-        Assert.Equal((5, 0), (_host.RestartsOf("shop"), _host.RestartsOf("db")));
+        _host.CollectFor(30);
+        Assert.Equal((5, 0), (_host.GetRestartCount("shop"), _host.GetRestartCount("db")));
     }
 
     [Fact]
-    public void A_restart_is_counted_once_and_without_the_engines_events()
+    public void Restart_is_counted_once_even_when_engine_events_are_lost()
     {
-        var shop = Run("shop");
-        _host.Run(5);
+        var shop = StartContainer("shop");
+        _host.CollectFor(5);
         _docker.Exit(shop, 1, restart: true);
-        _host.RemoveCgroup(CgroupOf(shop));
-        _host.Run(2);
+        _host.RemoveCgroup(GetCgroupPath(shop));
+        _host.CollectFor(2);
         _docker.Start(shop);
-        _host.AddCgroup(CgroupOf(shop));
+        _host.AddCgroup(GetCgroupPath(shop));
         for (var i = 0; i < 300; i++)
         {
-            _docker.Log(shop, "exec_die", 1);
+            _docker.RecordEvent(shop, "exec_die", 1);
         }
 
-        _host.Run(70);
-        Assert.Equal(1, _host.RestartsOf("shop"));
+        _host.CollectFor(70);
+        Assert.Equal(1, _host.GetRestartCount("shop"));
     }
 
     [Fact]
-    public void Restarts_before_the_agents_start_are_not_counted()
+    public void Restarts_before_the_agent_started_are_not_counted()
     {
-        Run("shop").RestartCount = 7;
-        _host.Run(70);
+        StartContainer("shop").RestartCount = 7;
+        _host.CollectFor(70);
         Assert.Equal(0, _host.Values["container.restarts{container=shop}"]);
     }
 
     [Theory]
     [InlineData("shop", "shop", "shop")]
     [InlineData("shop.1.aaaaaaaaaaaaaaaaaaaaaaaaa", "shop.1.bbbbbbbbbbbbbbbbbbbbbbbbb", "shop.1")]
-    public void A_failed_container_that_is_replaced_counts_as_a_restart(string first, string second, string name)
+    public void Replacing_a_failed_container_counts_as_a_restart(string first, string second, string name)
     {
-        var old = Run(first);
-        _host.Run(5);
+        var old = StartContainer(first);
+        _host.CollectFor(5);
         _docker.Exit(old, 1);
-        Remove(old);
-        _host.Run(40);
-        Run(second);
-        _host.Run(40);
-        Assert.Equal(1, _host.RestartsOf(name));
+        RemoveContainer(old);
+        _host.CollectFor(40);
+        StartContainer(second);
+        _host.CollectFor(40);
+        Assert.Equal(1, _host.GetRestartCount(name));
         Assert.Equal([name], _host.Containers);
     }
 
@@ -81,162 +81,162 @@ public sealed class ContainerStatusTests : IDisposable
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(137)]
-    public void A_deployment_and_a_manual_restart_are_not_counted_whatever_the_exit_code(int code)
+    public void Deployments_and_manual_restarts_are_not_counted_for_any_exit_code(int exitCode)
     {
-        var old = Run("shop");
-        _host.Run(5);
-        _docker.Stop(old, code);
-        Remove(old);
-        var current = Run("shop");
-        _host.Run(70);
+        var old = StartContainer("shop");
+        _host.CollectFor(5);
+        _docker.Stop(old, exitCode);
+        RemoveContainer(old);
+        var current = StartContainer("shop");
+        _host.CollectFor(70);
 
-        _docker.Stop(current, code);
-        _host.RemoveCgroup(CgroupOf(current));
-        _host.Run(2);
+        _docker.Stop(current, exitCode);
+        _host.RemoveCgroup(GetCgroupPath(current));
+        _host.CollectFor(2);
         _docker.Start(current);
-        _host.AddCgroup(CgroupOf(current));
-        _host.Run(70);
+        _host.AddCgroup(GetCgroupPath(current));
+        _host.CollectFor(70);
         Assert.Equal(0, _host.Values["container.restarts{container=shop}"]);
     }
 
     [Theory]
     [InlineData(0, 60)]
     [InlineData(1, 600)]
-    public void Runs_of_a_job_are_no_restarts(int code, int interval)
+    public void Short_lived_job_containers_are_not_reported(int exitCode, int interval)
     {
-        Run("db");
+        StartContainer("db");
         for (var i = 0; i < 2; i++)
         {
-            _host.Run(interval);
+            _host.CollectFor(interval);
             var job = _docker.Run("job");
-            _docker.Exit(job, code);
+            _docker.Exit(job, exitCode);
             _docker.Remove(job);
         }
 
-        _host.Run(70);
+        _host.CollectFor(70);
         Assert.Equal(["db"], _host.Containers);
     }
 
     [Fact]
-    public void Health_is_a_metric_and_a_stopped_container_is_not_unhealthy()
+    public void Reports_health_and_clears_it_when_the_container_stops()
     {
-        var shop = Run("shop", "healthy");
-        _host.Run(5);
-        Assert.Equal(0, _host.Values[Unhealthy]);
+        var shop = StartContainer("shop", "healthy");
+        _host.CollectFor(5);
+        Assert.Equal(0, _host.Values[UnhealthySeries]);
 
         shop.Health = "unhealthy";
-        _host.Run(30);
-        Assert.Equal(1, _host.Values[Unhealthy]);
+        _host.CollectFor(30);
+        Assert.Equal(1, _host.Values[UnhealthySeries]);
 
         _docker.Stop(shop, 0);
-        Remove(shop);
-        _host.Run(35);
-        Assert.Equal(0, _host.Values[Unhealthy]);
+        RemoveContainer(shop);
+        _host.CollectFor(35);
+        Assert.Equal(0, _host.Values[UnhealthySeries]);
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_dead_container_is_unhealthy_until_it_is_removed(bool wasMeasured)
+    public void Dead_container_is_unhealthy_until_it_is_removed(bool wasMeasured)
     {
-        Run("db");
-        var shop = wasMeasured ? Run("shop") : _docker.Run("shop");
-        _host.Run(5);
+        StartContainer("db");
+        var shop = wasMeasured ? StartContainer("shop") : _docker.Run("shop");
+        _host.CollectFor(5);
         _docker.Exit(shop, 137);
         shop.State = "dead";
         if (wasMeasured)
         {
-            _host.RemoveCgroup(CgroupOf(shop));
+            _host.RemoveCgroup(GetCgroupPath(shop));
         }
 
-        _host.Run(70);
-        Assert.Equal(1, _host.Values[Unhealthy]);
+        _host.CollectFor(70);
+        Assert.Equal(1, _host.Values[UnhealthySeries]);
 
         _docker.Remove(shop);
-        _host.Run(70);
-        Assert.Equal(0, _host.Values[Unhealthy]);
+        _host.CollectFor(70);
+        Assert.Equal(0, _host.Values[UnhealthySeries]);
     }
 
     [Fact]
-    public void An_unhealthy_container_has_columns_beside_the_busiest_fifty()
+    public void Unhealthy_container_is_reported_in_addition_to_the_50_busiest()
     {
         for (var i = 0; i < 50; i++)
         {
-            Run($"app-{i}");
+            StartContainer($"app-{i}");
         }
 
-        _host.Run(2);
-        Run("shop", "unhealthy");
-        _host.Run(100);
-        Assert.Equal((51, 1), (_host.Containers.Count(), _host.Values[Unhealthy]));
+        _host.CollectFor(2);
+        StartContainer("shop", "unhealthy");
+        _host.CollectFor(100);
+        Assert.Equal((51, 1), (_host.Containers.Count(), _host.Values[UnhealthySeries]));
     }
 
     [Fact]
-    public void An_engine_that_stops_answering_is_a_fault_and_health_is_unknown()
+    public void Unresponsive_engine_is_reported_as_a_fault_and_health_becomes_unknown()
     {
-        Run("shop", "unhealthy");
-        _host.Run(5);
-        _docker.IsBroken = true;
-        _host.Run(90);
-        Assert.Equal(MetricValue.Missing, _host.Values[Unhealthy]);
-        Assert.Contains("docker.sock does not answer", Assert.Single(_host.Collector.Faults));
+        StartContainer("shop", "unhealthy");
+        _host.CollectFor(5);
+        _docker.ShouldFailRequests = true;
+        _host.CollectFor(90);
+        Assert.Equal(MetricValue.Missing, _host.Values[UnhealthySeries]);
+        Assert.Contains("docker.sock does not answer", Assert.Single(_host.Collector.Errors));
 
-        _docker.IsBroken = false;
-        _host.Run(160);
-        Assert.Empty(_host.Collector.Faults);
+        _docker.ShouldFailRequests = false;
+        _host.CollectFor(160);
+        Assert.Empty(_host.Collector.Errors);
     }
 
     [Fact]
-    public void A_quiet_engine_gets_three_versioned_requests_every_30_seconds()
+    public void Idle_engine_receives_three_requests_every_30_seconds()
     {
-        Run("shop");
+        StartContainer("shop");
         _host.Clock.Advance(TimeSpan.FromHours(2));
-        _host.Run(5);
+        _host.CollectFor(5);
         _docker.Requests.Clear();
-        _host.Run(30);
+        _host.CollectFor(30);
         Assert.Equal(["/_ping", "/v1.47/containers/json", "/v1.47/events"], _docker.Requests);
     }
 
     [Fact]
-    public void Polling_does_not_start_a_stopped_docker_through_its_socket_unit()
+    public void Polling_does_not_trigger_socket_activation_of_a_stopped_Docker_daemon()
     {
-        _host.Files.With("usr/lib/systemd/system/docker.socket", "");
+        _host.Files.WithFile("usr/lib/systemd/system/docker.socket", "");
         _host.AddCgroup($"machine.slice/libpod-{new string('a', 64)}.scope");
-        _host.Run(40);
+        _host.CollectFor(40);
         Assert.Empty(_docker.Requests);
 
-        _host.Files.With("run/docker.pid", "7");
-        _host.Run(40);
+        _host.Files.WithFile("run/docker.pid", "7");
+        _host.CollectFor(40);
         Assert.NotEmpty(_docker.Requests);
     }
 
     [Fact]
-    public void A_crash_loop_of_kubernetes_is_counted_from_the_kubelets_log_links()
+    public void Kubernetes_restarts_are_counted_from_kubelet_log_links()
     {
-        var folder = Directory.CreateDirectory($"{_host.Files.Root}/var/log/containers").FullName;
-        Link(4);
-        _host.Run(5);
-        Link(5);
-        Link(6);
-        _host.Run(35);
-        Assert.Equal(2, _host.RestartsOf("shop/web"));
+        var directory = Directory.CreateDirectory($"{_host.Files.Root}/var/log/containers").FullName;
+        CreateLogLink(4);
+        _host.CollectFor(5);
+        CreateLogLink(5);
+        CreateLogLink(6);
+        _host.CollectFor(35);
+        Assert.Equal(2, _host.GetRestartCount("shop/web"));
 
-        void Link(int count) =>
-            File.CreateSymbolicLink($"{folder}/web-x8z2k_shop_web-{count:x64}.log", $"/var/log/pods/shop_web-x8z2k_1/web/{count}.log");
+        void CreateLogLink(int restartCount) =>
+            File.CreateSymbolicLink($"{directory}/web-x8z2k_shop_web-{restartCount:x64}.log", $"/var/log/pods/shop_web-x8z2k_1/web/{restartCount}.log");
     }
 
-    private static string CgroupOf(DockerContainer container) => $"system.slice/docker-{container.Id}.scope";
+    private static string GetCgroupPath(DockerContainer container) => $"system.slice/docker-{container.Id}.scope";
 
-    private DockerContainer Run(string name, string health = "")
+    private DockerContainer StartContainer(string name, string health = "")
     {
         var container = _docker.Run(name, health);
-        _host.AddCgroup(CgroupOf(container));
+        _host.AddCgroup(GetCgroupPath(container));
         return container;
     }
 
-    private void Remove(DockerContainer container)
+    private void RemoveContainer(DockerContainer container)
     {
-        _host.RemoveCgroup(CgroupOf(container));
+        _host.RemoveCgroup(GetCgroupPath(container));
         _docker.Remove(container);
     }
 }

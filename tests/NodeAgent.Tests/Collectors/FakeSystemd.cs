@@ -2,14 +2,14 @@ using ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
-/// <summary>Answers as org.freedesktop.systemd1(5) describes. The object path of a unit is its name.</summary>
+/// <summary>An in-memory systemd that follows org.freedesktop.systemd1(5). Unit names are used as object paths.</summary>
 internal sealed class FakeSystemd : ISystemd
 {
     private readonly Dictionary<string, SystemdUnit> _units = [];
 
     public event Action<ServiceChange>? ServiceChanged;
 
-    public bool IsThere { get; set; } = true;
+    public bool IsAvailable { get; set; } = true;
 
     public Exception? Fault { get; set; }
 
@@ -19,11 +19,13 @@ internal sealed class FakeSystemd : ISystemd
 
     public Dictionary<string, TriggeredUnit> Services { get; } = [];
 
-    public void Set(string name, string active, string subState = "") => _units[name] = new(name, active, name) { SubState = subState };
+    public void SetUnit(string name, string active, string subState = "") => _units[name] = new(name, active, name) { SubState = subState };
 
     public void Unload(string name) => _units.Remove(name);
 
-    /// <summary>The signals of an automatic restart. <c>Result</c> is reset only after <c>NRestarts</c> has risen.</summary>
+    /// <summary>
+    /// Emits the signals of an automatic restart. systemd resets <c>Result</c> only after it increments <c>NRestarts</c>.
+    /// </summary>
     public void Restart(string name, string result, uint restarts)
     {
         Signal(name, result, restarts - 1);
@@ -36,11 +38,11 @@ internal sealed class FakeSystemd : ISystemd
     public Task<List<SystemdUnit>> ListUnitsAsync() =>
         Fault is null ? Task.FromResult(_units.Values.ToList()) : Task.FromException<List<SystemdUnit>>(Fault);
 
-    public Task<string?> ResolveAsync(string name) => Task.FromResult<string?>(Aliases.GetValueOrDefault(name, name));
+    public Task<string?> ResolveUnitPathAsync(string name) => Task.FromResult<string?>(Aliases.GetValueOrDefault(name, name));
 
-    public Task<SystemdTimer> TimerAsync(SystemdUnit timer) => Task.FromResult(Timers[timer.Path]);
+    public Task<SystemdTimer> GetTimerAsync(SystemdUnit timer) => Task.FromResult(Timers[timer.Path]);
 
-    public Task<TriggeredUnit> TriggeredUnitAsync(SystemdUnit unit) => Task.FromResult(Services[unit.Path]);
+    public Task<TriggeredUnit> GetTriggeredUnitAsync(SystemdUnit unit) => Task.FromResult(Services[unit.Path]);
 
     public void Dispose()
     {

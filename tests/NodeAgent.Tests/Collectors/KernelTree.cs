@@ -1,6 +1,6 @@
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
-/// <summary>Files of /proc and /sys that a test writes itself.</summary>
+/// <summary>A temporary directory tree that replaces /proc and /sys in tests.</summary>
 internal sealed class KernelTree : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("kernel-").FullName;
@@ -11,7 +11,7 @@ internal sealed class KernelTree : IDisposable
 
     public string Sys => Path.Combine(_root, "sys");
 
-    public KernelTree With(string path, string text)
+    public KernelTree WithFile(string path, string text)
     {
         var file = Path.Combine(_root, path);
         Directory.CreateDirectory(Path.GetDirectoryName(file)!);
@@ -19,29 +19,32 @@ internal sealed class KernelTree : IDisposable
         return this;
     }
 
-    /// <summary>Interfaces that have had packets, and what /sys/class/net/NAME has of each: "eth0 device/x".</summary>
+    /// <summary>
+    /// Adds network interfaces with non-zero counters. Each argument is an interface name followed by the files to create in
+    /// /sys/class/net/NAME, for example "eth0 device/x type=1".
+    /// </summary>
     public KernelTree WithInterfaces(params ReadOnlySpan<string> interfaces)
     {
         var lines = "Inter-| Receive\n face |bytes\n";
         foreach (var line in interfaces)
         {
-            var words = line.Split(' ');
-            lines += $"{words[0]}: 7 1 0 0 0 0 0 0 7 1 0 0 0 0 0 0\n";
-            With($"sys/class/net/{words[0]}/ifindex", "5\n")
-                .With($"sys/class/net/{words[0]}/iflink", "5\n")
-                .With($"sys/class/net/{words[0]}/type", "1\n");
-            foreach (var entry in words[1..])
+            var fields = line.Split(' ');
+            lines += $"{fields[0]}: 7 1 0 0 0 0 0 0 7 1 0 0 0 0 0 0\n";
+            WithFile($"sys/class/net/{fields[0]}/ifindex", "5\n")
+                .WithFile($"sys/class/net/{fields[0]}/iflink", "5\n")
+                .WithFile($"sys/class/net/{fields[0]}/type", "1\n");
+            foreach (var entry in fields[1..])
             {
                 var value = entry.Split('=');
-                With($"sys/class/net/{words[0]}/{value[0]}", value.Length > 1 ? value[1] + "\n" : "");
+                WithFile($"sys/class/net/{fields[0]}/{value[0]}", value.Length > 1 ? value[1] + "\n" : "");
             }
         }
 
-        return With("proc/net/dev", lines);
+        return WithFile("proc/net/dev", lines);
     }
 
-    public static string[] DevicesOf(ICollector collector) =>
-        [.. Fixture.Collect(collector).Keys
+    public static string[] GetDeviceNames(ICollector collector) =>
+        [.. ProcFixture.Collect(collector).Keys
             .Select(k => k[(k.IndexOf("device=", StringComparison.Ordinal) + 7)..].Split(',', '}')[0])
             .Distinct()];
 

@@ -3,9 +3,9 @@ namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 public sealed class MeminfoCollectorTests
 {
     [Fact]
-    public void Used_memory_is_what_is_not_available_and_the_states_add_up()
+    public void Used_memory_is_total_minus_available_and_states_sum_to_the_total()
     {
-        var values = Fixture.Collect(new MeminfoCollector(Fixture.Proc("server-4.14")));
+        var values = ProcFixture.Collect(new MeminfoCollector(ProcFixture.GetProcPath("server-4.14")));
         var total = values["system.memory.limit"];
         Assert.Equal(791_234_560L * 1024, total);
         Assert.Equal((791_234_560L - 456_789_012) * 1024, values["system.memory.usage{state=used}"]);
@@ -16,41 +16,41 @@ public sealed class MeminfoCollectorTests
     }
 
     [Fact]
-    public void What_ZFS_would_give_back_of_its_cache_is_not_used()
+    public void Reclaimable_ZFS_cache_is_not_counted_as_used()
     {
-        // Of 64 GiB, 2.5 are available; ZFS has 50 and keeps 2.
+        // Total memory is 64 GiB with 2.5 GiB available. The ZFS ARC uses 50 GiB and has a minimum size of 2 GiB.
         using var tree = new KernelTree()
-            .With(
+            .WithFile(
                 "proc/meminfo",
                 "MemTotal: 67108864 kB\nMemFree: 1258291 kB\nMemAvailable: 2621440 kB\nBuffers: 2048 kB\nCached: 1048576 kB\n")
-            .With(
+            .WithFile(
                 "proc/spl/kstat/zfs/arcstats",
                 "13 1 0x01 147 39984 6 7\nname type data\nhits 4 1\nc 4 53687091200\nc_min 4 2147483648\nsize 4 53687091200\narc_meta_size "
                     + "4 9\n");
-        var values = Fixture.Collect(new MeminfoCollector(tree.Proc));
+        var values = ProcFixture.Collect(new MeminfoCollector(tree.Proc));
         Assert.Equal(2109, values["system.memory.utilization{state=used}"]);
         Assert.Equal((2_621_440L * 1024) + (48L << 30), values["system.linux.memory.available"]);
         Assert.Equal(
             values["system.memory.limit"],
             values.Where(v => v.Key.StartsWith("system.memory.usage", StringComparison.Ordinal)).Sum(v => v.Value));
 
-        // A container with memory of its own sees the host's cache.
-        tree.With("proc/self/mountinfo", "1 2 0:50 /proc/meminfo /proc/meminfo rw - fuse.lxcfs lxcfs rw\n");
-        Assert.Equal(9609, Fixture.Collect(new MeminfoCollector(tree.Proc))["system.memory.utilization{state=used}"]);
+        // Under lxcfs, meminfo describes the container but the ARC statistics describe the host.
+        tree.WithFile("proc/self/mountinfo", "1 2 0:50 /proc/meminfo /proc/meminfo rw - fuse.lxcfs lxcfs rw\n");
+        Assert.Equal(9609, ProcFixture.Collect(new MeminfoCollector(tree.Proc))["system.memory.utilization{state=used}"]);
     }
 
     [Fact]
-    public void A_machine_without_swap_has_no_swap_values()
+    public void Swap_values_are_missing_when_there_is_no_swap()
     {
-        var values = Fixture.Collect(new MeminfoCollector(Fixture.Proc("vm-6.18")));
+        var values = ProcFixture.Collect(new MeminfoCollector(ProcFixture.GetProcPath("vm-6.18")));
         Assert.Equal(MetricValue.Missing, values["system.paging.utilization{state=used}"]);
         Assert.Equal(MetricValue.Missing, values["system.paging.usage{state=used}"]);
         Assert.NotEqual(MetricValue.Missing, values["system.memory.utilization{state=used}"]);
     }
 
     [Fact]
-    public void A_kernel_that_does_not_say_what_is_available_gets_an_estimate() =>
+    public void Estimates_available_memory_when_MemAvailable_is_absent() =>
         Assert.Equal(
             (1024 + 128 + 256 - 64) * 1024,
-            Fixture.Collect(new MeminfoCollector(Fixture.Proc("container-5.15")))["system.linux.memory.available"]);
+            ProcFixture.Collect(new MeminfoCollector(ProcFixture.GetProcPath("container-5.15")))["system.linux.memory.available"]);
 }

@@ -3,91 +3,91 @@ using ClusterMonitor.NodeAgent.Tests.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
-/// <summary>Parts that vanish. Each new collector reads the inventory file again, as after a reboot.</summary>
+/// <summary>Tests the detection of missing hardware. Each new collector reloads the inventory file, which simulates a reboot.</summary>
 public sealed class MissingHardwareTests : IDisposable
 {
     private const string Uuid = "8c1f52a0-77de-41b3-9a60-2f5d0c3e91b7";
-    private const string NoUuid = "00000000-0000-0000-0000-000000000000";
-    private const string Gpu = "sys/bus/pci/devices/0000:03:00.0";
+    private const string EmptyUuid = "00000000-0000-0000-0000-000000000000";
+    private const string GpuPath = "sys/bus/pci/devices/0000:03:00.0";
 
-    private readonly KernelTree _tree = new KernelTree().With("agents/web/hardware", "");
+    private readonly KernelTree _tree = new KernelTree().WithFile("agents/web/hardware", "");
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void An_array_that_does_not_assemble_after_a_reboot_has_failed(bool isListed)
+    public void RAID_array_is_failed_when_it_does_not_assemble_after_a_reboot(bool isListed)
     {
-        Array("md0", Uuid);
-        Assert.Empty(FailedArrays());
-        Delete("sys/block/md0");
+        AddRaidArray("md0", Uuid);
+        Assert.Empty(GetFailedArrays());
+        DeleteDirectory("sys/block/md0");
         if (isListed)
         {
-            // The kernel knows neither level nor size until an array is started.
-            _tree.With("sys/block/md0/md/level", "").With("sys/block/md0/md/raid_disks", "")
-                .With("sys/block/md0/md/array_state", "inactive\n").With("sys/block/md0/md/uuid", NoUuid + "\n");
+            // The kernel reports neither the level nor the size until an array is started.
+            _tree.WithFile("sys/block/md0/md/level", "").WithFile("sys/block/md0/md/raid_disks", "")
+                .WithFile("sys/block/md0/md/array_state", "inactive\n").WithFile("sys/block/md0/md/uuid", EmptyUuid + "\n");
         }
 
-        Assert.Equal(["md0"], FailedArrays());
-        Array("md0", Uuid);
-        Assert.Empty(FailedArrays());
+        Assert.Equal(["md0"], GetFailedArrays());
+        AddRaidArray("md0", Uuid);
+        Assert.Empty(GetFailedArrays());
     }
 
     [Theory]
-    [InlineData(Uuid, "md127", Uuid)] // renamed
-    [InlineData(Uuid, "md0", "11111111-77de-41b3-9a60-2f5d0c3e91b7")] // created again
-    [InlineData(NoUuid, "md127", NoUuid)] // external metadata
-    public void A_renamed_or_replaced_array_has_not_failed(string uuid, string newName, string newUuid)
+    [InlineData(Uuid, "md127", Uuid)] // Renamed
+    [InlineData(Uuid, "md0", "11111111-77de-41b3-9a60-2f5d0c3e91b7")] // Recreated
+    [InlineData(EmptyUuid, "md127", EmptyUuid)] // External metadata
+    public void Renamed_or_replaced_RAID_array_is_not_failed(string uuid, string newName, string newUuid)
     {
-        Array("md0", uuid);
-        FailedArrays();
-        Delete("sys/block/md0");
-        Array(newName, newUuid);
-        Assert.Empty(FailedArrays());
+        AddRaidArray("md0", uuid);
+        GetFailedArrays();
+        DeleteDirectory("sys/block/md0");
+        AddRaidArray(newName, newUuid);
+        Assert.Empty(GetFailedArrays());
     }
 
     [Fact]
-    public void The_file_of_an_earlier_release_keeps_its_best_states_and_expects_nothing()
+    public void Legacy_inventory_file_keeps_best_states_and_reports_no_missing_devices()
     {
-        _tree.With("agents/web/hardware", $"3 raid {Uuid}\n2 raid md9\n1 fan nct6779 fan2\n");
-        Assert.Empty(FailedArrays());
-        Assert.Equal((3, 1), (Inventory().Best("raid", Uuid, 2), Inventory().Best("fan", "nct6779 fan2", 0)));
+        _tree.WithFile("agents/web/hardware", $"3 raid {Uuid}\n2 raid md9\n1 fan nct6779 fan2\n");
+        Assert.Empty(GetFailedArrays());
+        Assert.Equal((3, 1), (LoadInventory().UpdateBestState("raid", Uuid, 2), LoadInventory().UpdateBestState("fan", "nct6779 fan2", 0)));
     }
 
     [Fact]
-    public async Task A_part_is_forgotten_while_the_agent_runs()
+    public async Task Forget_command_removes_a_device_while_the_agent_is_running()
     {
-        Array("md0", Uuid);
-        using var raid = new CollectorDriver(new RaidCollector(_tree.Sys, Inventory()));
+        AddRaidArray("md0", Uuid);
+        using var raid = new CollectorDriver(new RaidCollector(_tree.Sys, LoadInventory()));
         raid.Advance(1);
-        Delete("sys/block/md0");
-        File.SetLastWriteTimeUtc($"{_tree.Root}/agents/web/hardware", DateTime.UnixEpoch); // file times are coarser than this test
-        Assert.Equal(["md0"], Failed(raid.Advance(30)));
+        DeleteDirectory("sys/block/md0");
+        File.SetLastWriteTimeUtc($"{_tree.Root}/agents/web/hardware", DateTime.UnixEpoch); // File timestamps are too coarse.
+        Assert.Equal(["md0"], GetFailedDevices(raid.Advance(30)));
 
-        Assert.Equal((ExitCodes.Done, $"raid md0 (id {Uuid})\n"), await RunAsync("hardware"));
-        Assert.Equal(ExitCodes.Failed, (await RunAsync("hardware", "forget", "md1")).Code);
-        Assert.Equal((ExitCodes.Done, $"forgot raid md0 (id {Uuid})\n"), await RunAsync("hardware", "forget", "md0"));
+        Assert.Equal((ExitCodes.Success, $"raid md0 (id {Uuid})\n"), await RunAsync("hardware"));
+        Assert.Equal(ExitCodes.Failure, (await RunAsync("hardware", "forget", "md1")).Code);
+        Assert.Equal((ExitCodes.Success, $"forgot raid md0 (id {Uuid})\n"), await RunAsync("hardware", "forget", "md0"));
         Assert.Empty(raid.Advance(30));
     }
 
     [Fact]
-    public void A_ZFS_pool_that_is_not_imported_after_a_reboot_has_failed_and_an_exported_one_has_not()
+    public void ZFS_pool_is_failed_when_missing_after_a_reboot_but_not_when_exported()
     {
-        _tree.With("proc/spl/kstat/zfs/tank/state", "ONLINE\n").With("proc/spl/kstat/zfs/backup/state", "ONLINE\n");
-        using var before = Pools();
+        _tree.WithFile("proc/spl/kstat/zfs/tank/state", "ONLINE\n").WithFile("proc/spl/kstat/zfs/backup/state", "ONLINE\n");
+        using var before = CreatePoolDriver();
         before.Advance(1);
-        Delete("proc/spl/kstat/zfs/backup");
+        DeleteDirectory("proc/spl/kstat/zfs/backup");
         Assert.Equal(2, before.Advance(30).Count);
 
-        Delete("proc/spl/kstat/zfs/tank");
-        using var after = Pools();
-        Assert.Empty(Failed(after.Advance(1)));
-        Assert.Equal(["tank"], Failed(after.Advance(120)));
+        DeleteDirectory("proc/spl/kstat/zfs/tank");
+        using var after = CreatePoolDriver();
+        Assert.Empty(GetFailedDevices(after.Advance(1)));
+        Assert.Equal(["tank"], GetFailedDevices(after.Advance(120)));
     }
 
     [Fact]
-    public void An_online_ZFS_pool_reports_its_errors_and_is_degraded_by_damaged_data()
+    public void Online_ZFS_pool_reports_errors_and_is_degraded_by_data_errors()
     {
-        _tree.With("proc/spl/kstat/zfs/tank/state", "ONLINE\n").With("proc/spl/kstat/zfs/fast/state", "ONLINE\n");
+        _tree.WithFile("proc/spl/kstat/zfs/tank/state", "ONLINE\n").WithFile("proc/spl/kstat/zfs/fast/state", "ONLINE\n");
         FakeTool.Install(_tree, "usr/sbin/zpool", """
             [ "$*" = "status -p" ] || exit 2
             cat <<END
@@ -117,62 +117,61 @@ public sealed class MissingHardwareTests : IDisposable
             errors: 2 data errors, use '-v' for a list
             END
             """);
-        using var helper = new StandInHelper(_tree.Root, "pools");
-        using var pools = Pools();
-        var values = pools.Until(v => v.ContainsKey("hw.errors{device=tank,type=pool}"));
+        using var helper = new FakeHelperHost(_tree.Root, "pools");
+        using var pools = CreatePoolDriver();
+        var values = pools.AdvanceUntil(v => v.ContainsKey("hw.errors{device=tank,type=pool}"));
         Assert.Equal((1040, 1), (values["hw.errors{device=tank,type=pool}"], values["hw.status{device=tank,state=degraded,type=pool}"]));
         Assert.Equal((0, 0), (values["hw.errors{device=fast,type=pool}"], values["hw.status{device=fast,state=degraded,type=pool}"]));
     }
 
     [Fact]
-    public void An_AMD_GPU_that_fell_off_the_bus_or_vanished_has_failed_unless_it_is_passed_through()
+    public void AMD_GPU_is_failed_when_unreachable_or_missing_unless_it_is_passed_through()
     {
-        _tree.With($"{Gpu}/vendor", "0x1002\n").With("sys/class/drm/card0/dev", "226:0\n");
-        Directory.CreateSymbolicLink($"{_tree.Sys}/class/drm/card0/device", $"{_tree.Root}/{Gpu}");
-        File.WriteAllBytes($"{_tree.Root}/{Gpu}/config", [0x02, 0x10]);
-        using var gpus = new CollectorDriver(new GpuCollector(_tree.Sys, Inventory()));
-        Assert.Empty(Failed(gpus.Advance(1)));
-        File.WriteAllBytes($"{_tree.Root}/{Gpu}/config", [0xff, 0xff]);
-        Assert.Empty(Failed(gpus.Advance(5)));
-        Assert.Equal(["AMD GPU"], Failed(gpus.Advance(5)));
+        _tree.WithFile($"{GpuPath}/vendor", "0x1002\n").WithFile("sys/class/drm/card0/dev", "226:0\n");
+        Directory.CreateSymbolicLink($"{_tree.Sys}/class/drm/card0/device", $"{_tree.Root}/{GpuPath}");
+        File.WriteAllBytes($"{_tree.Root}/{GpuPath}/config", [0x02, 0x10]);
+        using var gpus = new CollectorDriver(new GpuCollector(_tree.Sys, LoadInventory()));
+        Assert.Empty(GetFailedDevices(gpus.Advance(1)));
+        File.WriteAllBytes($"{_tree.Root}/{GpuPath}/config", [0xff, 0xff]);
+        Assert.Empty(GetFailedDevices(gpus.Advance(5)));
+        Assert.Equal(["AMD GPU"], GetFailedDevices(gpus.Advance(5)));
 
-        Delete("sys/class/drm/card0");
-        using var rebooted = new CollectorDriver(new GpuCollector(_tree.Sys, Inventory()));
-        Assert.Empty(Failed(rebooted.Advance(1)));
-        Assert.Equal(["AMD GPU"], Failed(rebooted.Advance(60)));
-        Directory.CreateSymbolicLink($"{_tree.Root}/{Gpu}/driver", "../../drivers/vfio-pci");
+        DeleteDirectory("sys/class/drm/card0");
+        using var rebooted = new CollectorDriver(new GpuCollector(_tree.Sys, LoadInventory()));
+        Assert.Empty(GetFailedDevices(rebooted.Advance(1)));
+        Assert.Equal(["AMD GPU"], GetFailedDevices(rebooted.Advance(60)));
+        Directory.CreateSymbolicLink($"{_tree.Root}/{GpuPath}/driver", "../../drivers/vfio-pci");
         Assert.Empty(rebooted.Advance(5));
     }
 
     [Fact]
-    public void An_NVIDIA_GPU_whose_driver_is_gone_after_a_reboot_has_failed()
+    public void NVIDIA_GPU_is_failed_when_its_driver_is_missing_after_a_reboot()
     {
-        _tree.With("agents/web/hardware", "1 nvidia 0000:65:00.0\tNVIDIA RTX A4000\n");
-        using var gpus = new CollectorDriver(new NvidiaCollector(_tree.Proc, _tree.Sys, Inventory()));
-        Assert.Empty(Failed(gpus.Advance(1)));
-        Assert.Equal(["NVIDIA RTX A4000"], Failed(gpus.Advance(60)));
+        _tree.WithFile("agents/web/hardware", "1 nvidia 0000:65:00.0\tNVIDIA RTX A4000\n");
+        using var gpus = new CollectorDriver(new NvidiaCollector(_tree.Proc, _tree.Sys, LoadInventory()));
+        Assert.Empty(GetFailedDevices(gpus.Advance(1)));
+        Assert.Equal(["NVIDIA RTX A4000"], GetFailedDevices(gpus.Advance(60)));
     }
 
     public void Dispose() => _tree.Dispose();
 
-    /// <summary>The names of the parts that have failed.</summary>
-    internal static string[] Failed(Dictionary<string, long> values) =>
+    internal static string[] GetFailedDevices(Dictionary<string, long> values) =>
     [
         .. values.Where(v => v.Key.Contains("=failed", StringComparison.Ordinal) && v.Value == 1).Select(v => v.Key.Split('=', ',')[1]),
     ];
 
-    private HardwareInventory Inventory() => new($"{_tree.Root}/agents/web/hardware");
+    private HardwareInventory LoadInventory() => new($"{_tree.Root}/agents/web/hardware");
 
-    private CollectorDriver Pools() =>
-        new(new PoolCollector(_tree.Proc, _tree.Sys, new HelperClient(_tree.Root, TimeProvider.System), Inventory()));
+    private CollectorDriver CreatePoolDriver() =>
+        new(new PoolCollector(_tree.Proc, _tree.Sys, new HelperClient(_tree.Root, TimeProvider.System), LoadInventory()));
 
-    private string[] FailedArrays() => Failed(Fixture.Collect(new RaidCollector(_tree.Sys, Inventory())));
+    private string[] GetFailedArrays() => GetFailedDevices(ProcFixture.Collect(new RaidCollector(_tree.Sys, LoadInventory())));
 
-    private void Delete(string folder) => Directory.Delete(Path.Combine(_tree.Root, folder), recursive: true);
+    private void DeleteDirectory(string folder) => Directory.Delete(Path.Combine(_tree.Root, folder), recursive: true);
 
-    private void Array(string name, string uuid) => _tree
-        .With($"sys/block/{name}/md/level", "raid5\n").With($"sys/block/{name}/md/raid_disks", "3\n")
-        .With($"sys/block/{name}/md/array_state", "clean\n").With($"sys/block/{name}/md/uuid", uuid + "\n");
+    private void AddRaidArray(string name, string uuid) => _tree
+        .WithFile($"sys/block/{name}/md/level", "raid5\n").WithFile($"sys/block/{name}/md/raid_disks", "3\n")
+        .WithFile($"sys/block/{name}/md/array_state", "clean\n").WithFile($"sys/block/{name}/md/uuid", uuid + "\n");
 
     private async Task<(int Code, string Output)> RunAsync(params string[] args)
     {

@@ -3,9 +3,9 @@ namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 public sealed class MountTableTests
 {
     [Fact]
-    public void Each_local_file_system_is_watched_once_where_most_of_it_shows()
+    public void Lists_each_local_file_system_once_at_its_broadest_mount()
     {
-        var mounts = MountTable.Parse(Fixture.Read("server-4.14", "self/mountinfo"));
+        var mounts = MountTable.Parse(ProcFixture.Read("server-4.14", "self/mountinfo"));
         Assert.Equal(
             [
                 "/", "/boot", "/d", "/mnt/btrfs", "/mnt/old", "/mnt/\uFFFDevil\uFFFD[2J", "/mnt/\uFFFDevil\uFFFD]2J", "/run", "/tank",
@@ -17,11 +17,11 @@ public sealed class MountTableTests
     }
 
     [Fact]
-    public void The_root_of_a_container_is_watched_though_it_is_an_overlay() =>
-        Assert.Equal(["/", "/etc/hostname"], MountTable.Parse(Fixture.Read("container-5.15", "self/mountinfo")).Select(m => m.Mountpoint));
+    public void Includes_the_overlay_root_of_a_container() =>
+        Assert.Equal(["/", "/etc/hostname"], MountTable.Parse(ProcFixture.Read("container-5.15", "self/mountinfo")).Select(m => m.Mountpoint));
 
     [Fact]
-    public void A_root_that_is_an_image_is_not_watched_but_the_disk_beside_it()
+    public void Skips_a_composefs_root_and_includes_the_backing_disk()
     {
         var mounts = MountTable.Parse("""
             60 1 0:32 / / ro,relatime - overlay composefs ro,lowerdir+=/run/lower,datadir+=/sysroot/ostree/repo/objects
@@ -33,7 +33,7 @@ public sealed class MountTableTests
     }
 
     [Fact]
-    public void In_a_container_the_machines_own_are_watched_and_called_as_there()
+    public void Lists_only_host_mounts_with_host_paths_when_a_host_root_is_set()
     {
         var mounts = MountTable.Parse("""
             50 1 0:40 / / rw - overlay overlay rw
@@ -47,13 +47,13 @@ public sealed class MountTableTests
     }
 
     [Fact]
-    public void Pseudo_file_systems_are_not_watched() =>
+    public void Skips_pseudo_file_systems() =>
         Assert.Equal(
             ("/", "/dev/vda", "ext4"),
-            MountTable.Parse(Fixture.Read("vm-6.18", "self/mountinfo")).Select(m => (m.Mountpoint, m.Device, m.Type)).Single());
+            MountTable.Parse(ProcFixture.Read("vm-6.18", "self/mountinfo")).Select(m => (m.Mountpoint, m.Device, m.Type)).Single());
 
     [Fact]
-    public void Memory_that_programs_share_is_watched_but_not_what_every_machine_has_for_itself()
+    public void Includes_shared_tmpfs_mounts_and_skips_system_and_per_user_ones()
     {
         var mounts = MountTable.Parse("""
             30 1 0:25 / /tmp rw,relatime - tmpfs tmpfs rw,size=1048576k
@@ -78,14 +78,14 @@ public sealed class MountTableTests
     [InlineData("/var/snap/lxd/common/shmounts", "/", "tmpfs")]
     [InlineData("/var/lib/lxc/web/dev", "/", "none")]
     [InlineData("/srv/web/run", "/web", "tmpfs")]
-    public void Memory_of_containers_is_not_watched_wherever_their_engine_keeps_it(string path, string shown, string source)
+    public void Skips_container_tmpfs_mounts_for_any_engine_data_directory(string path, string mountRoot, string source)
     {
-        var line = $"35 1 0:30 {shown} {path} rw,nosuid - tmpfs {source} rw,size=65536k\n";
+        var line = $"35 1 0:30 {mountRoot} {path} rw,nosuid - tmpfs {source} rw,size=65536k\n";
         Assert.Empty(MountTable.Parse(Encoding.UTF8.GetBytes(line)));
     }
 
     [Fact]
-    public void A_disk_below_a_share_is_not_asked_as_the_share_would_answer()
+    public void Skips_a_disk_that_is_hidden_by_a_network_mount()
     {
         var mounts = MountTable.Parse("""
             40 1 8:17 / /data rw - ext4 /dev/sdb1 rw
@@ -96,7 +96,7 @@ public sealed class MountTableTests
     }
 
     [Fact]
-    public void A_disk_behind_fuse_is_watched_but_may_hang_as_may_what_lies_below_a_share()
+    public void Sets_MayHang_for_FUSE_disks_and_mounts_below_a_network_share()
     {
         var mounts = MountTable.Parse("""
             22 1 8:2 / / rw,relatime shared:1 - ext4 /dev/sda2 rw
@@ -108,6 +108,6 @@ public sealed class MountTableTests
             """u8);
         Assert.Equal(
             [("/", false), ("/home/ann/cloud/disk", true), ("/mnt/media", true), ("/mnt/usb", false)],
-            mounts.Select(m => (m.Mountpoint, m.MayHang)));
+            mounts.Select(m => (m.Mountpoint, m.CanHang)));
     }
 }

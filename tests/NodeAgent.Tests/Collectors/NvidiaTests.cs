@@ -2,12 +2,10 @@ using System.Diagnostics;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
-/// <summary>
-/// NVIDIA's GPUs, by a library that answers as theirs does (nvml.h). It writes a line into a file when it is opened or closed.
-/// </summary>
+/// <summary>Tests NVIDIA GPU collection against a fake NVML library (see nvml.h) that logs initialization and shutdown to a file.</summary>
 public sealed class NvidiaTests : IDisposable
 {
-    private const string Library = """
+    private const string FakeNvmlSource = """
         #include <stdio.h>
         #include <string.h>
         static int note(const char *what) { FILE *f = fopen(LOG, "a"); fputs(what, f); fclose(f); return 0; }
@@ -27,13 +25,13 @@ public sealed class NvidiaTests : IDisposable
 
     private readonly KernelTree _tree = new();
 
-    private string Log => Path.Combine(_tree.Root, "log");
+    private string LogPath => Path.Combine(_tree.Root, "log");
 
     [FactWith("cc")]
-    public void A_GPU_is_read_and_one_that_fell_off_the_bus_has_failed()
+    public void Reads_a_healthy_GPU_and_reports_a_lost_GPU_as_failed()
     {
-        Gpu("0000:65:00.0", "active", "on").Gpu("0000:66:00.0", "active", "on");
-        using var gpus = Gpus(busy: 63);
+        AddGpu("0000:65:00.0", "active", "on").AddGpu("0000:66:00.0", "active", "on");
+        using var gpus = CreateGpus(utilizationPercent: 63);
         Assert.Equal(
             [
                 new GpuReading("NVIDIA RTX A4000")
@@ -43,95 +41,95 @@ public sealed class NvidiaTests : IDisposable
                 },
                 new GpuReading("NVIDIA GPU") { State = PartState.Failed, Address = "0000:66:00.0" },
             ],
-            gpus.Look());
+            gpus.Poll());
         Assert.True(gpus.IsOpen);
     }
 
     [FactWith("cc")]
-    public void A_sleeping_GPU_is_not_woken_and_an_idle_one_may_fall_asleep()
+    public void Does_not_wake_a_suspended_GPU_and_releases_an_idle_one()
     {
-        Gpu("0000:65:00.0", "suspended", "auto");
-        using var gpus = Gpus(busy: 0);
-        Assert.Equal(MetricValue.Missing, Assert.Single(gpus.Look()).Utilization);
-        Assert.Equal("", File.ReadAllText(Log));
+        AddGpu("0000:65:00.0", "suspended", "auto");
+        using var gpus = CreateGpus(utilizationPercent: 0);
+        Assert.Equal(MetricValue.Missing, Assert.Single(gpus.Poll()).Utilization);
+        Assert.Equal("", File.ReadAllText(LogPath));
 
-        // Somebody uses it, and then no longer.
-        Gpu("0000:65:00.0", "active", "auto");
-        for (var look = 0; look < 5; look++)
+        // The GPU is resumed by another process and then stays idle.
+        AddGpu("0000:65:00.0", "active", "auto");
+        for (var poll = 0; poll < 5; poll++)
         {
-            Assert.Equal(0, Assert.Single(gpus.Look()).Utilization);
+            Assert.Equal(0, Assert.Single(gpus.Poll()).Utilization);
         }
 
         Assert.False(gpus.IsOpen);
-        var said = File.ReadAllText(Log);
-        Assert.EndsWith("close\n", said, StringComparison.Ordinal);
-        for (var look = 0; look < 6; look++)
+        var logAfterClose = File.ReadAllText(LogPath);
+        Assert.EndsWith("close\n", logAfterClose, StringComparison.Ordinal);
+        for (var poll = 0; poll < 6; poll++)
         {
-            gpus.Look();
+            gpus.Poll();
         }
 
-        Assert.Equal(said, File.ReadAllText(Log));
-        gpus.Look();
-        Assert.NotEqual(said, File.ReadAllText(Log));
+        Assert.Equal(logAfterClose, File.ReadAllText(LogPath));
+        gpus.Poll();
+        Assert.NotEqual(logAfterClose, File.ReadAllText(LogPath));
         Assert.False(gpus.IsOpen);
     }
 
     [FactWith("cc")]
-    public void A_GPU_with_an_unknown_error_loses_its_values_and_has_failed_the_second_time()
+    public void Unknown_error_clears_the_values_and_fails_the_GPU_on_the_second_poll()
     {
-        Gpu("0000:65:00.0", "active", "on");
-        using var gpus = Gpus(busy: 97);
-        Assert.Equal(9700, Assert.Single(gpus.Look()).Utilization);
-        _tree.With("log.error", "999");
-        var gpu = Assert.Single(gpus.Look());
+        AddGpu("0000:65:00.0", "active", "on");
+        using var gpus = CreateGpus(utilizationPercent: 97);
+        Assert.Equal(9700, Assert.Single(gpus.Poll()).Utilization);
+        _tree.WithFile("log.error", "999");
+        var gpu = Assert.Single(gpus.Poll());
         Assert.Equal((MetricValue.Missing, MetricValue.Missing, PartState.Good), (gpu.Utilization, gpu.Celsius, gpu.State));
-        gpu = Assert.Single(gpus.Look());
+        gpu = Assert.Single(gpus.Poll());
         Assert.Equal(("NVIDIA RTX A4000", PartState.Failed), (gpu.Name, gpu.State));
-        _tree.With("log.error", "0");
-        Assert.Equal(PartState.Good, Assert.Single(gpus.Look()).State);
+        _tree.WithFile("log.error", "0");
+        Assert.Equal(PartState.Good, Assert.Single(gpus.Poll()).State);
     }
 
     [FactWith("cc")]
-    public void A_GPU_that_the_library_does_not_find_has_failed_only_if_it_answered_before()
+    public void GPU_not_found_by_NVML_is_failed_only_if_it_was_previously_known()
     {
-        Gpu("0000:65:00.0", "active", "on");
-        _tree.With("log.error", "6");
-        using var hidden = Gpus(busy: 0);
-        hidden.Look();
-        Assert.Null(Assert.Single(hidden.Look()).State);
-        using var known = Gpus(busy: 0, new KnownPart("0000:65:00.0", "NVIDIA RTX A4000"));
-        known.Look();
-        var gpu = Assert.Single(known.Look());
+        AddGpu("0000:65:00.0", "active", "on");
+        _tree.WithFile("log.error", "6");
+        using var hidden = CreateGpus(utilizationPercent: 0);
+        hidden.Poll();
+        Assert.Null(Assert.Single(hidden.Poll()).State);
+        using var known = CreateGpus(utilizationPercent: 0, new KnownPart("0000:65:00.0", "NVIDIA RTX A4000"));
+        known.Poll();
+        var gpu = Assert.Single(known.Poll());
         Assert.Equal(("NVIDIA RTX A4000", PartState.Failed), (gpu.Name, gpu.State));
     }
 
     [FactWith("cc")]
-    public void An_initialization_error_has_the_text_of_the_library()
+    public void Initialization_error_includes_the_NVML_error_text()
     {
-        Gpu("0000:65:00.0", "active", "on");
-        _tree.With("log.init", "18");
-        using var gpus = Gpus(busy: 0);
-        Assert.Equal("nvmlInit failed: Driver/library version mismatch (error 18)", Assert.Throws<IOException>(gpus.Look).Message);
+        AddGpu("0000:65:00.0", "active", "on");
+        _tree.WithFile("log.init", "18");
+        using var gpus = CreateGpus(utilizationPercent: 0);
+        Assert.Equal("nvmlInit failed: Driver/library version mismatch (error 18)", Assert.Throws<IOException>(gpus.Poll).Message);
     }
 
     public void Dispose() => _tree.Dispose();
 
-    private NvidiaTests Gpu(string address, string status, string control)
+    private NvidiaTests AddGpu(string address, string status, string control)
     {
-        _tree.With($"proc/driver/nvidia/gpus/{address}/information", "Model: x\n")
-            .With($"sys/bus/pci/devices/{address}/power/runtime_status", status + "\n")
-            .With($"sys/bus/pci/devices/{address}/power/control", control + "\n");
+        _tree.WithFile($"proc/driver/nvidia/gpus/{address}/information", "Model: x\n")
+            .WithFile($"sys/bus/pci/devices/{address}/power/runtime_status", status + "\n")
+            .WithFile($"sys/bus/pci/devices/{address}/power/control", control + "\n");
         return this;
     }
 
-    private NvidiaGpus Gpus(int busy, params KnownPart[] expected)
+    private NvidiaGpuReader CreateGpus(int utilizationPercent, params KnownPart[] expected)
     {
-        _tree.With("nvml.c", Library).With("log", "").With("log.busy", $"{busy}");
+        _tree.WithFile("nvml.c", FakeNvmlSource).WithFile("log", "").WithFile("log.busy", $"{utilizationPercent}");
         var library = Path.Combine(_tree.Root, "nvml.so");
         var source = Path.Combine(_tree.Root, "nvml.c");
-        using var compiler = Process.Start("cc", ["-shared", "-fPIC", "-w", $"-DLOG=\"{Log}\"", "-o", library, source]);
+        using var compiler = Process.Start("cc", ["-shared", "-fPIC", "-w", $"-DLOG=\"{LogPath}\"", "-o", library, source]);
         compiler.WaitForExit();
         Assert.Equal(0, compiler.ExitCode);
-        return new NvidiaGpus(_tree.Proc, _tree.Sys, () => Nvml.Open(library), expected);
+        return new NvidiaGpuReader(_tree.Proc, _tree.Sys, () => Nvml.Open(library), expected);
     }
 }

@@ -10,7 +10,7 @@ public sealed class PodmanRestartTests : IDisposable
 
     public void Dispose() => _tree.Dispose();
 
-    /// <summary>Podman 4.3 logs "die remove" for <c>rm --force</c>, and "die cleanup" after <c>kill -9</c>.</summary>
+    /// <summary>Podman 4.3 logs "die remove" for <c>rm --force</c> and "die cleanup" after <c>kill -9</c>.</summary>
     [Theory]
     [InlineData("die cleanup start", 1, 1)]
     [InlineData("die cleanup remove start", 30, 1)]
@@ -19,10 +19,10 @@ public sealed class PodmanRestartTests : IDisposable
     [InlineData("kill die cleanup start", 1, 0)]
     [InlineData("die stop cleanup start", 1, 0)]
     public void Exit_code_137_is_a_failure_unless_the_container_was_stopped_or_removed(
-        string actions, int interval, int restarts, string oomKilled = "")
+        string actions, int interval, int expectedRestarts, string oomKilled = "")
     {
         var tracker = new RestartTracker();
-        var (time, counted) = (0, 0);
+        var (time, actualRestarts) = (0, 0);
         foreach (var action in actions.Split(' '))
         {
             time += interval;
@@ -31,16 +31,16 @@ public sealed class PodmanRestartTests : IDisposable
                 "Actor":{"Attributes":{"name":"shop","exitCode":"137","oomKilled":"{{{oomKilled}}}"},"ID":"a"}}
                 """.ReplaceLineEndings("");
             var events = EngineEvents.Parse(line, new EventWindow(time, time + 1), isPodman: true);
-            counted += tracker.Update(EngineReport.Empty with { Events = events }, time).Count;
+            actualRestarts += tracker.Update(EngineReport.Empty with { Events = events }, time).Count;
         }
 
-        Assert.Equal(restarts, counted);
+        Assert.Equal(expectedRestarts, actualRestarts);
     }
 
     [FactWith("root own-mounts podman runc busybox")]
-    public async Task A_real_engine_tells_crashes_from_planned_restarts()
+    public async Task Distinguishes_crashes_from_planned_restarts_with_real_Podman()
     {
-        var script = Path.Combine(Clone.Root, ".ci/container-engine");
+        var script = Path.Combine(RepositoryPaths.Root, ".ci/container-engine");
         var engine = (await RunAsync(script, "start", $"{_tree.Root}/engine")).Trim().Split(' ');
         var socket = $"{Directory.CreateDirectory($"{_tree.Root}/run/podman").FullName}/podman.sock";
         using var service = Process.Start(engine[0], [.. engine[1..], "system", "service", "--time", "0", $"unix://{socket}"]);
@@ -49,7 +49,7 @@ public sealed class PodmanRestartTests : IDisposable
             await Task.WhenAll(ReplaceAfterCrashAsync(), RestartAsPlannedAsync(), RestartByPolicyAsync());
             Assert.True(SpinWait.SpinUntil(() => File.Exists(socket), TimeSpan.FromSeconds(20)));
             var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
-            var report = await ContainerEngines.ReportAsync(_tree.Root, new EventWindow(now - 600, now + 1), CancellationToken.None);
+            var report = await ContainerEngines.GetReportAsync(_tree.Root, new EventWindow(now - 600, now + 1), CancellationToken.None);
             Assert.Equal(["policy 1", "replaced 1"], new RestartTracker().Update(report, now).Select(r => $"{r.Name} {r.Count}").Order());
         }
         finally
@@ -76,15 +76,15 @@ public sealed class PodmanRestartTests : IDisposable
         async Task RestartByPolicyAsync()
         {
             await StartAsync("policy", "--restart=on-failure:1", "[ -e /tmp/ran ] && sleep 1000; : >/tmp/ran; exit 4", "--detach");
-            var waited = Stopwatch.StartNew();
+            var stopwatch = Stopwatch.StartNew();
             while (await PodmanAsync("inspect", "--format", "{{.RestartCount}} {{.State.Status}}", "policy") != "1 running\n")
             {
-                Assert.True(waited.Elapsed < TimeSpan.FromSeconds(60), "Podman did not restart the container.");
+                Assert.True(stopwatch.Elapsed < TimeSpan.FromSeconds(60), "Podman did not restart the container.");
             }
         }
 
-        Task StartAsync(string name, string option, string command, params string[] more) => PodmanAsync([
-            "run", option, .. more, "--network", "none", "--ulimit", "nofile=1024:1024", "--ulimit", "nproc=1000:1000", "--name", name,
+        Task StartAsync(string name, string option, string command, params string[] extraOptions) => PodmanAsync([
+            "run", option, .. extraOptions, "--network", "none", "--ulimit", "nofile=1024:1024", "--ulimit", "nproc=1000:1000", "--name", name,
             "tiny:1", "/bin/sh", "-c", command]);
 
         Task<string> PodmanAsync(params string[] arguments) => RunAsync(engine[0], [.. engine[1..], .. arguments]);
@@ -93,8 +93,8 @@ public sealed class PodmanRestartTests : IDisposable
     private static async Task<string> RunAsync(string program, params string[] arguments)
     {
         using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
-        var printed = await process.StandardOutput.ReadToEndAsync();
+        var output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
-        return printed;
+        return output;
     }
 }

@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 public sealed class ProcessCollectorTests
 {
     [Fact]
-    public void A_stat_line_is_read_whatever_the_name_holds()
+    public void Parses_a_stat_line_with_parentheses_and_spaces_in_the_name()
     {
         Assert.True(ProcessStat.TryParse(
             "42 (a) R (b) c) S 1 42 42 0 -1 4194560 1 2 3 4 700 300 5 6 20 0 17 0 98765 123456789 4242 18446744073709551615 1 1\n"u8,
@@ -15,12 +15,12 @@ public sealed class ProcessCollectorTests
     }
 
     [Fact]
-    public void A_real_stat_line_is_read()
+    public void Parses_a_recorded_stat_line()
     {
-        Assert.True(ProcessStat.TryParse(Fixture.Read("vm-6.18", "1/stat"), out var stat));
+        Assert.True(ProcessStat.TryParse(ProcFixture.Read("vm-6.18", "1/stat"), out var stat));
         Assert.Equal(11, stat.Threads);
         Assert.True(stat.ResidentPages > 0);
-        Assert.True(ProcessStat.ParseRunTime(Fixture.Read("vm-6.18", "1/schedstat")) > 0);
+        Assert.True(ProcessStat.ParseRunTime(ProcFixture.Read("vm-6.18", "1/schedstat")) > 0);
     }
 
     [Theory]
@@ -28,21 +28,21 @@ public sealed class ProcessCollectorTests
     [InlineData("42 no brackets")]
     [InlineData(")(")]
     [InlineData("42 (x")]
-    public void What_is_no_stat_line_is_refused(string text) =>
+    public void Rejects_a_malformed_stat_line(string text) =>
         Assert.False(ProcessStat.TryParse(Encoding.UTF8.GetBytes(text), out _));
 
     [Fact]
-    public void The_busiest_come_first_and_memory_decides_between_idle_ones()
+    public void Select_orders_processes_by_CPU_and_then_by_memory()
     {
         ProcessSlot[] processes =
         [
-            Slot(1, 0, 10), Slot(2, 50, 1), Slot(3, 0, 99), Slot(4, 70, 1), Slot(5, 50, 2), Slot(6, 0, 20), Slot(7, 1, 1),
+            CreateSlot(1, 0, 10), CreateSlot(2, 50, 1), CreateSlot(3, 0, 99), CreateSlot(4, 70, 1), CreateSlot(5, 50, 2), CreateSlot(6, 0, 20), CreateSlot(7, 1, 1),
         ];
-        var chosen = new int[5];
-        Assert.Equal(5, ProcessCollector.Select(processes, chosen));
-        Assert.Equal([4, 5, 2, 7, 3], chosen.Select(i => processes[i].Pid));
-        Assert.Equal(2, ProcessCollector.Select(processes.AsSpan(..2), chosen));
-        Assert.Equal([2, 1], chosen[..2].Select(i => processes[i].Pid));
+        var selected = new int[5];
+        Assert.Equal(5, ProcessCollector.SelectTop(processes, selected));
+        Assert.Equal([4, 5, 2, 7, 3], selected.Select(i => processes[i].Pid));
+        Assert.Equal(2, ProcessCollector.SelectTop(processes.AsSpan(..2), selected));
+        Assert.Equal([2, 1], selected[..2].Select(i => processes[i].Pid));
     }
 
     [Theory]
@@ -50,15 +50,15 @@ public sealed class ProcessCollectorTests
     [InlineData(50, 1.0, 5_000)]
     [InlineData(500, 5.0, 10_000)]
     [InlineData(3, 0.0, 0)]
-    public void Cpu_time_is_a_share_of_the_time_that_really_passed(long ticks, double seconds, int expected) =>
-        Assert.Equal(expected, ProcessCollector.Permyriad(ticks, TimeSpan.FromSeconds(seconds)));
+    public void CPU_utilization_is_relative_to_the_elapsed_time(long ticks, double seconds, int expected) =>
+        Assert.Equal(expected, ProcessCollector.ToCpuPermyriad(ticks, TimeSpan.FromSeconds(seconds)));
 
     [Fact]
-    public void This_process_is_found_with_its_memory_and_threads()
+    public void Scan_finds_the_current_process_with_its_memory_and_threads()
     {
-        using var scan = new ProcessScan("/proc");
-        scan.Run();
-        scan.Run();
+        using var scan = new ProcessScanner("/proc");
+        scan.Scan();
+        scan.Scan();
         var self = scan.Processes.ToArray().Single(p => p.Pid == Environment.ProcessId);
         Assert.True(self.Threads > 1);
         Assert.True(self.ResidentPages > 1000);
@@ -66,29 +66,29 @@ public sealed class ProcessCollectorTests
     }
 
     [Fact]
-    public void The_memory_shown_is_what_statm_says()
+    public void Reads_resident_memory_from_statm_and_falls_back_to_stat()
     {
-        // On many cores stat is behind by as many batches of pages.
+        // On hosts with many cores, the RSS in stat lags by up to one batch of pages per core.
         using var tree = new KernelTree()
-            .With("proc/loadavg", "0 0 0 1/1 8\n")
-            .With("proc/7/stat", "7 (db) S 1 7 7 0 -1 4194560 1 2 3 4 700 300 5 6 20 0 9 0 98765 123456789 4242 0\n")
-            .With("proc/7/statm", "90000 70000 100 1 0 2 0\n")
-            .With("proc/8/stat", "8 (old) S 1 8 8 0 -1 4194560 1 2 3 4 700 300 5 6 20 0 9 0 98765 123456789 11 0\n");
+            .WithFile("proc/loadavg", "0 0 0 1/1 8\n")
+            .WithFile("proc/7/stat", "7 (db) S 1 7 7 0 -1 4194560 1 2 3 4 700 300 5 6 20 0 9 0 98765 123456789 4242 0\n")
+            .WithFile("proc/7/statm", "90000 70000 100 1 0 2 0\n")
+            .WithFile("proc/8/stat", "8 (old) S 1 8 8 0 -1 4194560 1 2 3 4 700 300 5 6 20 0 9 0 98765 123456789 11 0\n");
         using var collector = new ProcessCollector(tree.Proc);
         collector.Read(new CollectorTick(0, TimeSpan.Zero));
         Assert.Equal(
-            [70_000L * Environment.SystemPageSize, 11L * Environment.SystemPageSize], collector.Busiest().Select(p => p.ResidentBytes));
+            [70_000L * Environment.SystemPageSize, 11L * Environment.SystemPageSize], collector.GetTopProcesses().Select(p => p.ResidentBytes));
     }
 
     [Fact]
-    public void A_new_process_is_found_and_an_ended_one_is_gone()
+    public void Scan_adds_new_processes_and_removes_exited_ones()
     {
-        using var scan = new ProcessScan("/proc");
-        scan.Run();
+        using var scan = new ProcessScanner("/proc");
+        scan.Scan();
         using var child = Process.Start(new ProcessStartInfo("sleep", "60"))!;
         try
         {
-            scan.Run();
+            scan.Scan();
             Assert.Contains(scan.Processes.ToArray(), p => p.Pid == child.Id);
         }
         finally
@@ -97,51 +97,51 @@ public sealed class ProcessCollectorTests
         }
 
         child.WaitForExit();
-        scan.Run();
+        scan.Scan();
         Assert.DoesNotContain(scan.Processes.ToArray(), p => p.Pid == child.Id);
     }
 
     [Fact]
-    public void Processes_scanned_with_and_without_short_cuts_are_the_same()
+    public void Cached_and_uncached_scans_return_the_same_processes()
     {
-        using var cached = new ProcessScan("/proc");
-        using var plain = new ProcessScan("/proc", maxOpenFiles: 0);
+        using var cached = new ProcessScanner("/proc");
+        using var uncached = new ProcessScanner("/proc", maxOpenFiles: 0);
         for (var round = 0; round < 3; round++)
         {
-            cached.Run();
+            cached.Scan();
         }
 
-        // One scan before the plain one and one after it: a process whose name changed between the two became another program meanwhile.
+        // Cached scans run before and after the uncached scan, to exclude processes that called exec in between.
         var before = cached.Processes.ToArray().ToDictionary(p => p.Pid);
-        plain.Run();
-        cached.Run();
+        uncached.Scan();
+        cached.Scan();
 
-        Assert.Equal(0, plain.OpenFiles);
-        var both = plain.Processes.ToArray()
+        Assert.Equal(0, uncached.OpenFileCount);
+        var pairs = uncached.Processes.ToArray()
             .Join(cached.Processes.ToArray(), p => p.Pid, p => p.Pid, (a, b) => (a, b))
-            .Where(p => before.TryGetValue(p.b.Pid, out var was) && was.StartTicks == p.b.StartTicks && was.Name == p.b.Name)
+            .Where(p => before.TryGetValue(p.b.Pid, out var previous) && previous.StartTicks == p.b.StartTicks && previous.Name == p.b.Name)
             .ToList();
-        Assert.True(both.Count > 5);
-        Assert.All(both, p => Assert.Equal(p.a.StartTicks, p.b.StartTicks));
-        Assert.All(both, p => Assert.Equal(p.a.Name, p.b.Name));
+        Assert.True(pairs.Count > 5);
+        Assert.All(pairs, p => Assert.Equal(p.a.StartTicks, p.b.StartTicks));
+        Assert.All(pairs, p => Assert.Equal(p.a.Name, p.b.Name));
     }
 
     [Fact]
-    public void Scanning_allocates_nothing_and_its_files_stay_within_the_limit()
+    public void Scan_does_not_allocate_and_respects_the_open_file_limit()
     {
-        // Processes that start meanwhile need room of their own, so not each round has to be free of it.
-        using var scan = new ProcessScan("/proc", maxOpenFiles: 20);
-        Assert.Contains(0, Enumerable.Range(0, 100).Select(_ => AllocatedByTwoScans()));
-        Assert.InRange(scan.OpenFiles, 0, 20);
+        // Newly started processes cause allocations, so only one round has to be allocation-free.
+        using var scan = new ProcessScanner("/proc", maxOpenFiles: 20);
+        Assert.Contains(0, Enumerable.Range(0, 100).Select(_ => MeasureScanAllocations()));
+        Assert.InRange(scan.OpenFileCount, 0, 20);
 
-        long AllocatedByTwoScans()
+        long MeasureScanAllocations()
         {
             var before = GC.GetAllocatedBytesForCurrentThread();
-            scan.Run();
-            scan.Run();
+            scan.Scan();
+            scan.Scan();
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
     }
 
-    private static ProcessSlot Slot(int pid, long delta, long pages) => new() { Pid = pid, CpuDelta = delta, ResidentPages = pages };
+    private static ProcessSlot CreateSlot(int pid, long delta, long pages) => new() { Pid = pid, CpuDelta = delta, ResidentPages = pages };
 }

@@ -5,71 +5,71 @@ using ClusterMonitor.NodeAgent.Collectors.Windows;
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
 /// <summary>
-/// A machine with Windows, by answers that Wine 8 gave (Fixtures/wine-8: each begins with the address at which it was), and by those that
-/// tests put in their place.
+/// A fake Windows API that replays responses recorded under Wine 8, unless a test overrides them. Each file in Fixtures/wine-8 starts with
+/// the original buffer address.
 /// </summary>
 internal sealed class RecordedWindows : IWindows
 {
-    private readonly Dictionary<WindowsInfoClass, byte[]> _answers = [];
+    private readonly Dictionary<WindowsInfoClass, byte[]> _responses = [];
 
     public TimeSpan Uptime { get; set; } = TimeSpan.FromHours(1);
 
-    public int Cores => 2;
+    public int CoreCount => 2;
 
     public Dictionary<int, byte[]> Disks { get; } = [];
 
-    public List<Volume> Mounted { get; } = [new Volume("System", @"C:\", "NTFS", 1000, 300, 400)];
+    public List<Volume> MountedVolumes { get; } = [new Volume("System", @"C:\", "NTFS", 1000, 300, 400)];
 
-    /// <summary>Command lines by process.</summary>
+    /// <summary>Gets the command lines, keyed by process ID.</summary>
     public Dictionary<int, string> CommandLines { get; } = [];
 
-    /// <summary>Values by <c>KEY\NAME</c>.</summary>
-    public Dictionary<string, string> Values { get; } = [];
+    /// <summary>Gets the registry values, keyed by <c>KEY\NAME</c>.</summary>
+    public Dictionary<string, string> RegistryValues { get; } = [];
 
-    public RecordedWindows With(WindowsInfoClass question, byte[] answer)
+    public RecordedWindows WithResponse(WindowsInfoClass infoClass, byte[] response)
     {
-        _answers[question] = answer;
+        _responses[infoClass] = response;
         return this;
     }
 
-    /// <summary>A structure of Windows: numbers at their places.</summary>
-    public static byte[] Bytes(int length, params ReadOnlySpan<(int At, long Value)> numbers)
+    /// <summary>Builds a native structure by writing little-endian integers at the given byte offsets.</summary>
+    public static byte[] CreateStruct(int length, params ReadOnlySpan<(int At, long Value)> fields)
     {
         var bytes = new byte[length];
-        Span<byte> all = stackalloc byte[sizeof(long)];
-        foreach (var (at, value) in numbers)
+        Span<byte> encoded = stackalloc byte[sizeof(long)];
+        foreach (var (offset, value) in fields)
         {
-            // What follows is written later.
-            var width = Math.Min(sizeof(long), length - at);
-            BinaryPrimitives.WriteInt64LittleEndian(all, value);
-            all[..width].CopyTo(bytes.AsSpan(at));
+            // Each value writes up to 8 bytes, so fields must be given in ascending offset order.
+            var width = Math.Min(sizeof(long), length - offset);
+            BinaryPrimitives.WriteInt64LittleEndian(encoded, value);
+            encoded[..width].CopyTo(bytes.AsSpan(offset));
         }
 
         return bytes;
     }
 
-    public WindowsInfoBuffer Ask(WindowsInfoClass question, ref byte[] buffer)
+    public WindowsInfoBuffer Query(WindowsInfoClass infoClass, ref byte[] buffer)
     {
-        if (_answers.TryGetValue(question, out var made))
+        if (_responses.TryGetValue(infoClass, out var configured))
         {
-            return new WindowsInfoBuffer(made, 0);
+            return new WindowsInfoBuffer(configured, 0);
         }
 
-        var file = Path.Combine(AppContext.BaseDirectory, "Fixtures", "wine-8", question.ToString().ToLowerInvariant());
+        var file = Path.Combine(AppContext.BaseDirectory, "Fixtures", "wine-8", infoClass.ToString().ToLowerInvariant());
         buffer = File.Exists(file) ? File.ReadAllBytes(file) : new byte[sizeof(long)];
         return new WindowsInfoBuffer(buffer.AsSpan(sizeof(long)), MemoryMarshal.Read<long>(buffer));
     }
 
-    public WindowsInfoBuffer AskDisk(int number, ref byte[] buffer) =>
+    public WindowsInfoBuffer QueryDiskPerformance(int number, ref byte[] buffer) =>
         !Disks.TryGetValue(number, out var disk) ? default
             : disk.Length > 0 ? new WindowsInfoBuffer(disk, 0)
             : throw new IOException("its counters are off");
 
-    public IReadOnlyList<Volume> Volumes() => [.. Mounted];
+    public IReadOnlyList<Volume> GetVolumes() => [.. MountedVolumes];
 
-    public string CommandLine(int process) => CommandLines.GetValueOrDefault(process, "");
+    public string GetCommandLine(int process) => CommandLines.GetValueOrDefault(process, "");
 
-    public string User(int process) => @"SERVER\anna";
+    public string GetProcessUser(int process) => @"SERVER\anna";
 
-    public string RegistryValue(string key, string value) => Values.GetValueOrDefault($@"{key}\{value}", "");
+    public string GetRegistryValue(string key, string value) => RegistryValues.GetValueOrDefault($@"{key}\{value}", "");
 }

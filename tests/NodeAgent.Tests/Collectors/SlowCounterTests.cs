@@ -7,7 +7,7 @@ public sealed class SlowCounterTests : IDisposable
     private static readonly MetricDescriptor s_requests = MetricDescriptor.Of("requests_total", "", MetricKind.Counter, 0);
 
     private readonly TestClock _clock = new(DateTimeOffset.UnixEpoch);
-    private readonly SlowSource _source = new();
+    private readonly FakeSlowCollector _source = new();
     private readonly CollectorSet _set;
 
     public SlowCounterTests() => _set = new CollectorSet([_source], _clock, _ => { });
@@ -15,77 +15,77 @@ public sealed class SlowCounterTests : IDisposable
     public void Dispose() => _set.Dispose();
 
     [Fact]
-    public void The_rate_between_two_readings_is_held_until_the_next_and_the_total_is_exact()
+    public void Holds_the_rate_until_the_next_reading_and_keeps_the_total_exact()
     {
-        Assert.All(Report(100, seconds: 5), rate => Assert.Equal(double.NaN, rate));
-        Assert.All(Report(150, seconds: 60), rate => Assert.Equal(10, rate));
-        Assert.All(Report(180, seconds: 5), rate => Assert.Equal(0.5, rate));
-        Assert.All(Report(180, seconds: 5), rate => Assert.Equal(0, rate));
+        Assert.All(ReportAndCollectRates(100, seconds: 5), rate => Assert.Equal(double.NaN, rate));
+        Assert.All(ReportAndCollectRates(150, seconds: 60), rate => Assert.Equal(10, rate));
+        Assert.All(ReportAndCollectRates(180, seconds: 5), rate => Assert.Equal(0.5, rate));
+        Assert.All(ReportAndCollectRates(180, seconds: 5), rate => Assert.Equal(0, rate));
         Assert.Equal(180, _set.Collect().Values[0]);
     }
 
     [Fact]
-    public void A_reset_has_no_rate_and_a_failed_reading_is_bridged()
+    public void Counter_reset_yields_no_rate_and_the_rate_spans_a_failed_reading()
     {
-        Report(100, seconds: 5);
-        Assert.Equal([double.NaN], Report(20, seconds: 5).Distinct());
-        Assert.Equal([double.NaN], Report(MetricValue.Missing, seconds: 5).Distinct());
-        Assert.Equal([3], Report(50, seconds: 5).Distinct());
+        ReportAndCollectRates(100, seconds: 5);
+        Assert.Equal([double.NaN], ReportAndCollectRates(20, seconds: 5).Distinct());
+        Assert.Equal([double.NaN], ReportAndCollectRates(MetricValue.Missing, seconds: 5).Distinct());
+        Assert.Equal([3], ReportAndCollectRates(50, seconds: 5).Distinct());
     }
 
     [Fact]
-    public void One_event_in_a_year_has_a_rate_above_zero()
+    public void Rate_is_positive_for_one_event_per_year()
     {
-        Report(0, seconds: 1);
+        ReportAndCollectRates(0, seconds: 1);
         _clock.Advance(TimeSpan.FromDays(365));
-        Assert.True(Report(1, seconds: 1)[0] > 0);
+        Assert.True(ReportAndCollectRates(1, seconds: 1)[0] > 0);
     }
 
     [Fact]
-    public void A_schema_change_does_not_interrupt_the_rate()
+    public void Schema_change_does_not_interrupt_the_rate()
     {
-        Report(0, seconds: 5);
-        Report(50, seconds: 5);
+        ReportAndCollectRates(0, seconds: 5);
+        ReportAndCollectRates(50, seconds: 5);
         _source.Descriptors = [MetricDescriptor.Of("queue", "", MetricKind.Gauge, 0), s_requests];
-        Assert.Equal([10], Report(100, seconds: 5).Distinct());
+        Assert.Equal([10], ReportAndCollectRates(100, seconds: 5).Distinct());
         Assert.Equal(3, _set.Schema.Count);
     }
 
     [Fact]
-    public void The_rate_of_a_pushed_counter_drops_to_zero_when_updates_stop()
+    public void Rate_of_a_pushed_counter_drops_to_zero_when_updates_stop()
     {
         _source.IsPushed = true;
-        Report(0, seconds: 10);
-        var rates = Report(100, seconds: 60);
+        ReportAndCollectRates(0, seconds: 10);
+        var rates = ReportAndCollectRates(100, seconds: 60);
         Assert.Equal([10], rates[..25].Distinct());
         Assert.Equal([0], rates[26..].Distinct());
     }
 
     [Fact]
-    public void An_increase_counts_even_if_the_time_of_the_reading_stands_still()
+    public void Counts_an_increase_when_the_reading_timestamp_is_unchanged()
     {
-        Report(0, seconds: 5);
+        ReportAndCollectRates(0, seconds: 5);
         _source.Total = 50;
-        Assert.Equal(10, NextRate());
+        Assert.Equal(10, CollectNextRate());
     }
 
     [Fact]
-    public void The_sample_command_shows_the_held_rate_and_hides_its_column()
+    public void Sample_command_shows_the_held_rate_and_hides_the_rate_series()
     {
-        Report(0, seconds: 5);
-        Report(50, seconds: 2);
+        ReportAndCollectRates(0, seconds: 5);
+        ReportAndCollectRates(50, seconds: 2);
         var (before, now) = (_set.Collect(), _set.Collect());
-        Assert.Contains("10.00 /s", SampleCommand.Table(_clock.GetUtcNow(), before, now, 1), StringComparison.Ordinal);
-        Assert.DoesNotContain(".rate", SampleCommand.Json(_clock.GetUtcNow(), now), StringComparison.Ordinal);
+        Assert.Contains("10.00 /s", SampleCommand.FormatTable(_clock.GetUtcNow(), before, now, 1), StringComparison.Ordinal);
+        Assert.DoesNotContain(".rate", SampleCommand.FormatJson(_clock.GetUtcNow(), now), StringComparison.Ordinal);
     }
 
-    private double[] Report(long total, int seconds)
+    private double[] ReportAndCollectRates(long total, int seconds)
     {
         (_source.Total, _source.ReadAtMs) = (total, _clock.GetUtcNow().ToUnixTimeMilliseconds());
-        return [.. Enumerable.Range(0, seconds).Select(_ => NextRate())];
+        return [.. Enumerable.Range(0, seconds).Select(_ => CollectNextRate())];
     }
 
-    private double NextRate()
+    private double CollectNextRate()
     {
         var (schema, values, _) = _set.Collect();
         _clock.Advance(TimeSpan.FromSeconds(1));
@@ -93,7 +93,7 @@ public sealed class SlowCounterTests : IDisposable
         return schema.Descriptors[column].ToDouble(values[column]);
     }
 
-    private sealed class SlowSource : ICollector, ISlowCounters
+    private sealed class FakeSlowCollector : ICollector, ISlowCounters
     {
         public string Name => "slow";
 
@@ -111,6 +111,6 @@ public sealed class SlowCounterTests : IDisposable
 
         public void Write(Span<long> values) => values.Fill(Total);
 
-        public ReadingTime ReadAt(int column) => new(ReadAtMs, IsPushed);
+        public ReadingTime GetReadingTime(int column) => new(ReadAtMs, IsPushed);
     }
 }

@@ -5,10 +5,10 @@ using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
-/// <summary>Checks what <see cref="FakeSystemd"/> assumes against a real systemd.</summary>
+/// <summary>Verifies the assumptions of <see cref="FakeSystemd"/> against a real systemd instance.</summary>
 public sealed class SystemdBusTests : IDisposable
 {
-    private const string Units = """
+    private const string SetupScript = """
         cd /etc/systemd/system
         job() {
             printf "[Unit]\n$3\n[Service]\nType=oneshot\n$2\n" >$1.service
@@ -32,39 +32,39 @@ public sealed class SystemdBusTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [FactWith("root own-mounts systemd-nspawn dbus-daemon pgrep")]
-    public async Task Results_crashes_and_aliases_come_from_systemd()
+    public async Task Reads_job_results_crashes_and_aliases_from_real_systemd()
     {
         var dotnet = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
-        using var machine = Start(Path.Combine(Clone.Root, ".ci/booted-machine"), _folder, _folder, dotnet);
+        using var machine = Start(Path.Combine(RepositoryPaths.Root, ".ci/booted-machine"), _folder, _folder, dotnet);
         try
         {
-            var init = await new StreamReader(machine.StandardOutput).ReadLineAsync().WaitAsync(Timeout);
-            Assert.NotNull(init);
-            using var setup = Start("nsenter", "--target", init, "--all", "sh", "-ec", Units);
+            var initPid = await new StreamReader(machine.StandardOutput).ReadLineAsync().WaitAsync(Timeout);
+            Assert.NotNull(initPid);
+            using var setup = Start("nsenter", "--target", initPid, "--all", "sh", "-ec", SetupScript);
             Assert.Equal(0, (await setup.Exited.WaitAsync(Timeout)).Code);
 
             var jobs = new JobRegistry(null, TimeProvider.System, Assert.Fail);
-            using var watch = new SystemdWatch(new SystemdBus($"/proc/{init}/root", TimeProvider.System), jobs, TimeProvider.System);
+            using var watch = new SystemdWatcher(new SystemdBus($"/proc/{initPid}/root", TimeProvider.System), jobs, TimeProvider.System);
             watch.Watch(["store.service", "crash.service", "template@.service"]);
             string[] expected = ["allowed good", "blocked failed (1)", "pre failed (1)", "skipped good", "stopped stopped"];
             using var timeout = new CancellationTokenSource(Timeout);
-            while (!timeout.IsCancellationRequested && (expected.Except(States()).Any() || Crashes() < 3))
+            while (!timeout.IsCancellationRequested && (expected.Except(GetJobStates()).Any() || GetCrashCount() < 3))
             {
-                watch.Look();
+                watch.Refresh();
                 await watch.Looking;
-                Assert.Null(watch.Problem);
+                Assert.Null(watch.LastError);
             }
 
-            Assert.Empty(expected.Except(States()));
-            Assert.InRange(Crashes(), 3, int.MaxValue);
+            Assert.Empty(expected.Except(GetJobStates()));
+            Assert.InRange(GetCrashCount(), 3, int.MaxValue);
             Assert.Equal((true, false), (watch.IsRunning("store.service"), watch.IsRunning("crash.service")));
 
-            IEnumerable<string> States() => jobs.All.Select(job => $"{job.Name} {job.State(0)}");
-            int Crashes() => watch.Crashes.GetValueOrDefault("crash.service");
+            IEnumerable<string> GetJobStates() => jobs.All.Select(job => $"{job.Name} {job.GetState(0)}");
+            int GetCrashCount() => watch.CrashCounts.GetValueOrDefault("crash.service");
         }
         finally
         {
-            machine.Signal(ChildProcess.SigTerm);
+            machine.SendSignal(ChildProcess.SigTerm);
             await machine.Exited.WaitAsync(Timeout);
         }
     }

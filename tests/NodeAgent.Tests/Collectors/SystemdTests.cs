@@ -5,30 +5,30 @@ namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
 public sealed class SystemdTests : IDisposable
 {
-    private const long Minute = 60_000;
-    private const long Hour = 60 * Minute;
-    private const long Boot = 100 * Hour;
+    private const long MinuteMs = 60_000;
+    private const long HourMs = 60 * MinuteMs;
+    private const long BootTimeMs = 100 * HourMs;
 
-    private readonly TestClock _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(Boot));
+    private readonly TestClock _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(BootTimeMs));
     private readonly FakeSystemd _systemd = new();
     private readonly WatchedCommands _watched = new();
-    private readonly JobRegistry _book;
-    private readonly SystemdWatch _watch;
+    private readonly JobRegistry _jobRegistry;
+    private readonly SystemdWatcher _watch;
     private readonly UnitCollector _units;
     private readonly JobCollector _jobs;
     private long _tick;
 
     public SystemdTests()
     {
-        _book = new JobRegistry(null, _clock, Assert.Fail);
-        _watch = new SystemdWatch(_systemd, _book, _clock);
+        _jobRegistry = new JobRegistry(null, _clock, Assert.Fail);
+        _watch = new SystemdWatcher(_systemd, _jobRegistry, _clock);
         _units = new UnitCollector("systemd", _watch, _watched);
-        _jobs = new JobCollector(_book, _clock);
-        _systemd.Set("timers.target", "active");
+        _jobs = new JobCollector(_jobRegistry, _clock);
+        _systemd.SetUnit("timers.target", "active");
         _clock.Advance(TimeSpan.FromHours(2));
     }
 
-    private string State => Assert.Single(_book.All).State(_clock.GetUtcNow().ToUnixTimeMilliseconds());
+    private string JobState => Assert.Single(_jobRegistry.All).GetState(_clock.GetUtcNow().ToUnixTimeMilliseconds());
 
     private SystemdTimer Timer
     {
@@ -45,128 +45,128 @@ public sealed class SystemdTests : IDisposable
     public void Dispose() => _units.Dispose();
 
     [Fact]
-    public void Timers_have_columns_only_when_they_fail()
+    public void Timer_has_series_only_when_its_job_fails()
     {
-        AddBackup();
-        Assert.Equal(["systemd.units.failed=0"], Run());
-        Assert.Equal("good", State);
+        AddBackupTimer();
+        Assert.Equal(["systemd.units.failed=0"], CollectFor());
+        Assert.Equal("good", JobState);
 
-        Fail("signal", 143);
-        var columns = Run();
-        Assert.Contains("systemd.units.failed=0", columns);
-        Assert.Contains("job.exit_code{job=backup}=143", columns);
+        FailBackupService("signal", 143);
+        var series = CollectFor();
+        Assert.Contains("systemd.units.failed=0", series);
+        Assert.Contains("job.exit_code{job=backup}=143", series);
     }
 
     [Theory]
-    [InlineData("exit-code", 0, "failed (1)")] // ExecStartPre=
+    [InlineData("exit-code", 0, "failed (1)")] // ExecStartPre= failed
     [InlineData("timeout", 0, "failed (1)")]
     [InlineData("success", 2, "good")] // SuccessExitStatus=2
     [InlineData("exec-condition", 0, "good")]
-    public void The_result_decides_whether_a_run_failed(string result, int mainExitCode, string state)
+    public void Unit_result_determines_whether_a_run_failed(string result, int mainExitCode, string state)
     {
-        AddBackup();
+        AddBackupTimer();
         Service = Service with { Result = result, MainExitCode = mainExitCode };
-        Run();
-        Assert.Equal(state, State);
+        CollectFor();
+        Assert.Equal(state, JobState);
     }
 
     [Theory]
     [InlineData(false, false, "failed (1)")]
     [InlineData(true, false, "good")]
     [InlineData(false, true, "running")]
-    public void A_trigger_that_starts_nothing_fails_unless_it_is_skipped_or_queued(bool isSkipped, bool isQueued, string state)
+    public void Trigger_without_a_run_is_a_failure_unless_skipped_or_queued(bool isSkipped, bool isQueued, string state)
     {
-        AddBackup();
-        Service = new(default, default, "success", 0) { SkippedMonotonicMs = isSkipped ? 2 * Hour : 0, HasJob = isQueued };
-        Run();
-        Assert.Equal(state, State);
+        AddBackupTimer();
+        Service = new(default, default, "success", 0) { SkippedMonotonicMs = isSkipped ? 2 * HourMs : 0, HasJob = isQueued };
+        CollectFor();
+        Assert.Equal(state, JobState);
     }
 
     [Theory]
     [InlineData("active", "running", "running")]
     [InlineData("active", "elapsed", "good")]
     [InlineData("inactive", "dead", "stopped")]
-    public void A_timer_without_a_next_trigger_is_late_after_its_interval(string active, string subState, string state)
+    public void Timer_without_a_next_trigger_is_late_after_its_interval(string active, string subState, string state)
     {
-        AddBackup();
-        _systemd.Set("backup.timer", active, subState);
-        Timer = Timer with { Next = default, ChangedMonotonicMs = 110 * Minute };
+        AddBackupTimer();
+        _systemd.SetUnit("backup.timer", active, subState);
+        Timer = Timer with { NextTrigger = default, ChangedMonotonicMs = 110 * MinuteMs };
         Service = Service with { IsRunning = subState == "running" };
-        Run();
-        Assert.Equal(state, State);
+        CollectFor();
+        Assert.Equal(state, JobState);
 
         _clock.Advance(TimeSpan.FromHours(1));
-        Assert.Contains(Run(), c => c.StartsWith("job.overdue{job=backup}=") && !c.EndsWith("=0"));
-        Assert.Equal("late", State);
+        Assert.Contains(CollectFor(), c => c.StartsWith("job.overdue{job=backup}=") && !c.EndsWith("=0"));
+        Assert.Equal("late", JobState);
     }
 
     [Fact]
-    public void A_timer_that_does_not_repeat_is_never_late()
+    public void One_shot_timer_is_never_late()
     {
-        AddBackup();
-        _systemd.Set("backup.timer", "active", "elapsed");
-        Timer = Timer with { Next = default, IntervalMs = null };
+        AddBackupTimer();
+        _systemd.SetUnit("backup.timer", "active", "elapsed");
+        Timer = Timer with { NextTrigger = default, IntervalMs = null };
         _clock.Advance(TimeSpan.FromDays(30));
-        Run();
-        Assert.Equal("good", State);
+        CollectFor();
+        Assert.Equal("good", JobState);
     }
 
     [Fact]
-    public void A_monotonic_timer_is_late_only_after_its_accuracy()
+    public void Monotonic_timer_is_late_only_after_its_accuracy_window()
     {
-        AddBackup();
-        Timer = Timer with { Next = new SystemdTime(0, Hour), AccuracyMs = Hour };
-        Run();
-        Assert.Equal(("good", Boot + Hour), (State, _book.All.Single().Timer!.NextMs));
-        Run(300);
-        Assert.Equal("late", State);
+        AddBackupTimer();
+        Timer = Timer with { NextTrigger = new SystemdTime(0, HourMs), AccuracyMs = HourMs };
+        CollectFor();
+        Assert.Equal(("good", BootTimeMs + HourMs), (JobState, _jobRegistry.All.Single().Timer!.NextMs));
+        CollectFor(300);
+        Assert.Equal("late", JobState);
     }
 
     [Fact]
-    public void Disabling_a_failing_timer_ends_its_alerts()
+    public void Disabling_a_failing_timer_removes_its_job_and_series()
     {
-        AddBackup();
-        Fail("exit-code", 3);
-        Assert.Contains("job.exit_code{job=backup}=3", Run(20));
+        AddBackupTimer();
+        FailBackupService("exit-code", 3);
+        Assert.Contains("job.exit_code{job=backup}=3", CollectFor(20));
 
-        _systemd.Set("backup.timer", "inactive", "dead");
+        _systemd.SetUnit("backup.timer", "inactive", "dead");
         Timer = Timer with { WantedBy = [] };
-        Assert.Equal(["systemd.units.failed=0"], Run(20));
-        Assert.Empty(_book.All);
+        Assert.Equal(["systemd.units.failed=0"], CollectFor(20));
+        Assert.Empty(_jobRegistry.All);
     }
 
     [Fact]
-    public void A_timer_that_a_condition_skips_is_no_job()
+    public void Timer_skipped_by_a_condition_is_not_a_job()
     {
-        AddBackup();
-        _systemd.Set("backup.timer", "inactive", "dead");
+        AddBackupTimer();
+        _systemd.SetUnit("backup.timer", "inactive", "dead");
         Timer = Timer with { IsSkipped = true };
-        Run();
-        Assert.Empty(_book.All);
+        CollectFor();
+        Assert.Empty(_jobRegistry.All);
     }
 
     [Fact]
     public void Podman_health_checks_are_neither_jobs_nor_failed_units()
     {
         var id = new string('a', 64);
-        _systemd.Set($"{id}-1f2e.timer", "active", "waiting");
-        _systemd.Set($"{id}-1f2e.service", "failed");
-        Assert.Equal(["systemd.units.failed=0"], Run());
-        Assert.Empty(_book.All);
+        _systemd.SetUnit($"{id}-1f2e.timer", "active", "waiting");
+        _systemd.SetUnit($"{id}-1f2e.service", "failed");
+        Assert.Equal(["systemd.units.failed=0"], CollectFor());
+        Assert.Empty(_jobRegistry.All);
     }
 
     [Fact]
-    public void Timers_over_the_limit_are_a_fault_and_leave_room_for_reported_jobs()
+    public void Exceeding_the_timer_limit_reports_an_error_and_leaves_room_for_reported_jobs()
     {
         for (var n = 0; n < 502; n++)
         {
-            _systemd.Set($"t{n}.timer", "active", "waiting");
-            _systemd.Timers[$"t{n}.timer"] = new SystemdTimer($"t{n}.service", default, At(9 * Hour));
+            _systemd.SetUnit($"t{n}.timer", "active", "waiting");
+            _systemd.Timers[$"t{n}.timer"] = new SystemdTimer($"t{n}.service", default, TimeAfterBoot(9 * HourMs));
         }
 
-        Run();
-        Assert.Equal(["timers (2 are over the limit of 500)"], _units.Faults);
-        Assert.Null(_book.Report("cron", false, 1, 1, ""));
+        CollectFor();
+        Assert.Equal(["timers (2 are over the limit of 500)"], _units.Errors);
+        Assert.Null(_jobRegistry.Report("cron", false, 1, 1, ""));
     }
 
     [Theory]
@@ -182,48 +182,48 @@ public sealed class SystemdTests : IDisposable
     [InlineData("*-*~01 00:00:00", 31 * 86_400)]
     [InlineData("*-01,07-01 00:00:00", 186 * 86_400)]
     [InlineData("2030-01-01 00:00:00", null)]
-    public void The_interval_of_a_calendar_expression_is_its_longest_gap(string expression, int? seconds) =>
-        Assert.Equal(seconds * 1000L, CalendarInterval.MaxMs(expression));
+    public void Calendar_interval_is_the_longest_gap_between_triggers(string expression, int? seconds) =>
+        Assert.Equal(seconds * 1000L, CalendarInterval.EstimateMaxIntervalMs(expression));
 
     [Fact]
-    public void A_failed_unit_is_named_and_one_that_a_rule_names_is_watched()
+    public void Reports_failed_units_and_units_referenced_by_rules()
     {
-        _systemd.Set("web.service", "active");
-        _systemd.Set("db.service", "failed");
-        _watched.Use([], ["web.service", "gone.service"]);
+        _systemd.SetUnit("web.service", "active");
+        _systemd.SetUnit("db.service", "failed");
+        _watched.Update([], ["web.service", "gone.service"]);
         Assert.Equal(
             [
                 "systemd.units.failed=1", "systemd.unit.failed{unit=db.service}=1", "systemd.unit.active{unit=web.service}=1",
                 "systemd.unit.active{unit=gone.service}=0",
             ],
-            Run());
+            CollectFor());
 
-        _systemd.Set("db.service", "active");
+        _systemd.SetUnit("db.service", "active");
         _systemd.Unload("web.service");
-        Assert.Equal(["0", "0", "0", "0"], Run().Select(c => c.Split('=')[^1]));
+        Assert.Equal(["0", "0", "0", "0"], CollectFor().Select(c => c.Split('=')[^1]));
     }
 
     [Fact]
-    public void Failed_units_over_the_limit_are_a_fault()
+    public void Exceeding_the_failed_unit_limit_reports_an_error()
     {
         for (var n = 0; n < 51; n++)
         {
-            _systemd.Set($"s{n}.service", "failed");
+            _systemd.SetUnit($"s{n}.service", "failed");
         }
 
-        Assert.Contains("systemd.units.failed=51", Run());
-        Assert.Equal(["failed units (only the first 50 are reported by name)"], _units.Faults);
+        Assert.Contains("systemd.units.failed=51", CollectFor());
+        Assert.Equal(["failed units (only the first 50 are reported by name)"], _units.Errors);
     }
 
     [Fact]
-    public void A_rule_may_name_an_alias_or_a_service_that_a_timer_starts()
+    public void Rule_can_reference_an_alias_or_a_timer_triggered_service()
     {
-        AddBackup();
-        _systemd.Set("backup.service", "active", "running");
-        _systemd.Set("ssh.service", "active", "running");
+        AddBackupTimer();
+        _systemd.SetUnit("backup.service", "active", "running");
+        _systemd.SetUnit("ssh.service", "active", "running");
         _systemd.Aliases["sshd.service"] = "ssh.service";
-        _watched.Use([], ["sshd.service", "backup.service"]);
-        Assert.Equal(["systemd.unit.active{unit=sshd.service}=1", "systemd.unit.active{unit=backup.service}=1"], Run()[1..]);
+        _watched.Update([], ["sshd.service", "backup.service"]);
+        Assert.Equal(["systemd.unit.active{unit=sshd.service}=1", "systemd.unit.active{unit=backup.service}=1"], CollectFor()[1..]);
         Assert.Contains("ssh.service", _watched.MeasuredUnits.ToArray());
     }
 
@@ -232,36 +232,36 @@ public sealed class SystemdTests : IDisposable
     [InlineData("auto-restart-queued", 20, 0)]
     [InlineData("start", 20, 1)]
     [InlineData("start", 330, 0)]
-    public void An_activating_service_runs_unless_it_waits_for_a_restart_or_hangs(string subState, int seconds, int active)
+    public void Activating_service_is_active_unless_it_awaits_a_restart_or_hangs(string subState, int seconds, int active)
     {
-        _systemd.Set("shop.service", "activating", subState);
-        _watched.Use([], ["shop.service"]);
-        Assert.Contains($"systemd.unit.active{{unit=shop.service}}={active}", Run(seconds));
+        _systemd.SetUnit("shop.service", "activating", subState);
+        _watched.Update([], ["shop.service"]);
+        Assert.Contains($"systemd.unit.active{{unit=shop.service}}={active}", CollectFor(seconds));
     }
 
     [Fact]
-    public void Crashes_are_counted_until_the_service_has_run_for_ten_minutes()
+    public void Crash_count_resets_after_the_service_runs_for_ten_minutes()
     {
-        _systemd.Set("shop.service", "active", "running");
+        _systemd.SetUnit("shop.service", "active", "running");
         for (var restarts = 41u; restarts <= 43; restarts++)
         {
             _systemd.Restart("shop.service", "exit-code", restarts);
         }
 
-        Assert.Contains("systemd.unit.crashes{unit=shop.service}=3", Run(12));
+        Assert.Contains("systemd.unit.crashes{unit=shop.service}=3", CollectFor(12));
 
-        _systemd.Set("db.service", "activating", "auto-restart");
+        _systemd.SetUnit("db.service", "activating", "auto-restart");
         _systemd.Restart("db.service", "signal", 1);
         _systemd.Restart("db.service", "signal", 2);
-        Assert.Contains("systemd.unit.crashes{unit=db.service}=2", Run(12));
-        Assert.Contains("systemd.unit.crashes{unit=shop.service}=0", Run(600));
+        Assert.Contains("systemd.unit.crashes{unit=db.service}=2", CollectFor(12));
+        Assert.Contains("systemd.unit.crashes{unit=shop.service}=0", CollectFor(600));
     }
 
     [Fact]
-    public void Clean_exits_and_manual_restarts_are_no_crashes()
+    public void Clean_exits_and_manual_restarts_are_not_counted_as_crashes()
     {
-        _systemd.Set("worker.service", "active", "running");
-        _systemd.Set("java.service", "active", "running");
+        _systemd.SetUnit("worker.service", "active", "running");
+        _systemd.SetUnit("java.service", "active", "running");
         for (var restarts = 1u; restarts <= 5; restarts++)
         {
             _systemd.Restart("worker.service", "success", restarts);
@@ -269,44 +269,44 @@ public sealed class SystemdTests : IDisposable
             _systemd.Signal("java.service", "success", 0);
         }
 
-        Assert.Equal(["systemd.units.failed=0"], Run());
+        Assert.Equal(["systemd.units.failed=0"], CollectFor());
     }
 
     [Fact]
-    public void A_machine_without_systemd_has_no_columns_and_one_whose_systemd_fails_says_so()
+    public void Reports_nothing_without_systemd_and_throws_when_systemd_fails()
     {
-        _systemd.IsThere = false;
-        Assert.Empty(Run());
+        _systemd.IsAvailable = false;
+        Assert.Empty(CollectFor());
 
-        _systemd.IsThere = true;
+        _systemd.IsAvailable = true;
         _systemd.Fault = new IOException("broken pipe");
-        Assert.Equal("systemd does not answer: broken pipe", Assert.Throws<IOException>(() => Run()).Message);
+        Assert.Equal("systemd does not answer: broken pipe", Assert.Throws<IOException>(() => CollectFor()).Message);
 
         // CollectorSet disposes a failed collector and retries it later.
         _units.Dispose();
         _systemd.Fault = null;
-        Assert.Equal(["systemd.units.failed=0"], Run());
+        Assert.Equal(["systemd.units.failed=0"], CollectFor());
     }
 
-    private static SystemdTime At(long sinceBootMs) => new(Boot + sinceBootMs, sinceBootMs);
+    private static SystemdTime TimeAfterBoot(long sinceBootMs) => new(BootTimeMs + sinceBootMs, sinceBootMs);
 
-    /// <summary>An hourly timer whose service succeeded 20 minutes ago.</summary>
-    private void AddBackup()
+    /// <summary>Adds an hourly timer whose service succeeded about 20 minutes ago.</summary>
+    private void AddBackupTimer()
     {
-        _systemd.Set("backup.timer", "active", "waiting");
-        _systemd.Set("backup.service", "inactive", "dead");
-        Timer = new("backup.service", At(100 * Minute), new(Boot + (160 * Minute), 0)) { IntervalMs = Hour, WantedBy = ["timers.target"] };
-        Service = new(At(100 * Minute), At(101 * Minute), "success", 0);
+        _systemd.SetUnit("backup.timer", "active", "waiting");
+        _systemd.SetUnit("backup.service", "inactive", "dead");
+        Timer = new("backup.service", TimeAfterBoot(100 * MinuteMs), new(BootTimeMs + (160 * MinuteMs), 0)) { IntervalMs = HourMs, WantedBy = ["timers.target"] };
+        Service = new(TimeAfterBoot(100 * MinuteMs), TimeAfterBoot(101 * MinuteMs), "success", 0);
     }
 
-    private void Fail(string result, int exitCode)
+    private void FailBackupService(string result, int exitCode)
     {
-        _systemd.Set("backup.service", "failed", "failed");
+        _systemd.SetUnit("backup.service", "failed", "failed");
         Service = Service with { Result = result, MainExitCode = exitCode };
     }
 
-    /// <summary>Samples for some time and returns the columns with their values.</summary>
-    private string[] Run(int seconds = 61)
+    /// <summary>Collects once per simulated second and returns the final samples as "series=value" strings.</summary>
+    private string[] CollectFor(int seconds = 61)
     {
         ICollector[] collectors = [_units, _jobs];
         for (var second = 0; second < seconds; second++)

@@ -22,43 +22,43 @@ public sealed class UpdatesCollectorTests
     [InlineData("6.13.0-rc3", "6.13.0-rc4", true)]
     [InlineData("5.14.0-427.el9.x86_64", "5.14.0-427.2.1.el9_4.x86_64", true)]
     [InlineData("5.14.0-427.2.1.el9_4.x86_64", "5.14.0-427.el9.x86_64", false)]
-    public void A_newer_kernel_of_the_same_kind_waits_for_a_restart(string running, string installed, bool expected) =>
+    public void Detects_a_newer_installed_kernel_of_the_same_flavor(string running, string installed, bool expected) =>
         Assert.Equal(expected, UpdatesCollector.IsNewerInstalled(running, [running, installed]));
 
     [Fact]
-    public void The_age_of_the_lists_and_the_restart_need_no_helper()
+    public void Reports_package_list_age_and_reboot_status_without_the_helper()
     {
         var clock = new TestClock(DateTimeOffset.UnixEpoch.AddDays(20_000));
-        using var tree = new KernelTree().With("proc/sys/kernel/osrelease", "6.1.0-28-amd64\n")
-            .With("lib/modules/6.1.0-28-amd64/modules.dep", "")
-            .With("lib/modules/6.1.0-31-amd64/build", "") // headers alone
-            .With("var/lib/dpkg/status", "").With("var/lib/apt/lists/x", "");
+        using var tree = new KernelTree().WithFile("proc/sys/kernel/osrelease", "6.1.0-28-amd64\n")
+            .WithFile("lib/modules/6.1.0-28-amd64/modules.dep", "")
+            .WithFile("lib/modules/6.1.0-31-amd64/build", "") // Headers only
+            .WithFile("var/lib/dpkg/status", "").WithFile("var/lib/apt/lists/x", "");
         Directory.SetLastWriteTimeUtc(Path.Combine(tree.Root, "var/lib/apt/lists"), clock.GetUtcNow().UtcDateTime.AddHours(-50.5));
-        Assert.Equal([("system.reboot.required", 0L), ("system.updates.age", 50 * 3600L)], Look());
-        tree.With("lib/modules/6.1.0-31-amd64/modules.dep", "");
-        Assert.Equal(("system.reboot.required", 1), Look()[0]);
-        tree.With("run/systemd/container", "lxc\n");
-        Assert.Empty(Look());
+        Assert.Equal([("system.reboot.required", 0L), ("system.updates.age", 50 * 3600L)], CollectValues());
+        tree.WithFile("lib/modules/6.1.0-31-amd64/modules.dep", "");
+        Assert.Equal(("system.reboot.required", 1), CollectValues()[0]);
+        tree.WithFile("run/systemd/container", "lxc\n");
+        Assert.Empty(CollectValues());
 
-        List<(string, long)> Look() =>
-            [.. Fixture.Collect(new UpdatesCollector(tree.Root, new HelperClient(tree.Root, clock), clock)).Select(v => (v.Key, v.Value))];
+        List<(string, long)> CollectValues() =>
+            [.. ProcFixture.Collect(new UpdatesCollector(tree.Root, new HelperClient(tree.Root, clock), clock)).Select(v => (v.Key, v.Value))];
     }
 
     [Theory]
     [InlineData("run/reboot-required")]
     [InlineData("lib/modules/6.12.4-arch1-1/modules.dep")]
-    public void A_reboot_is_reported_without_the_modules_of_the_running_kernel(string file)
+    public void Reports_a_required_reboot_when_the_running_kernel_has_no_modules(string file)
     {
-        using var tree = new KernelTree().With("proc/sys/kernel/osrelease", "6.12.1-arch1-1\n").With(file, "");
-        Assert.Equal(1, Fixture.Collect(Collector(tree))["system.reboot.required"]);
+        using var tree = new KernelTree().WithFile("proc/sys/kernel/osrelease", "6.12.1-arch1-1\n").WithFile(file, "");
+        Assert.Equal(1, ProcFixture.Collect(CreateCollector(tree))["system.reboot.required"]);
     }
 
     [Theory]
     [InlineData("agent")]
     [InlineData("seed")]
-    public void The_packaged_services_can_see_kernel_modules_and_NVIDIA_devices(string program)
+    public void Packaged_units_allow_access_to_kernel_modules_and_NVIDIA_devices(string program)
     {
-        var unit = File.ReadAllLines(Path.Combine(Clone.Root, $"packaging/clustermonitor-{program}.service"));
+        var unit = File.ReadAllLines(Path.Combine(RepositoryPaths.Root, $"packaging/clustermonitor-{program}.service"));
         Assert.DoesNotContain(unit, line => line.Split('=')[0] is "ProtectKernelModules" or "PrivateDevices");
         Assert.Contains("CapabilityBoundingSet=CAP_NET_RAW", unit);
         Assert.Contains("DevicePolicy=closed", unit);
@@ -66,22 +66,22 @@ public sealed class UpdatesCollectorTests
     }
 
     [Theory]
-    [InlineData("dnf", 0, 720)] // dnf 4 creates and deletes a lock file in the top folder on every run
-    [InlineData("libdnf5", 960, 2)] // dnf5 does not touch it for a refresh
-    public void The_age_of_dnf_metadata_is_that_of_its_newest_file(string cache, int folderHours, int fileHours)
+    [InlineData("dnf", 0, 720)] // dnf 4 touches the directory on every run.
+    [InlineData("libdnf5", 960, 2)] // A dnf5 refresh does not touch the directory.
+    public void Dnf_metadata_age_is_the_age_of_the_newest_file(string cache, int folderHours, int fileHours)
     {
         const string Repodata = "baseos-522ed8e2b2f761ff/repodata";
-        using var tree = new KernelTree().With("var/lib/rpm/rpmdb.sqlite", "");
+        using var tree = new KernelTree().WithFile("var/lib/rpm/rpmdb.sqlite", "");
         Touch(tree, $"var/cache/{cache}/{Repodata}/repomd.xml", hoursAgo: 1000);
         Touch(tree, $"var/cache/{cache}/{Repodata}/primary.xml.gz", fileHours);
         Directory.SetLastWriteTimeUtc($"{tree.Root}/var/cache/{cache}", HoursAgo(folderHours));
-        Assert.Equal(fileHours * 3600, Fixture.Collect(Collector(tree))["system.updates.age"]);
+        Assert.Equal(fileHours * 3600, ProcFixture.Collect(CreateCollector(tree))["system.updates.age"]);
     }
 
     [Fact]
-    public void Updates_are_counted_after_a_change_at_most_every_ten_minutes_and_at_least_daily()
+    public void Recounts_updates_at_most_every_ten_minutes_after_a_change_and_at_least_daily()
     {
-        using var tree = new KernelTree().With("waiting", "1");
+        using var tree = new KernelTree().WithFile("waiting", "1");
         Touch(tree, "var/cache/dnf/baseos-522ed8e2b2f761ff/repodata/repomd.xml", hoursAgo: 50);
         Touch(tree, "usr/lib/sysimage/rpm/rpmdb.sqlite", hoursAgo: 50);
         Touch(tree, "usr/lib/sysimage/rpm/rpmdb.sqlite-wal", hoursAgo: 50);
@@ -90,33 +90,33 @@ public sealed class UpdatesCollectorTests
             touch var/cache/dnf/metadata_lock.pid usr/lib/sysimage/rpm/rpmdb.sqlite-shm; rm var/cache/dnf/metadata_lock.pid
             seq -f 'package%g.x86_64  2-1  baseos' $(cat waiting); exit 100
             """);
-        using var helper = new StandInHelper(tree.Root, "updates");
-        using var updates = new CollectorDriver(Collector(tree));
-        updates.Until(v => v.GetValueOrDefault("system.updates.waiting") == 1);
+        using var helper = new FakeHelperHost(tree.Root, "updates");
+        using var updates = new CollectorDriver(CreateCollector(tree));
+        updates.AdvanceUntil(v => v.GetValueOrDefault("system.updates.waiting") == 1);
         updates.Advance(7200);
 
-        tree.With("waiting", "2");
+        tree.WithFile("waiting", "2");
         Touch(tree, "usr/lib/sysimage/rpm/rpmdb.sqlite-wal", hoursAgo: 1);
-        updates.Until(v => v["system.updates.waiting"] == 2);
+        updates.AdvanceUntil(v => v["system.updates.waiting"] == 2);
 
-        tree.With("waiting", "3");
+        tree.WithFile("waiting", "3");
         Touch(tree, "usr/lib/sysimage/rpm/rpmdb.sqlite-wal", hoursAgo: 0);
         Assert.Equal(2, updates.Advance(60)["system.updates.waiting"]);
         updates.Advance(600);
-        updates.Until(v => v["system.updates.waiting"] == 3);
+        updates.AdvanceUntil(v => v["system.updates.waiting"] == 3);
 
-        tree.With("waiting", "4");
+        tree.WithFile("waiting", "4");
         updates.Advance(86_400);
-        updates.Until(v => v["system.updates.waiting"] == 4);
-        Assert.True(SpinWait.SpinUntil(() => helper.Answers >= 4, TimeSpan.FromSeconds(20)));
-        Assert.Equal(4, helper.Answers);
+        updates.AdvanceUntil(v => v["system.updates.waiting"] == 4);
+        Assert.True(SpinWait.SpinUntil(() => helper.ResponseCount >= 4, TimeSpan.FromSeconds(20)));
+        Assert.Equal(4, helper.ResponseCount);
     }
 
-    private static UpdatesCollector Collector(KernelTree tree) =>
+    private static UpdatesCollector CreateCollector(KernelTree tree) =>
         new(tree.Root, new HelperClient(tree.Root, TimeProvider.System), TimeProvider.System);
 
     private static DateTime HoursAgo(int hours) => TimeProvider.System.GetUtcNow().UtcDateTime.AddHours(-hours - 0.1);
 
     private static void Touch(KernelTree tree, string file, int hoursAgo) =>
-        File.SetLastWriteTimeUtc(Path.Combine(tree.With(file, "").Root, file), HoursAgo(hoursAgo));
+        File.SetLastWriteTimeUtc(Path.Combine(tree.WithFile(file, "").Root, file), HoursAgo(hoursAgo));
 }

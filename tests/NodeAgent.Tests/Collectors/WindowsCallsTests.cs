@@ -7,11 +7,11 @@ using ClusterMonitor.NodeAgent.Collectors.Windows;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
-/// <summary>The native calls, against a C library that enforces the buffer size rules of Windows. Wine does not enforce them.</summary>
+/// <summary>Tests the native calls against a C library that enforces the Windows buffer size rules, which Wine does not enforce.</summary>
 [SuppressMessage("Interoperability", "CA1416", Justification = "A C library replaces the Windows libraries.")]
 public sealed class WindowsCallsTests
 {
-    private const string Source = """
+    private const string FakeLibrarySource = """
         #include <errno.h>
         #include <stdio.h>
         #include <string.h>
@@ -53,57 +53,57 @@ public sealed class WindowsCallsTests
         }
         """;
 
-    private static readonly Lazy<nint> s_library = new(Load);
+    private static readonly Lazy<nint> s_library = new(CompileAndLoadLibrary);
 
     [FactWith("cc")]
-    public void All_cores_are_read_with_a_small_buffer()
+    public void Reads_all_cores_with_a_small_buffer()
     {
         foreach (var cores in new[] { 8, 96, 512 })
         {
             Marshal.WriteInt32(NativeLibrary.GetExport(s_library.Value, "cores"), cores);
             byte[] buffer = [];
-            Assert.Equal(48 * cores, new WindowsCalls().Ask(WindowsInfoClass.Processors, ref buffer).Bytes.Length);
+            Assert.Equal(48 * cores, new WindowsCalls().Query(WindowsInfoClass.Processors, ref buffer).Bytes.Length);
             Assert.InRange(buffer.Length, 0, 32 * 1024);
         }
     }
 
     [FactWith("cc")]
-    public void A_query_that_refuses_every_buffer_fails_at_the_limit()
+    public void Query_fails_at_the_size_limit_when_every_buffer_is_rejected()
     {
         _ = s_library.Value;
         byte[] buffer = [];
-        var error = Assert.Throws<IOException>(() => new WindowsCalls().Ask(WindowsInfoClass.Processes, ref buffer).Address);
+        var error = Assert.Throws<IOException>(() => new WindowsCalls().Query(WindowsInfoClass.Processes, ref buffer).Address);
         Assert.Contains("64 MiB", error.Message, StringComparison.Ordinal);
     }
 
     [FactWith("cc")]
-    public void A_service_list_larger_than_256_KiB_is_read_in_pages()
+    public void Reads_a_service_list_larger_than_256_KiB_in_pages()
     {
         _ = s_library.Value;
         byte[] buffer = [];
-        var services = ServiceWatch.Parse(new WindowsCalls().Ask(WindowsInfoClass.Services, ref buffer));
+        var services = WindowsServiceWatcher.Parse(new WindowsCalls().Query(WindowsInfoClass.Services, ref buffer));
         Assert.Equal(Enumerable.Range(0, 9000).Select(n => $"service{n}"), services.Select(s => s.Name));
     }
 
-    /// <summary>On Linux every member of ServiceBase throws, as RequestAdditionalTime does on Windows during a shutdown.</summary>
+    /// <summary>On Linux, every ServiceBase member throws, as RequestAdditionalTime does on Windows during shutdown.</summary>
     [Fact]
     [SuppressMessage("Usage", "CA1816", Justification = "The finalizer of ServiceBase throws on Linux.")]
-    public void The_service_stops_the_agent_at_shutdown()
+    public void Service_stops_the_agent_on_system_shutdown()
     {
-        const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
+        const BindingFlags PrivateInstance = BindingFlags.Instance | BindingFlags.NonPublic;
         var type = typeof(AgentService);
         var service = RuntimeHelpers.GetUninitializedObject(type);
         GC.SuppressFinalize(service);
         using var stop = new CancellationTokenSource();
-        type.GetField("_stop", Private)!.SetValue(service, stop);
-        type.GetField("_running", Private)!.SetValue(service, Task.FromResult(0));
-        type.GetMethod("OnShutdown", Private)!.Invoke(service, null);
+        type.GetField("_stop", PrivateInstance)!.SetValue(service, stop);
+        type.GetField("_running", PrivateInstance)!.SetValue(service, Task.FromResult(0));
+        type.GetMethod("OnShutdown", PrivateInstance)!.Invoke(service, null);
         Assert.True(stop.IsCancellationRequested);
     }
 
-    private static nint Load()
+    private static nint CompileAndLoadLibrary()
     {
-        using var tree = new KernelTree().With("windows.c", Source);
+        using var tree = new KernelTree().WithFile("windows.c", FakeLibrarySource);
         using var compiler = Process.Start("cc", ["-shared", "-fPIC", "-w", "-o", $"{tree.Root}/windows.so", $"{tree.Root}/windows.c"]);
         compiler.WaitForExit();
         Assert.Equal(0, compiler.ExitCode);

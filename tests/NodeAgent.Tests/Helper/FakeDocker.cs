@@ -4,37 +4,35 @@ using System.Web;
 namespace ClusterMonitor.NodeAgent.Tests.Helper;
 
 /// <summary>
-/// The Docker Engine API on a Unix socket. The order of events and the restart count follow moby's daemon/monitor.go and daemon/kill.go,
-/// the event buffer daemon/events/events.go.
+/// A fake Docker Engine API on a Unix socket. Event order and restart counts follow daemon/monitor.go and daemon/kill.go in Moby, and the
+/// event buffer follows daemon/events/events.go.
 /// </summary>
 internal sealed class FakeDocker : IDisposable
 {
-    private const string Prefix = "/v1.47/";
-    private const int EventBuffer = 256;
+    private const string ApiPrefix = "/v1.47/";
+    private const int EventBufferSize = 256;
 
     private readonly TimeProvider _time;
-    private readonly StandInEngine _server;
+    private readonly FakeContainerEngine _server;
     private readonly List<DockerContainer> _containers = [];
     private readonly List<(long Time, string Json)> _events = [];
-    private int _created;
+    private int _createdCount;
 
     public FakeDocker(string root, TimeProvider time)
     {
         _time = time;
-        _server = new StandInEngine(Respond, $"{root}/run/docker.sock", "Api-Version: 1.47\r\n");
+        _server = new FakeContainerEngine(HandleRequest, $"{root}/run/docker.sock", "Api-Version: 1.47\r\n");
     }
 
-    /// <summary>The paths that were requested.</summary>
     public List<string> Requests { get; } = [];
 
-    /// <summary>Whether it answers everything with an error.</summary>
-    public bool IsBroken { get; set; }
+    public bool ShouldFailRequests { get; set; }
 
-    private long Now => _time.GetUtcNow().ToUnixTimeSeconds();
+    private long NowSeconds => _time.GetUtcNow().ToUnixTimeSeconds();
 
     public DockerContainer Run(string name, string health = "")
     {
-        var container = new DockerContainer($"{++_created:x12}".PadRight(64, 'd'), name) { Health = health };
+        var container = new DockerContainer($"{++_createdCount:x12}".PadRight(64, 'd'), name) { Health = health };
         _containers.Add(container);
         Start(container);
         return container;
@@ -43,32 +41,33 @@ internal sealed class FakeDocker : IDisposable
     public void Start(DockerContainer container)
     {
         container.RestartCount = container.State == "restarting" ? container.RestartCount : 0;
-        (container.State, container.Changed) = ("running", Now);
-        Log(container, "start");
+        (container.State, container.StateChangedAt) = ("running", NowSeconds);
+        RecordEvent(container, "start");
     }
 
-    /// <param name="restart">Its restart policy applies.</param>
+    /// <summary>Simulates a container exit.</summary>
+    /// <param name="restart">True if the restart policy applies.</param>
     public void Exit(DockerContainer container, int code, bool restart = false)
     {
         container.RestartCount += restart ? 1 : 0;
-        (container.State, container.ExitCode, container.Changed) = (restart ? "restarting" : "exited", code, Now);
-        Log(container, "die", code);
+        (container.State, container.ExitCode, container.StateChangedAt) = (restart ? "restarting" : "exited", code, NowSeconds);
+        RecordEvent(container, "die", code);
     }
 
     public void Stop(DockerContainer container, int code)
     {
-        Log(container, "kill");
+        RecordEvent(container, "kill");
         Exit(container, code);
-        Log(container, "stop");
+        RecordEvent(container, "stop");
     }
 
     public void Remove(DockerContainer container)
     {
         _containers.Remove(container);
-        Log(container, "destroy");
+        RecordEvent(container, "destroy");
     }
 
-    public void Log(DockerContainer container, string action, int? exitCode = null)
+    public void RecordEvent(DockerContainer container, string action, int? exitCode = null)
     {
         var attributes = new Dictionary<string, string> { ["name"] = container.Name };
         if (exitCode is not null)
@@ -76,36 +75,36 @@ internal sealed class FakeDocker : IDisposable
             attributes["exitCode"] = $"{exitCode}";
         }
 
-        var message = new { Type = "container", Action = action, Actor = new { ID = container.Id, Attributes = attributes }, time = Now };
-        _events.Add((Now, JsonSerializer.Serialize(message)));
+        var message = new { Type = "container", Action = action, Actor = new { ID = container.Id, Attributes = attributes }, time = NowSeconds };
+        _events.Add((NowSeconds, JsonSerializer.Serialize(message)));
     }
 
     public void Dispose() => _server.Dispose();
 
-    private string? Respond(string target)
+    private string? HandleRequest(string target)
     {
         var url = new Uri($"http://engine{target}");
         var query = HttpUtility.ParseQueryString(url.Query);
         Requests.Add(url.AbsolutePath);
-        return IsBroken ? null : url.AbsolutePath switch
+        return ShouldFailRequests ? null : url.AbsolutePath switch
         {
             "/_ping" => "OK",
-            $"{Prefix}containers/json" => JsonSerializer.Serialize(
-                _containers.Select(c => new { c.Id, Names = new[] { $"/{c.Name}" }, Image = "app:1", c.State, Status = StatusOf(c) })),
-            $"{Prefix}events" => string.Join('\n', _events.TakeLast(EventBuffer)
-                .Where(e => e.Time >= Seconds(query["since"]) && e.Time <= Seconds(query["until"]))
+            $"{ApiPrefix}containers/json" => JsonSerializer.Serialize(
+                _containers.Select(c => new { c.Id, Names = new[] { $"/{c.Name}" }, Image = "app:1", c.State, Status = FormatStatus(c) })),
+            $"{ApiPrefix}events" => string.Join('\n', _events.TakeLast(EventBufferSize)
+                .Where(e => e.Time >= ParseSeconds(query["since"]) && e.Time <= ParseSeconds(query["until"]))
                 .Select(e => e.Json)),
-            var path => _containers.Where(c => path == $"{Prefix}containers/{c.Id}/json")
+            var path => _containers.Where(c => path == $"{ApiPrefix}containers/{c.Id}/json")
                 .Select(c => JsonSerializer.Serialize(new { c.Id, c.RestartCount }))
                 .FirstOrDefault(),
         };
 
-        static long Seconds(string? text) => long.Parse(text!, System.Globalization.CultureInfo.InvariantCulture);
+        static long ParseSeconds(string? text) => long.Parse(text!, System.Globalization.CultureInfo.InvariantCulture);
     }
 
-    private string StatusOf(DockerContainer container)
+    private string FormatStatus(DockerContainer container)
     {
-        var age = (Now - container.Changed) switch
+        var age = (NowSeconds - container.StateChangedAt) switch
         {
             < 60 and var seconds => $"{seconds} seconds",
             < 3600 and var seconds => $"{seconds / 60} minutes",
@@ -130,6 +129,6 @@ internal sealed class DockerContainer(string id, string name)
     public int RestartCount { get; set; }
     public int ExitCode { get; set; }
 
-    /// <summary>Unix seconds of its last start or exit.</summary>
-    public long Changed { get; set; }
+    /// <summary>Gets or sets the time of the last start or exit, in Unix seconds.</summary>
+    public long StateChangedAt { get; set; }
 }

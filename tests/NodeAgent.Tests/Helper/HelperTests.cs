@@ -5,16 +5,16 @@ namespace ClusterMonitor.NodeAgent.Tests.Helper;
 
 public sealed class HelperTests : IDisposable
 {
-    private const string PodmansPath = "/v4.0.0/libpod/containers/json?all=true";
+    private const string PodmanListPath = "/v4.0.0/libpod/containers/json?all=true";
 
     private readonly string _root = Directory.CreateTempSubdirectory("helper-").FullName;
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Fact]
-    public async Task Containers_of_docker_have_names_images_and_health()
+    public async Task Lists_Docker_containers_with_name_image_and_health()
     {
-        using var engine = new StandInEngine($"{_root}/run/docker.sock", "/containers/json?all=true", """
+        using var engine = new FakeContainerEngine($"{_root}/run/docker.sock", "/containers/json?all=true", """
             [
               {"Id":"aa","Names":["/other/db","/shop-db-1"],"Image":"postgres:17","State":"running","Status":"Up 2 hours (healthy)"},
               {"Id":"bb","Names":["/web"],"Image":"nginx","State":"running","Status":"Up 3 seconds (health: starting)"},
@@ -31,20 +31,20 @@ public sealed class HelperTests : IDisposable
                 new("docker", "dd", "bad", "x", "running", "unhealthy"),
                 new("docker", "ee", "", "x", "created", ""),
             ],
-            await AskForContainers("containers"));
+            await RequestContainersAsync("containers"));
     }
 
     [Fact]
-    public async Task Containers_of_podman_and_of_ordinary_users_are_there_too()
+    public async Task Lists_Podman_and_rootless_containers()
     {
-        using var podman = new StandInEngine($"{_root}/run/podman/podman.sock", PodmansPath, """
+        using var podman = new FakeContainerEngine($"{_root}/run/podman/podman.sock", PodmanListPath, """
             [
               {"Id":"aa","Names":["web"],"Image":"localhost/tiny:1","State":"running","Status":"unhealthy","ExitCode":0,"IsInfra":false},
               {"Id":"bb","Names":["4be-infra"],"Image":"","State":"running","Status":"","IsInfra":true},
               {"Id":"cc","Names":["job"],"Image":"tiny","State":"exited","Status":"","ExitCode":3}
             ]
             """);
-        using var users = new StandInEngine(
+        using var rootlessDocker = new FakeContainerEngine(
             $"{_root}/run/user/1000/docker.sock",
             "/containers/json?all=true",
             """[{"Id":"dd","Names":["/own"],"Image":"i","State":"paused"}]""");
@@ -54,56 +54,56 @@ public sealed class HelperTests : IDisposable
                 new("podman", "cc", "job", "tiny", "exited (3)", ""),
                 new("docker", "dd", "own", "i", "paused", ""),
             ],
-            await AskForContainers("containers"));
+            await RequestContainersAsync("containers"));
     }
 
     [Fact]
-    public async Task A_machine_without_an_engine_has_no_containers() => Assert.Empty(await AskForContainers("containers"));
+    public async Task Returns_no_containers_when_no_engine_is_installed() => Assert.Empty(await RequestContainersAsync("containers"));
 
     [Fact]
-    public async Task What_the_owner_does_not_allow_is_refused_with_the_remedy()
+    public async Task Rejects_a_disallowed_task_and_names_the_setting_to_change()
     {
-        var refused = await Assert.ThrowsAnyAsync<IOException>(() => AskForContainers());
+        var error = await Assert.ThrowsAnyAsync<IOException>(() => RequestContainersAsync());
         Assert.Equal(
-            "the helper refused: the owner of this machine doesn't allow it: add containers to monitor.agent.helper", refused.Message);
+            "the helper refused: the owner of this machine doesn't allow it: add containers to monitor.agent.helper", error.Message);
     }
 
     [Theory]
     [InlineData("", "refused: a request is one line of at most 4096 bytes\n")]
     [InlineData("reboot\n", "refused: this version of the helper has no task \"reboot\"\n")]
     [InlineData("\n", "refused: this version of the helper has no task \"\"\n")]
-    public async Task A_request_that_makes_no_sense_is_refused(string request, string answer)
+    public async Task Rejects_an_invalid_request(string request, string expectedResponse)
     {
-        var (agent, helper) = await Connected();
+        var (agent, helper) = await CreateSocketPairAsync();
         using (agent)
         {
             await agent.SendAsync(Encoding.UTF8.GetBytes(request));
             agent.Shutdown(SocketShutdown.Send);
-            await Door("containers").AnswerAsync(helper, CancellationToken.None);
+            await CreateServer("containers").HandleRequestAsync(helper, CancellationToken.None);
             await helper.DisposeAsync();
             var bytes = new byte[1000];
-            Assert.Equal(answer, Encoding.UTF8.GetString(bytes, 0, await agent.ReceiveAsync(bytes)));
+            Assert.Equal(expectedResponse, Encoding.UTF8.GetString(bytes, 0, await agent.ReceiveAsync(bytes)));
         }
     }
 
     [Fact]
-    public async Task An_engine_that_talks_nonsense_is_named()
+    public async Task Error_names_the_engine_that_returned_an_invalid_response()
     {
-        using var engine = new StandInEngine($"{_root}/run/docker.sock", PodmansPath, "<html>");
-        var failed = await Assert.ThrowsAnyAsync<IOException>(() => AskForContainers("containers"));
-        Assert.StartsWith($"the helper failed: the engine at {_root}/run/docker.sock does not answer: ", failed.Message);
+        using var engine = new FakeContainerEngine($"{_root}/run/docker.sock", PodmanListPath, "<html>");
+        var error = await Assert.ThrowsAnyAsync<IOException>(() => RequestContainersAsync("containers"));
+        Assert.StartsWith($"the helper failed: the engine at {_root}/run/docker.sock does not answer: ", error.Message);
     }
 
     [Fact]
-    public async Task A_task_ends_when_the_agent_hangs_up()
+    public async Task Cancels_the_task_when_the_agent_disconnects()
     {
-        using var engine = new StandInEngine($"{_root}/run/docker.sock", null, "");
-        var (agent, helper) = await Connected();
+        using var engine = new FakeContainerEngine($"{_root}/run/docker.sock", null, "");
+        var (agent, helper) = await CreateSocketPairAsync();
         await agent.SendAsync("containers\n"u8.ToArray());
-        var answering = Door("containers").AnswerAsync(helper, CancellationToken.None);
-        await engine.Asked;
+        var serverTask = CreateServer("containers").HandleRequestAsync(helper, CancellationToken.None);
+        await engine.RequestReceived;
         agent.Dispose();
-        await answering.WaitAsync(TimeSpan.FromSeconds(10));
+        await serverTask.WaitAsync(TimeSpan.FromSeconds(10));
         await helper.DisposeAsync();
     }
 
@@ -111,20 +111,20 @@ public sealed class HelperTests : IDisposable
     [InlineData("on", "containers")]
     [InlineData("off", "")]
     [InlineData("containers", "containers")]
-    public void The_owner_allows_tasks_in_the_configuration(string value, string allowed) =>
-        Assert.Equal(allowed, string.Join(' ', HelperCatalog.AllowedBy(Settings(value)).Where(t => t == "containers")));
+    public void Reads_the_allowed_tasks_from_the_config(string value, string allowed) =>
+        Assert.Equal(allowed, string.Join(' ', HelperCatalog.GetAllowedTasks(LoadSettings(value)).Where(t => t == "containers")));
 
     [Fact]
-    public void A_misspelt_task_is_no_silent_off()
+    public void Throws_for_an_unknown_task_name_in_the_config()
     {
-        var wrong = Assert.Throws<UserError>(() => HelperCatalog.AllowedBy(Settings("container")));
-        Assert.Contains("on, off, or a list of containers", wrong.Message);
+        var error = Assert.Throws<UserError>(() => HelperCatalog.GetAllowedTasks(LoadSettings("container")));
+        Assert.Contains("on, off, or a list of containers", error.Message);
     }
 
-    private static MonitorSettings Settings(string value) =>
+    private static MonitorSettings LoadSettings(string value) =>
         SettingsLoader.Load(new Dictionary<string, string> { ["MONITOR_AGENT_HELPER"] = value }, Hocon.HoconObject.Empty);
 
-    private static async Task<(Socket Agent, NetworkStream Helper)> Connected()
+    private static async Task<(Socket Agent, NetworkStream Helper)> CreateSocketPairAsync()
     {
         var path = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
         using var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
@@ -137,24 +137,24 @@ public sealed class HelperTests : IDisposable
         return (agent, helper);
     }
 
-    private HelperServer Door(params string[] allowed) =>
-        new(() => new HelperConfig(allowed, _root, () => NodeAgent.Helper.Actions.ActionRights.None), TimeProvider.System, _ => { });
+    private HelperServer CreateServer(params string[] allowed) =>
+        new(() => new HelperConfig(allowed, _root, () => NodeAgent.Helper.Actions.ActionPermissions.None), TimeProvider.System, _ => { });
 
-    /// <summary>Asks as the agent does, and answers as systemd lets the helper do.</summary>
-    private async Task<ContainerInfo[]> AskForContainers(params string[] allowed)
+    /// <summary>Sends a request with the agent's client and serves a single connection, as under systemd socket activation.</summary>
+    private async Task<ContainerInfo[]> RequestContainersAsync(params string[] allowed)
     {
         Directory.CreateDirectory($"{_root}/run");
         using var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         listener.Bind(new UnixDomainSocketEndPoint($"{_root}/run/clustermonitor-helper"));
         listener.Listen();
         var client = new HelperClient(_root, TimeProvider.System);
-        Assert.True(client.IsThere);
-        var asking = client.AskAsync("containers");
+        Assert.True(client.IsAvailable);
+        var requestTask = client.RequestAsync("containers");
         await using (var helper = new NetworkStream(await listener.AcceptAsync(), ownsSocket: true))
         {
-            await Door(allowed).AnswerAsync(helper, CancellationToken.None);
+            await CreateServer(allowed).HandleRequestAsync(helper, CancellationToken.None);
         }
 
-        return [.. EngineReport.Parse(await asking).Containers];
+        return [.. EngineReport.Parse(await requestTask).Containers];
     }
 }

@@ -3,15 +3,15 @@ using ClusterMonitor.NodeAgent.Tests.Collectors;
 
 namespace ClusterMonitor.NodeAgent.Tests.Helper;
 
-/// <summary>The tasks that ask programs of the machine, which are scripts here that answer as these do.</summary>
+/// <summary>Tests the helper tasks that run host tools, using shell scripts that imitate those tools.</summary>
 public sealed class MachineTasksTests : IDisposable
 {
     private readonly KernelTree _tree = new();
 
     [Fact]
-    public async Task Disks_are_asked_once_each_and_one_that_sleeps_is_not_woken()
+    public async Task Queries_each_disk_once_without_waking_a_disk_in_standby()
     {
-        Tool("smartctl", """
+        InstallTool("smartctl", """
             case "$*" in
               *--scan*) echo '{"devices":[{"name":"/dev/sda","type":"scsi"},{"name":"/dev/sdb","type":"scsi"},{"name":"/dev/bus/0","type":"megaraid,8"},{"name":"/dev/nvme0","type":"nvme"}]}' ;;
               *"-n standby"*/dev/sda) echo '{"device":{"type":"sat"},"smart_status":{"passed":false},"ata_smart_attributes":{"table":[{"id":5,"name":"Reallocated_Sector_Ct","value":90,"raw":{"value":4295032840,"string":"8 (0 1)"}},{"id":197,"name":"Current_Pending_Sector","value":100,"raw":{"value":1,"string":"1"}},{"id":177,"name":"Wear_Leveling_Count","value":91,"raw":{"value":7,"string":"7"}}]}}'; exit 8 ;;
@@ -22,13 +22,13 @@ public sealed class MachineTasksTests : IDisposable
             """);
         Assert.Equal(
             [new("sda", false, 91, 9), new("sdb", null, null, null), new("0 megaraid,8", true, null, 260), new("nvme0", true, 0, 0)],
-            (await Run(DisksTask.RunAsync)).Select(DiskHealth.Parse));
+            (await RunTaskAsync(DisksTask.RunAsync)).Select(DiskHealth.Parse));
     }
 
     [Fact]
-    public async Task A_disk_that_does_not_respond_has_failed_unless_only_its_power_mode_check_fails()
+    public async Task Unresponsive_disk_is_failed_unless_only_the_power_mode_check_fails()
     {
-        Tool("smartctl", """
+        InstallTool("smartctl", """
             case "$*" in
               *--scan*) echo '{"devices":[{"name":"/dev/sda","type":"scsi"},{"name":"/dev/sdb","type":"scsi"},{"name":"/dev/nvme0","type":"nvme"}]}' ;;
               *"-n standby,3 "*/dev/sda) echo '{"smartctl":{"messages":[{"string":"Device is in SLEEP mode, exit(3)"}],"exit_status":3}}'; exit 3 ;;
@@ -38,10 +38,10 @@ public sealed class MachineTasksTests : IDisposable
             esac
             """);
         Assert.Equal(
-            [new("sda", true, null, null), DiskHealth.Unresponsive("nvme0")], (await Run(DisksTask.RunAsync)).Select(DiskHealth.Parse));
+            [new("sda", true, null, null), DiskHealth.CreateUnresponsive("nvme0")], (await RunTaskAsync(DisksTask.RunAsync)).Select(DiskHealth.Parse));
     }
 
-    /// <summary>Ids and names are those of drivedb.h.</summary>
+    /// <summary>The attribute IDs and names come from drivedb.h in smartmontools.</summary>
     [Theory]
     [InlineData(230, "Media_Wearout_Indicator", 1, 256, null, null)] // WD Blue
     [InlineData(233, "Media_Wearout_Indicator", 7, 0, 7L, null)] // Intel
@@ -52,21 +52,21 @@ public sealed class MachineTasksTests : IDisposable
     [InlineData(198, "Host_Reads_GiB", 100, 5000, null, null)] // OCZ
     [InlineData(198, "Offline_Uncorrectable", 100, 3, null, 3L)]
     [InlineData(5, "Reallocate_NAND_Blk_Cnt", 100, 4, null, 4L)]
-    public void SMART_attributes_are_read_by_id_and_name(int id, string name, int value, int raw, long? left, long? errors)
+    public void Matches_SMART_attributes_by_ID_and_name(int id, string name, int value, int raw, long? expectedPercentLeft, long? errors)
     {
         var attribute = $$$"""{"id":{{{id}}},"name":"{{{name}}}","value":{{{value}}},"raw":{"string":"{{{raw}}}"}}""";
-        var facts = DisksTask.Parse("sda", $$$"""{"smart_status":{"passed":true},"ata_smart_attributes":{"table":[{{{attribute}}}]}}""")!;
-        Assert.Equal((left, errors), (facts.PercentLeft, facts.Errors));
+        var health = DisksTask.Parse("sda", $$$"""{"smart_status":{"passed":true},"ata_smart_attributes":{"table":[{{{attribute}}}]}}""")!;
+        Assert.Equal((expectedPercentLeft, errors), (health.RemainingLifePercent, health.ErrorCount));
     }
 
     [Theory]
     [InlineData(""" "ata_device_statistics":{"pages":[{"number":7,"table":[{"offset":8,"value":12}]}]} """, 88L)]
     [InlineData(""" "in_smartctl_database":false """, null)]
-    public void The_standard_wear_indicator_wins_and_the_default_name_of_an_unknown_model_is_ignored(string more, long? left)
+    public void Prefers_the_standard_wear_indicator_and_ignores_default_names_for_unknown_models(string extraJson, long? expectedPercentLeft)
     {
         const string Attributes = """{"table":[{"id":233,"name":"Media_Wearout_Indicator","value":1}]}""";
-        var answer = $$"""{"smart_status":{"passed":true},"ata_smart_attributes":{{Attributes}},{{more}}}""";
-        Assert.Equal(left, DisksTask.Parse("sda", answer)!.PercentLeft);
+        var json = $$"""{"smart_status":{"passed":true},"ata_smart_attributes":{{Attributes}},{{extraJson}}}""";
+        Assert.Equal(expectedPercentLeft, DisksTask.Parse("sda", json)!.RemainingLifePercent);
     }
 
     [Theory]
@@ -78,48 +78,50 @@ public sealed class MachineTasksTests : IDisposable
     [InlineData("SandForce Driven SSDs", "1", "SSD_Life_Left", 96, 1, 96L)]
     [InlineData(null, "1", "Wear_Leveling_Count", 0, 14, null)]
     [InlineData(null, "1", "Wear_Leveling_Count", 5, 2900, 5L)]
-    public void Remaining_life_follows_the_controller_and_not_the_endurance_that_smartctl_derives(
-        string? family, string firmware, string name, int value, int raw, long? left)
+    public void Remaining_life_depends_on_the_controller_and_ignores_smartctl_endurance_used(
+        string? family, string firmware, string name, int value, int raw, long? expectedPercentLeft)
     {
         var model = family is null ? "\"in_smartctl_database\":false" : $"\"model_family\":\"{family}\"";
-        var answer = $$$"""
+        var json = $$$"""
             {"smart_status":{"passed":true},{{{model}}},"firmware_version":"{{{firmware}}}",
              "endurance_used":{"current_percent":{{{100 - value}}} },
              "ata_smart_attributes":{"table":[{"name":"{{{name}}}","value":{{{value}}},"raw":{"string":"{{{raw}}}"}}]}}
             """;
-        Assert.Equal(left, DisksTask.Parse("sda", answer)!.PercentLeft);
+        Assert.Equal(expectedPercentLeft, DisksTask.Parse("sda", json)!.RemainingLifePercent);
     }
 
-    /// <summary>Some SSDs warn from the day on which their warranty ends (smartmontools #537), or are hot for a while (#637).</summary>
+    /// <summary>
+    /// Some SSDs set a critical warning when their warranty ends (smartmontools issue 537) or while they are temporarily hot (issue 637).
+    /// </summary>
     [Theory]
     [InlineData(4, 100, 0, true)]
     [InlineData(4, 100, 7, false)]
     [InlineData(4, 30, 0, false)]
     [InlineData(6, 104, 0, true)]
     [InlineData(1, 100, 0, false)]
-    public void An_SSD_that_is_worn_or_hot_has_not_failed(int warning, int used, int errors, bool isHealthy)
+    public void Wear_or_temperature_warning_alone_does_not_fail_an_SSD(int warning, int used, int errors, bool isHealthy)
     {
         var log = $$"""{"critical_warning":{{warning}},"percentage_used":{{used}},"media_errors":{{errors}}}""";
-        var answer = $$"""{"smart_status":{"passed":false},"nvme_smart_health_information_log":{{log}}}""";
-        Assert.Equal(isHealthy, DisksTask.Parse("nvme0", answer)!.IsHealthy);
+        var json = $$"""{"smart_status":{"passed":false},"nvme_smart_health_information_log":{{log}}}""";
+        Assert.Equal(isHealthy, DisksTask.Parse("nvme0", json)!.IsHealthy);
     }
 
     [Theory]
-    [InlineData("""{"smartctl":{"exit_status":4},"device":{"type":"scsi"}}""")] // a virtual disk
+    [InlineData("""{"smartctl":{"exit_status":4},"device":{"type":"scsi"}}""")] // Virtual disk
     [InlineData("""{"smartctl":{"exit_status":2,"messages":[{"string":"/dev/sdx: Unable to detect device type"}]}}""")]
-    public void A_disk_without_an_account_of_its_health_is_left_out(string answer) => Assert.Null(DisksTask.Parse("sda", answer));
+    public void Skips_a_disk_without_health_data(string json) => Assert.Null(DisksTask.Parse("sda", json));
 
     [Fact]
-    public async Task Machines_without_the_programs_answer_nothing()
+    public async Task Returns_no_output_when_the_tools_are_not_installed()
     {
-        Assert.Empty(await Run(DisksTask.RunAsync));
-        Assert.Empty(await Run(UpdatesTask.RunAsync));
+        Assert.Empty(await RunTaskAsync(DisksTask.RunAsync));
+        Assert.Empty(await RunTaskAsync(UpdatesTask.RunAsync));
     }
 
     [Fact]
-    public async Task Debians_updates_are_counted_and_those_about_security_apart()
+    public async Task Counts_apt_security_and_other_updates_separately()
     {
-        Tool("apt-get", """
+        InstallTool("apt-get", """
             [ "$*" = "-s --ignore-hold -o Debug::NoLocking=true -o APT::Get::Upgrade-Allow-New=true upgrade" ] || exit 100
             cat <<'END'
             NOTE: This is only a simulation!
@@ -129,65 +131,65 @@ public sealed class MachineTasksTests : IDisposable
             Conf openssl (3.0.16-1 Debian-Security:12/stable-security [amd64])
             END
             """);
-        Assert.Equal([new UpdateStatus(2, 1)], (await Run(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
+        Assert.Equal([new UpdateStatus(2, 1)], (await RunTaskAsync(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
     }
 
     [Fact]
-    public async Task Fedoras_updates_are_counted_without_what_they_replace()
+    public async Task Counts_dnf_updates_without_obsoleted_packages()
     {
-        Tool("dnf", """
+        InstallTool("dnf", """
             case "$*" in
               "-C -q check-update") printf '\nopenssl.x86_64   1:3.2.2-9.fc41   updates\nvim-minimal.x86_64   2:9.1-1.fc41   updates\nObsoleting Packages\nold.x86_64   1-1   updates\n    old.noarch  0-1  @anaconda\n'; exit 100 ;;
               "-C -q check-update --security") printf '\nopenssl.x86_64   1:3.2.2-9.fc41   updates\n'; exit 100 ;;
               *) exit 1 ;;
             esac
             """);
-        Assert.Equal([new UpdateStatus(1, 1)], (await Run(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
+        Assert.Equal([new UpdateStatus(1, 1)], (await RunTaskAsync(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
     }
 
     [Theory]
     [InlineData("etc/dnf/plugins/versionlock.list", "--disableplugin=versionlock")]
     [InlineData("etc/dnf/versionlock.toml", "--setopt=disable_excludes=")]
-    public async Task A_security_update_of_a_version_locked_package_is_counted(string locks, string option)
+    public async Task Counts_a_security_update_for_a_version_locked_package(string lockFile, string option)
     {
-        _tree.With(locks, locks.EndsWith(".toml", StringComparison.Ordinal) ? Dnf5Lock("openssl") : "");
-        Tool("dnf", $"""
+        _tree.WithFile(lockFile, lockFile.EndsWith(".toml", StringComparison.Ordinal) ? CreateDnf5VersionLock("openssl") : "");
+        InstallTool("dnf", $"""
             case "$*" in *{option}*) printf '\nopenssl.x86_64   1:3.2.2-6.el9_5   baseos\n'; exit 100 ;; esac
             """);
-        Assert.Equal([new UpdateStatus(1, 0)], (await Run(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
+        Assert.Equal([new UpdateStatus(1, 0)], (await RunTaskAsync(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
     }
 
     [Fact]
-    public async Task An_excluded_package_is_not_counted_when_dnf5_has_a_version_lock()
+    public async Task Does_not_count_an_excluded_package_when_dnf5_has_a_version_lock()
     {
-        _tree.With("etc/dnf/versionlock.toml", Dnf5Lock("python3*"));
-        Tool("dnf", """
+        _tree.WithFile("etc/dnf/versionlock.toml", CreateDnf5VersionLock("python3*"));
+        InstallTool("dnf", """
             case "$*" in *--security) exit 0 ;; esac
             case "$*" in *disable_excludes*) printf 'python3.12.x86_64 3.12.8-1 updates\nkernel.x86_64 6.12.4-200 updates\n' ;; esac
             echo 'vim-minimal.x86_64 2:9.1-1.fc41 updates'
             exit 100
             """);
-        Assert.Equal([new UpdateStatus(0, 2)], (await Run(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
+        Assert.Equal([new UpdateStatus(0, 2)], (await RunTaskAsync(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
     }
 
     [Fact]
-    public async Task Alpines_updates_are_counted()
+    public async Task Counts_apk_updates()
     {
-        Tool("apk", "printf 'Installed:            Available:\\nopenssl-3.3.2-r1      < 3.3.3-r0\\n'");
-        Assert.Equal([new UpdateStatus(null, 1)], (await Run(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
+        InstallTool("apk", "printf 'Installed:            Available:\\nopenssl-3.3.2-r1      < 3.3.3-r0\\n'");
+        Assert.Equal([new UpdateStatus(null, 1)], (await RunTaskAsync(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
     }
 
     [Fact]
-    public async Task A_package_manager_that_fails_is_an_error_that_names_it()
+    public async Task Error_names_the_package_manager_command_that_failed()
     {
-        Tool("dnf", "exit 1");
-        var error = await Assert.ThrowsAsync<IOException>(() => Run(UpdatesTask.RunAsync));
+        InstallTool("dnf", "exit 1");
+        var error = await Assert.ThrowsAsync<IOException>(() => RunTaskAsync(UpdatesTask.RunAsync));
         Assert.Equal("dnf -C -q check-update exits with 1", error.Message);
     }
 
     public void Dispose() => _tree.Dispose();
 
-    private static string Dnf5Lock(string name) => $"""
+    private static string CreateDnf5VersionLock(string name) => $"""
         version = "1.0"
         [[packages]]
         name = "{name}"
@@ -197,13 +199,13 @@ public sealed class MachineTasksTests : IDisposable
         value = "1-1"
         """;
 
-    private void Tool(string name, string script)
+    private void InstallTool(string name, string script)
     {
-        _tree.With($"usr/bin/{name}", "#!/bin/sh\n" + script + "\n");
+        _tree.WithFile($"usr/bin/{name}", "#!/bin/sh\n" + script + "\n");
         File.SetUnixFileMode(Path.Combine(_tree.Root, "usr/bin", name), FileModes.OwnerFolder);
     }
 
-    private async Task<List<string>> Run(Func<HelperRequest, Task> task)
+    private async Task<List<string>> RunTaskAsync(Func<HelperRequest, Task> task)
     {
         var lines = new List<string>();
         await task(new HelperRequest(

@@ -6,7 +6,7 @@ using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
 
-/// <summary>The engine of alerts, on a clock that the test moves.</summary>
+/// <summary>Drives the alert engine with a simulated clock.</summary>
 internal sealed class AlertScenario
 {
     public const string Receivers = "receivers { ops { type = command, run = [true] }, boss { type = command, run = [true] } }\n";
@@ -22,127 +22,129 @@ internal sealed class AlertScenario
         MetricDescriptor.Of("system.network.errors", "{error}", MetricKind.Counter, 0, ("device", "eth0"), ("direction", "receive")),
     ]);
 
-    private static readonly MetricSchema WithoutVar = new([Schema.Descriptors[0], Schema.Descriptors[2]]);
+    private static readonly MetricSchema SchemaWithoutVarMount = new([Schema.Descriptors[0], Schema.Descriptors[2]]);
 
     private readonly List<IMessage> _journal = [];
     private readonly HashSet<string> _unmounted = [];
     private readonly Dictionary<string, long[]> _values = [];
-    private readonly Dictionary<string, (AvailabilityState State, long SinceMs, long MaintenanceMs)> _standings = [];
+    private readonly Dictionary<string, (AvailabilityState State, long SinceMs, long MaintenanceMs)> _statuses = [];
     private readonly Dictionary<string, Dictionary<string, string>> _labels = [];
-    private IReadOnlyList<string> _failing = [];
+    private IReadOnlyList<string> _failingCollectors = [];
     private AlertEngine _engine;
 
     public AlertScenario(string rules)
-        : this(Read(rules))
+        : this(ParseRules(rules))
     {
     }
 
     public AlertScenario(RuleSet rules)
     {
         Rules = rules;
-        _engine = Begin(new AlertsState());
+        _engine = CreateEngine(new AlertsState());
     }
 
     public RuleSet Rules { get; private set; }
     public long WallMs { get; private set; } = 1_700_000_000_000;
-    public long MonoMs { get; private set; } = 50_000;
+    public long MonotonicMs { get; private set; } = 50_000;
 
-    public ClockReading Now => new(WallMs, MonoMs);
+    public ClockReading Now => new(WallMs, MonotonicMs);
 
-    public AlertsState Book => _engine.Book;
+    public AlertsState EngineState => _engine.State;
 
-    public AlertLifecycle Life => _engine.Life;
+    public AlertLifecycle Lifecycle => _engine.Lifecycle;
 
-    /// <summary>Everything that was journalled, over all restarts.</summary>
+    /// <summary>Gets all journaled events, across restarts.</summary>
     public IReadOnlyList<IMessage> Journal => _journal;
 
-    /// <summary>Everything that was paged, over all restarts.</summary>
-    public IReadOnlyList<PagePlanned> Pages => [.. _journal.OfType<PagePlanned>()];
+    /// <summary>Gets all scheduled notifications, across restarts.</summary>
+    public IReadOnlyList<PagePlanned> Notifications => [.. _journal.OfType<PagePlanned>()];
 
-    /// <summary>Rules of which one receiver hears.</summary>
-    public static AlertScenario ToOps(string rules) => new(Receivers + rules + Routes);
+    /// <summary>Creates a scenario that routes every alert to the "ops" receiver.</summary>
+    public static AlertScenario WithOpsRoute(string rules) => new(Receivers + rules + Routes);
 
-    public static RuleSet Read(string text) => RuleSetReader.Read(HoconReader.Read(text, "rules.conf"));
+    public static RuleSet ParseRules(string text) => RuleSetReader.Read(HoconReader.Read(text, "rules.conf"));
 
-    public AlertScenario Nodes(params string[] names)
+    public AlertScenario AddNodes(params string[] names)
     {
-        Array.ForEach(names, n => Node(n));
+        Array.ForEach(names, n => AddNode(n));
         return this;
     }
 
-    public AlertScenario Node(string name, params (string Key, string Value)[] labels)
+    public AlertScenario AddNode(string name, params (string Key, string Value)[] labels)
     {
         _labels[name] = labels.ToDictionary(l => l.Key, l => l.Value);
         _values[name] = [1_000, 1_000, 0];
-        Introduce(name);
-        return State(name, AvailabilityUp);
+        PublishIdentity(name);
+        return SetNodeState(name, AvailabilityUp);
     }
 
-    public AlertScenario State(string name, AvailabilityState state)
+    public AlertScenario SetNodeState(string name, AvailabilityState state)
     {
-        _standings[name] = (state, WallMs, _standings.GetValueOrDefault(name).MaintenanceMs);
-        Stand(name);
+        _statuses[name] = (state, WallMs, _statuses.GetValueOrDefault(name).MaintenanceMs);
+        PublishStatus(name);
         return this;
     }
 
-    public AlertScenario Service(string name, AvailabilityState state, string machine = "", CheckWarning? warning = null)
+    public AlertScenario SetCheckState(string name, AvailabilityState state, string node = "", CheckWarning? warning = null)
     {
-        var standing = new NodeStanding { State = state, SinceMs = WallMs, Reason = "refused" };
-        _engine.Take(new ServiceStatusChanged(name, new Dictionary<string, string>(), machine, standing) { Warning = warning }, Now);
+        var status = new NodeStanding { State = state, SinceMs = WallMs, Reason = "refused" };
+        _engine.Apply(new ServiceStatusChanged(name, new Dictionary<string, string>(), node, status) { Warning = warning }, Now);
         return this;
     }
 
-    /// <summary>The file of checks has these and no others.</summary>
-    public AlertScenario Services(params string[] names)
+    /// <summary>Replaces the set of configured checks.</summary>
+    public AlertScenario SetKnownChecks(params string[] names)
     {
-        _engine.Take(new ServicesKnown(names), Now);
+        _engine.Apply(new ServicesKnown(names), Now);
         return this;
     }
 
-    public AlertScenario Maintenance(string name, TimeSpan length)
+    public AlertScenario SetMaintenance(string name, TimeSpan duration)
     {
-        _standings[name] = _standings[name] with { MaintenanceMs = length == TimeSpan.Zero ? 0 : WallMs + (long)length.TotalMilliseconds };
-        Stand(name);
+        _statuses[name] = _statuses[name] with { MaintenanceMs = duration == TimeSpan.Zero ? 0 : WallMs + (long)duration.TotalMilliseconds };
+        PublishStatus(name);
         return this;
     }
 
-    /// <summary>How full the node's / is from now on.</summary>
-    public AlertScenario Full(string name, double share, int column = 0)
+    /// <summary>
+    /// Sets the file system utilization in subsequent samples. Series 0 is / and series 1 is /var. NaN produces a missing value.
+    /// </summary>
+    public AlertScenario SetDiskUsage(string name, double ratio, int seriesIndex = 0)
     {
-        _values[name][column] = double.IsNaN(share) ? MetricValue.Missing : (long)(share * 10_000);
+        _values[name][seriesIndex] = double.IsNaN(ratio) ? MetricValue.Missing : (long)(ratio * 10_000);
         return this;
     }
 
-    /// <summary>These sources can't be read, on any node, from now on.</summary>
-    public AlertScenario Failing(params string[] collectors)
+    /// <summary>Marks the given collectors as failed on every node in subsequent samples.</summary>
+    public AlertScenario SetFailingCollectors(params string[] collectors)
     {
-        _failing = collectors;
+        _failingCollectors = collectors;
         return this;
     }
 
-    /// <summary>The node has no /var from now on.</summary>
+    /// <summary>Removes the /var series from subsequent samples of the node.</summary>
     public AlertScenario Unmount(string name)
     {
         _unmounted.Add(name);
         return this;
     }
 
-    public AlertScenario Errors(string name, long perSecond)
+    public AlertScenario AddNetworkErrors(string name, long perSecond)
     {
         _values[name][2] += perSecond;
         return this;
     }
 
-    /// <summary>Time passes: each second, all nodes that are up send a sample; in between it is looked whether something is due.</summary>
-    public AlertScenario Pass(double seconds, int stepMs = 500)
+    /// <summary>Advances the clock. Each node that is up sends one sample per second, and the engine is evaluated at every step.</summary>
+    public AlertScenario Advance(double seconds, int stepMs = 500)
     {
-        for (var left = (long)(seconds * 1000); left > 0; left -= stepMs)
+        for (var remainingMs = (long)(seconds * 1000); remainingMs > 0; remainingMs -= stepMs)
         {
-            (WallMs, MonoMs) = (WallMs + stepMs, MonoMs + stepMs);
-            if (MonoMs % 1000 == 0)
+            (WallMs, MonotonicMs) = (WallMs + stepMs, MonotonicMs + stepMs);
+            if (MonotonicMs % 1000 == 0)
             {
-                _engine.Measure(diskUsed: 0.5, Now);
-                Samples();
+                _engine.RecordSeedMetrics(diskUsed: 0.5, Now);
+                SendSamples();
             }
 
             Tick();
@@ -151,133 +153,133 @@ internal sealed class AlertScenario
         return this;
     }
 
-    /// <summary>The look for conditions whose subject is gone, which the supervisor has every second.</summary>
+    /// <summary>Runs the sweep for stale series, which the alerts actor performs every second.</summary>
     public AlertScenario Sweep()
     {
         _engine.Sweep(Now);
-        return Pass(1);
+        return Advance(1);
     }
 
-    public AlertScenario StepClock(TimeSpan by)
+    public AlertScenario StepClock(TimeSpan delta)
     {
-        WallMs += (long)by.TotalMilliseconds;
+        WallMs += (long)delta.TotalMilliseconds;
         return this;
     }
 
-    /// <summary>The seed dies, whatever was journalled stays, and another one begins.</summary>
-    public AlertScenario Restart(TimeSpan away, bool snapshot = false)
+    /// <summary>Simulates a seed crash followed by recovery from the journal or a snapshot.</summary>
+    public AlertScenario Restart(TimeSpan downtime, bool snapshot = false)
     {
-        MonoMs = (MonoMs / 7) + 3_000 - (MonoMs / 7 % 1000);
-        WallMs += (long)away.TotalMilliseconds;
-        var book = new AlertsState();
+        MonotonicMs = (MonotonicMs / 7) + 3_000 - (MonotonicMs / 7 % 1000);
+        WallMs += (long)downtime.TotalMilliseconds;
+        var alertsState = new AlertsState();
         if (snapshot)
         {
-            book.Load(AlertsSnapshot.Parser.ParseFrom(Book.ToSnapshot(Now).ToByteArray()), Now);
+            alertsState.Load(AlertsSnapshot.Parser.ParseFrom(EngineState.ToSnapshot(Now).ToByteArray()), Now);
         }
         else
         {
-            _journal.ForEach(e => book.Apply(e, Now));
+            _journal.ForEach(e => alertsState.Apply(e, Now));
         }
 
-        _engine = Begin(book);
-        _engine.Doubt(Now);
-        foreach (var name in _standings.Keys.ToList())
+        _engine = CreateEngine(alertsState);
+        _engine.MarkMetricAlertsUnknown(Now);
+        foreach (var name in _statuses.Keys.ToList())
         {
-            Introduce(name);
-            Stand(name);
+            PublishIdentity(name);
+            PublishStatus(name);
         }
 
         return this;
     }
 
-    public AlertScenario Use(string rules)
+    public AlertScenario ReloadRules(string rules)
     {
-        Rules = Read(rules);
-        _engine.Evaluator.Use(Rules, Now);
+        Rules = ParseRules(rules);
+        _engine.Evaluator.SetRules(Rules, Now);
         return this;
     }
 
-    /// <summary>The last repair that has begun ends.</summary>
-    public AlertScenario Repaired(int exitCode = 0, string outcome = "active (running)")
+    /// <summary>Completes the most recently started remediation.</summary>
+    public AlertScenario CompleteRemediation(int exitCode = 0, string outcome = "active (running)")
     {
-        var begun = _journal.OfType<MachineAction>().Last();
-        Life.Do(new MachineAction(begun) { EndedMs = WallMs, ExitCode = exitCode, Outcome = outcome }, Now);
-        _engine.Touch();
+        var started = _journal.OfType<MachineAction>().Last();
+        Lifecycle.Emit(new MachineAction(started) { EndedMs = WallMs, ExitCode = exitCode, Outcome = outcome }, Now);
+        _engine.MarkChanged();
         return this;
     }
 
-    /// <summary>An operator has acted on a machine.</summary>
-    public AlertScenario Acted(string node, string verb, string target)
+    /// <summary>Records a completed operator action on a node.</summary>
+    public AlertScenario RecordOperatorAction(string node, string command, string target)
     {
-        var word = new AlertWord { Who = "ann", TimeMs = WallMs };
-        var action = new MachineAction { Id = (ulong)WallMs, Word = word, NodeId = node, Verb = verb, Target = target, EndedMs = WallMs };
-        Life.Do(action, Now);
+        var annotation = new AlertWord { Who = "ann", TimeMs = WallMs };
+        var action = new MachineAction { Id = (ulong)WallMs, Word = annotation, NodeId = node, Verb = command, Target = target, EndedMs = WallMs };
+        Lifecycle.Emit(action, Now);
         return this;
     }
 
-    public AlertScenario Booted(string node)
+    public AlertScenario RecordBoot(string node)
     {
-        _engine.Take(new NodeStatusChanged(node, new NodeIdentity { Name = node, BootedMs = WallMs }, null), Now);
+        _engine.Apply(new NodeStatusChanged(node, new NodeIdentity { Name = node, BootedMs = WallMs }, null), Now);
         return this;
     }
 
-    public object Ack(string id, bool undo = false) =>
-        _engine.Operate(new AckAlert { Id = id, Who = "ann", Why = "on it", Undo = undo }, Now);
+    public object Acknowledge(string id, bool undo = false) =>
+        _engine.ExecuteCommand(new AckAlert { Id = id, Who = "ann", Why = "on it", Undo = undo }, Now);
 
-    public object Silence(TimeSpan length, string rule = "", string node = "", string alert = "")
+    public object AddSilence(TimeSpan duration, string rule = "", string node = "", string alert = "")
     {
-        var ms = (long)length.TotalMilliseconds;
-        return _engine.Operate(new SetSilence { Rule = rule, Node = node, AlertId = alert, ForMs = ms, Who = "ann", Why = "noise" }, Now);
+        var ms = (long)duration.TotalMilliseconds;
+        return _engine.ExecuteCommand(new SetSilence { Rule = rule, Node = node, AlertId = alert, ForMs = ms, Who = "ann", Why = "noise" }, Now);
     }
 
-    public AlertInfo Alert(string id) => Book.Find(id) ?? throw new InvalidOperationException($"no alert {id}");
+    public AlertInfo GetAlert(string id) => EngineState.Find(id) ?? throw new InvalidOperationException($"no alert {id}");
 
-    public AlertSuppressions Look() => _engine.Look(Now);
+    public AlertSuppressions GetSuppressions() => _engine.RefreshSuppressions(Now);
 
-    private void Samples()
+    private void SendSamples()
     {
         foreach (var (name, values) in _values)
         {
-            if (_standings[name].State == AvailabilityUp)
+            if (_statuses[name].State == AvailabilityUp)
             {
-                var (schema, now) = _unmounted.Contains(name) ? (WithoutVar, new[] { values[0], values[2] }) : (Schema, [.. values]);
-                _engine.Take(SampledNode.Of(name, schema, new Sample(WallMs, now, []), _failing, WallMs), Now);
+                var (schema, sampleValues) = _unmounted.Contains(name) ? (SchemaWithoutVarMount, new[] { values[0], values[2] }) : (Schema, [.. values]);
+                _engine.Apply(NodeSampledFactory.Create(name, schema, new Sample(WallMs, sampleValues, []), _failingCollectors, WallMs), Now);
             }
         }
     }
 
     private void Tick()
     {
-        if (_engine.Pass(Now))
+        if (_engine.Tick(Now))
         {
-            foreach (var repair in _engine.Repair(Now))
+            foreach (var remediation in _engine.PlanRemediations(Now))
             {
-                Life.Do(repair, Now);
+                Lifecycle.Emit(remediation, Now);
             }
 
-            _engine.Plan(Now);
+            _engine.PlanNotifications(Now);
         }
 
-        _journal.AddRange(_engine.TakeEvents());
+        _journal.AddRange(_engine.DrainEvents());
     }
 
-    private AlertEngine Begin(AlertsState book)
+    private AlertEngine CreateEngine(AlertsState alertsState)
     {
-        var engine = new AlertEngine(book, Now);
-        engine.Evaluator.Use(Rules, Now);
+        var engine = new AlertEngine(alertsState, Now);
+        engine.Evaluator.SetRules(Rules, Now);
         return engine;
     }
 
-    private void Introduce(string name)
+    private void PublishIdentity(string name)
     {
         var identity = new NodeIdentity { Name = name, Labels = { _labels[name] } };
-        _engine.Take(new NodeStatusChanged(name, identity, null), Now);
+        _engine.Apply(new NodeStatusChanged(name, identity, null), Now);
     }
 
-    private void Stand(string name)
+    private void PublishStatus(string name)
     {
-        var (state, since, maintenance) = _standings[name];
-        var standing = new NodeStanding { State = state, SinceMs = since, Reason = "the test says so", MaintenanceUntilMs = maintenance };
-        _engine.Take(new NodeStatusChanged(name, null, standing), Now);
+        var (state, since, maintenance) = _statuses[name];
+        var status = new NodeStanding { State = state, SinceMs = since, Reason = "the test says so", MaintenanceUntilMs = maintenance };
+        _engine.Apply(new NodeStatusChanged(name, null, status), Now);
     }
 }

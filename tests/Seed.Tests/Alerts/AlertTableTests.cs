@@ -12,24 +12,24 @@ public sealed class AlertTableTests(ITestOutputHelper output)
     private static readonly ClockReading Now = new(1_797_900_000_000, 1_000);
 
     [Fact]
-    public void Alerts_of_10000_nodes_fit_into_one_message_and_all_are_counted()
+    public void Frame_for_10000_alerts_fits_in_one_message_and_counts_all_of_them()
     {
-        var book = new AlertsState();
+        var state = new AlertsState();
         for (var i = 0; i < 10_000; i++)
         {
             var name = $"web-{i:00000}.berlin.example.com";
-            var alert = Pages.Alert($"a{i}", name, $"/var/lib/postgresql of {name} is 97 % full and will be in 3 h");
+            var alert = NotificationTestData.CreateAlert($"a{i}", name, $"/var/lib/postgresql of {name} is 97 % full and will be in 3 h");
             alert.NodeId = Guid.NewGuid().ToString();
             alert.Instance = "mountpoint=/var/lib/postgresql";
             alert.Metric = "system.filesystem.utilization";
             alert.Incident = "i1";
-            book.Apply(new AlertFired { Alert = alert }, Now);
+            state.Apply(new AlertFired { Alert = alert }, Now);
         }
 
         var table = new AlertTable(1);
-        table.Show(new AlertSuppressions(book, RuleSet.Empty, [], _ => false, new Dictionary<string, long>(), Now),
+        table.Update(new AlertSuppressions(state, RuleSet.Empty, [], _ => false, new Dictionary<string, long>(), Now),
             [], "", Now.WallMs);
-        var frame = table.FrameSince(0, Now.WallMs);
+        var frame = table.GetFrameSince(0, Now.WallMs);
         output.WriteLine($"{frame.Alerts.Count} alerts in {frame.CalculateSize()} bytes");
         Assert.Equal(10_000, frame.Counts.Critical);
         Assert.InRange(frame.CalculateSize(), 1, 2 << 20);

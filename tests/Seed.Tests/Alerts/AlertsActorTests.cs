@@ -3,237 +3,237 @@ using ClusterMonitor.Seed.Alerts.Notify.Sending;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
 
-public sealed class AlertsActorTests : AlertLives
+public sealed class AlertsActorTests : AlertsActorTestBase
 {
-    private static readonly Address There = new("akka.ssl.tcp", "clustermonitor", "elsewhere", 1);
+    private static readonly Address RemoteAddress = new("akka.ssl.tcp", "clustermonitor", "elsewhere", 1);
 
-    private AlertsKit Start(string of = "", ICanTell? peers = null, bool second = false, TimeSpan? tick = null) =>
-        Begin(new AlertsKit(Directory.CreateDirectory(Path.Combine(Folder, of)).FullName)
+    private AlertsTestKit Start(string subdirectory = "", ICanTell? peers = null, bool mayBeFollower = false, TimeSpan? tickInterval = null) =>
+        Track(new AlertsTestKit(Directory.CreateDirectory(Path.Combine(Folder, subdirectory)).FullName)
         {
             Peers = peers ?? ActorRefs.Nobody,
-            MayBeSecond = second,
-            TickEvery = tick ?? TimeSpan.FromMilliseconds(20),
+            MayBeFollower = mayBeFollower,
+            TickInterval = tickInterval ?? TimeSpan.FromMilliseconds(20),
         });
 
     [Fact]
-    public void A_sample_past_the_limit_is_paged_once_and_shown_to_dashboards()
+    public void Sample_above_the_threshold_sends_a_notification_and_updates_dashboards()
     {
-        var life = Start();
-        var notification = life.Fire();
+        var kit = Start();
+        var notification = kit.FireDiskAlert();
         Assert.Equal(("ops", NotificationKind.Firing), (notification.Receiver, notification.Kind));
         Assert.Equal("critical: web-1: / is 95% full", notification.Title);
         Assert.Equal("a1", Assert.Single(notification.Alerts).Id);
-        life.Deliver(notification);
+        kit.ConfirmDelivery(notification);
 
-        var frame = life.Shown();
-        var shown = Assert.Single(frame.Alerts);
-        Assert.Equal(("a1", AlertState.Firing, "web-1"), (shown.Id, shown.State, shown.Node));
+        var frame = kit.GetFrame();
+        var alert = Assert.Single(frame.Alerts);
+        Assert.Equal(("a1", AlertState.Firing, "web-1"), (alert.Id, alert.State, alert.Node));
         Assert.Equal(1, frame.Counts.Critical);
-        Assert.Equal(["ops"], shown.Told);
+        Assert.Equal(["ops"], alert.Told);
 
         Assert.Contains(
-            "a1 is acknowledged", life.Ask<OperatorDone>(new AckAlert { Id = "a1", Who = "ann" }).Text, StringComparison.Ordinal);
+            "a1 is acknowledged", kit.Ask<OperatorDone>(new AckAlert { Id = "a1", Who = "ann" }).Text, StringComparison.Ordinal);
         var pull = new AlertsPull { SeedIncarnation = frame.SeedIncarnation, KnownVersion = frame.Version, MaxWaitMs = 5_000 };
-        var next = life.Ask<AlertsFrame>(pull);
+        var next = kit.Ask<AlertsFrame>(pull);
         Assert.False(next.Full);
         Assert.Equal("ann", Assert.Single(next.Alerts).Acknowledged.Who);
         Assert.Equal(1, next.Counts.Acknowledged);
     }
 
     [Fact]
-    public void A_seed_that_dies_between_firing_and_sending_sends_the_page_after_its_restart_under_the_same_key()
+    public void Resends_an_undelivered_notification_with_the_same_key_after_a_restart()
     {
         var keys = new HashSet<string>();
         var first = Start();
-        keys.Add(first.Fire().Key);
+        keys.Add(first.FireDiskAlert().Key);
         first.Dispose();
         for (var i = 0; i < 3; i++)
         {
-            var again = Start();
-            keys.Add(again.NextPage().Key);
-            again.Dispose();
+            var restarted = Start();
+            keys.Add(restarted.ExpectNotification().Key);
+            restarted.Dispose();
         }
 
         Assert.Single(keys);
         var last = Start();
-        last.Deliver(last.NextPage());
+        last.ConfirmDelivery(last.ExpectNotification());
         last.Dispose();
 
-        // What was delivered is not sent again: the first notification is that of the end.
-        var over = Start();
-        over.Introduce();
-        over.Sample(0.2);
-        Assert.Equal(NotificationKind.Resolved, over.NextPage().Kind);
+        // A delivered notification is not resent, so the next notification is the resolution.
+        var resolved = Start();
+        resolved.RegisterNode();
+        resolved.SendSample(0.2);
+        Assert.Equal(NotificationKind.Resolved, resolved.ExpectNotification().Kind);
     }
 
     [Fact]
-    public void The_first_answer_after_a_restart_has_the_open_alerts()
+    public void First_response_after_a_restart_includes_the_open_alerts()
     {
         var first = Start();
-        first.Deliver(first.Fire());
+        first.ConfirmDelivery(first.FireDiskAlert());
         first.Dispose();
 
-        var again = Start(tick: TimeSpan.FromHours(1));
-        again.AwaitRecovery();
-        Assert.Equal("a1", Assert.Single(again.Shown().Alerts).Id);
+        var restarted = Start(tickInterval: TimeSpan.FromHours(1));
+        restarted.AwaitRecovery();
+        Assert.Equal("a1", Assert.Single(restarted.GetFrame().Alerts).Id);
     }
 
     [Fact]
-    public void A_broken_file_keeps_the_rules_before_it_and_says_where_it_is_broken()
+    public void Invalid_rules_file_keeps_the_previous_rules_and_reports_the_error_position()
     {
-        var life = Start();
-        life.Introduce();
-        life.File.Text = "rules.disk { metric = a, abovee = 1 }";
-        AwaitTrue(() => life.Shown().RulesProblem.StartsWith("rules.conf:1:", StringComparison.Ordinal));
-        life.Sample(0.95);
-        Assert.NotNull(life.NextPage());
-        life.File.Text = AlertScenario.Receivers;
-        AwaitTrue(() => life.Shown() is { RulesProblem: "", Counts.Critical: 0 });
-        var over = Assert.Single(life.Known());
-        Assert.Equal("the rule was removed", over.Ended);
+        var kit = Start();
+        kit.RegisterNode();
+        kit.File.Text = "rules.disk { metric = a, abovee = 1 }";
+        WaitUntil(() => kit.GetFrame().RulesProblem.StartsWith("rules.conf:1:", StringComparison.Ordinal));
+        kit.SendSample(0.95);
+        Assert.NotNull(kit.ExpectNotification());
+        kit.File.Text = AlertScenario.Receivers;
+        WaitUntil(() => kit.GetFrame() is { RulesProblem: "", Counts.Critical: 0 });
+        var resolved = Assert.Single(kit.GetAllAlerts());
+        Assert.Equal("the rule was removed", resolved.Ended);
     }
 
     [Fact]
-    public void A_node_that_is_forgotten_takes_its_alerts_along()
+    public void Removing_a_node_resolves_its_alerts()
     {
-        var life = Start();
-        life.Introduce();
-        life.Sample(0.95);
-        AwaitTrue(() => life.Shown().Counts.Critical == 1);
-        life.Alerts.Tell(new NodeRemoved("id-1"), ActorRefs.NoSender);
-        AwaitTrue(() => life.Shown() is { Counts.Critical: 0, Alerts: [{ Ended: "the node was forgotten" }] });
+        var kit = Start();
+        kit.RegisterNode();
+        kit.SendSample(0.95);
+        WaitUntil(() => kit.GetFrame().Counts.Critical == 1);
+        kit.Alerts.Tell(new NodeRemoved("id-1"), ActorRefs.NoSender);
+        WaitUntil(() => kit.GetFrame() is { Counts.Critical: 0, Alerts: [{ Ended: "the node was forgotten" }] });
     }
 
     [Fact]
-    public void A_receiver_that_breaks_is_an_alert_and_ends_when_it_works()
+    public void Receiver_failure_raises_an_alert_that_resolves_on_recovery()
     {
-        var life = Start();
-        life.Alerts.Tell(new ReceiverFailed("ops", "refused", DateTimeOffset.UnixEpoch), life.Pages.Ref);
-        Assert.Equal("boss", life.NextPage().Receiver);
-        Assert.Equal("refused", Assert.Single(life.Shown().Troubles).Error);
-        life.Alerts.Tell(new ReceiverRecovered("ops"), life.Pages.Ref);
-        AwaitTrue(() => life.Shown() is { Troubles.Count: 0, Counts.Critical: 0 });
+        var kit = Start();
+        kit.Alerts.Tell(new ReceiverFailed("ops", "refused", DateTimeOffset.UnixEpoch), kit.NotificationProbe.Ref);
+        Assert.Equal("boss", kit.ExpectNotification().Receiver);
+        Assert.Equal("refused", Assert.Single(kit.GetFrame().Troubles).Error);
+        kit.Alerts.Tell(new ReceiverRecovered("ops"), kit.NotificationProbe.Ref);
+        WaitUntil(() => kit.GetFrame() is { Troubles.Count: 0, Counts.Critical: 0 });
     }
 
     [Fact]
-    public void Another_seed_goes_on_with_the_alerts_of_the_one_that_spoke_and_tells_nobody_twice()
+    public void New_leader_takes_over_alerts_without_resending_delivered_notifications()
     {
-        var (a, b) = StartTwo();
-        var told = a.Fire();
+        var (a, b) = StartLeaderAndFollower();
+        var sent = a.FireDiskAlert();
 
-        // The other one shows the same, under the same number, and says nothing of its own.
-        b.Sample(0.97);
-        AwaitTrue(() => b.Shown() is { Counts.Critical: 1, Alerts: [{ Id: "a1", Told: ["ops"] }] });
-        a.Deliver(told);
-        AwaitTrue(() => a.Shown() is { Alerts: [{ Id: "a1" }] });
+        // The follower shows the same alert with the same ID and sends no notifications.
+        b.SendSample(0.97);
+        WaitUntil(() => b.GetFrame() is { Counts.Critical: 1, Alerts: [{ Id: "a1", Told: ["ops"] }] });
+        a.ConfirmDelivery(sent);
+        WaitUntil(() => a.GetFrame() is { Alerts: [{ Id: "a1" }] });
 
-        // It takes over: what was delivered is not told again, and its end is told by whoever speaks then.
+        // After failover, the new leader sends the resolution and does not resend the delivered notification.
         b.Alerts.Tell(new LeaderElected("b", null), ActorRefs.NoSender);
-        b.Introduce();
-        b.Sample(0.96);
-        b.Sample(0.5);
-        var end = b.NextPage();
-        Assert.Equal((NotificationKind.Resolved, "ops"), (end.Kind, end.Receiver));
-        Assert.NotEqual(told.Key, end.Key);
+        b.RegisterNode();
+        b.SendSample(0.96);
+        b.SendSample(0.5);
+        var resolution = b.ExpectNotification();
+        Assert.Equal((NotificationKind.Resolved, "ops"), (resolution.Kind, resolution.Receiver));
+        Assert.NotEqual(sent.Key, resolution.Key);
     }
 
     [Fact]
-    public void A_message_that_the_seed_that_spoke_had_not_delivered_is_sent_by_the_next_one_under_the_same_key()
+    public void New_leader_sends_an_undelivered_notification_with_the_same_key()
     {
-        var (a, b) = StartTwo();
-        var told = a.Fire();
-        AwaitTrue(() => b.Shown() is { Alerts: [{ Told: ["ops"] }] });
+        var (a, b) = StartLeaderAndFollower();
+        var sent = a.FireDiskAlert();
+        WaitUntil(() => b.GetFrame() is { Alerts: [{ Told: ["ops"] }] });
         b.Alerts.Tell(new LeaderElected("b", null), ActorRefs.NoSender);
-        Assert.Equal(told.Key, b.NextPage().Key);
+        Assert.Equal(sent.Key, b.ExpectNotification().Key);
     }
 
     [Fact]
-    public void Who_fails_and_begins_anew_has_its_rules_again()
+    public void Reloads_the_rules_after_an_actor_restart()
     {
-        var life = Start();
-        life.Introduce();
-        life.File.Fails = true;
-        AwaitTrue(() => !life.File.Fails);
-        life.Introduce();
-        AwaitTrue(() =>
+        var kit = Start();
+        kit.RegisterNode();
+        kit.File.ThrowOnNextPoll = true;
+        WaitUntil(() => !kit.File.ThrowOnNextPoll);
+        kit.RegisterNode();
+        WaitUntil(() =>
         {
-            life.Sample(0.95);
-            return life.Shown() is { Alerts.Count: 1 };
+            kit.SendSample(0.95);
+            return kit.GetFrame() is { Alerts.Count: 1 };
         });
     }
 
     [Fact]
-    public void What_was_for_a_receiver_that_is_no_more_breaks_nobody()
+    public void Failed_notification_for_a_removed_receiver_raises_no_alert()
     {
-        var life = Start();
-        life.Introduce();
-        life.Alerts.Tell(new NotificationEnded("k", "gone", false, "there is no receiver gone"), life.Pages.Ref);
-        Assert.Empty(life.Shown().Alerts);
-        life.Alerts.Tell(new NotificationEnded("k", "ops", false, "refused"), life.Pages.Ref);
-        AwaitTrue(() => life.Shown() is { Alerts.Count: 1 });
+        var kit = Start();
+        kit.RegisterNode();
+        kit.Alerts.Tell(new NotificationEnded("k", "gone", false, "there is no receiver gone"), kit.NotificationProbe.Ref);
+        Assert.Empty(kit.GetFrame().Alerts);
+        kit.Alerts.Tell(new NotificationEnded("k", "ops", false, "refused"), kit.NotificationProbe.Ref);
+        WaitUntil(() => kit.GetFrame() is { Alerts.Count: 1 });
     }
 
     [Fact]
-    public void What_another_seed_delivered_is_not_open_any_more_when_this_one_speaks_again()
+    public void Reelected_leader_drops_pending_notifications_delivered_by_another_seed()
     {
-        var heard = new ConcurrentQueue<AlertsSaid>();
-        var seed = Start(peers: new Peers(heard.Enqueue));
-        seed.Introduce();
+        var peerMessages = new ConcurrentQueue<AlertsSaid>();
+        var seed = Start(peers: new FakePeers(peerMessages.Enqueue));
+        seed.RegisterNode();
         seed.Alerts.Tell(new PeerAppeared("b"), ActorRefs.NoSender);
-        seed.Sample(0.95);
-        var told = seed.NextPage();
-        AwaitTrue(() => seed.Shown() is { Alerts: [{ Told: ["ops"] }] });
+        seed.SendSample(0.95);
+        var sent = seed.ExpectNotification();
+        WaitUntil(() => seed.GetFrame() is { Alerts: [{ Told: ["ops"] }] });
 
-        seed.Alerts.Tell(new LeaderElected("b", There), ActorRefs.NoSender);
+        seed.Alerts.Tell(new LeaderElected("b", RemoteAddress), ActorRefs.NoSender);
         seed.Alerts.Tell(new PeerMessage("b", new AlertsSaid { All = new AlertsSnapshot() }), ActorRefs.NoSender);
-        heard.Clear();
+        peerMessages.Clear();
         seed.Alerts.Tell(new LeaderElected("a", null), ActorRefs.NoSender);
 
-        AwaitTrue(() => heard.Any(s => s.All is not null));
-        Assert.Empty(heard.First(s => s.All is not null).All.Pages);
+        WaitUntil(() => peerMessages.Any(s => s.All is not null));
+        Assert.Empty(peerMessages.First(s => s.All is not null).All.Pages);
     }
 
     [Fact]
-    public void A_report_that_is_due_is_sent_once_by_the_seed_that_speaks()
+    public void Due_report_is_sent_once_and_only_by_the_leader()
     {
-        var b = Start(of: "b", second: true);
+        var b = Start(subdirectory: "b", mayBeFollower: true);
         b.File.Text += "\nreceivers.ops.report { every = month }";
-        b.Alerts.Tell(new LeaderElected("a", There), ActorRefs.NoSender);
-        var thisMonth = ReportPeriod.At(ReportLength.Month, TimeZoneInfo.Utc, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        var told = new ReportsTold { Receiver = "ops", UntilMs = thisMonth.Before.FromMs };
+        b.Alerts.Tell(new LeaderElected("a", RemoteAddress), ActorRefs.NoSender);
+        var thisMonth = ReportPeriod.FromTimestamp(ReportLength.Month, TimeZoneInfo.Utc, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        var sent = new ReportsTold { Receiver = "ops", UntilMs = thisMonth.Previous.FromMs };
         b.AwaitRecovery();
         b.Alerts.Tell(
-            new PeerMessage("a", new AlertsSaid { All = new AlertsSnapshot { Reports = { told } } }), ActorRefs.NoSender);
-        b.Reports.ExpectMsg<QuotasKnown>(TimeSpan.FromSeconds(30));
-        b.Reports.ExpectNoMsg(TimeSpan.FromMilliseconds(500));
+            new PeerMessage("a", new AlertsSaid { All = new AlertsSnapshot { Reports = { sent } } }), ActorRefs.NoSender);
+        b.ReportProbe.ExpectMsg<QuotasUpdated>(TimeSpan.FromSeconds(30));
+        b.ReportProbe.ExpectNoMsg(TimeSpan.FromMilliseconds(500));
 
         b.Alerts.Tell(new LeaderElected("b", null), ActorRefs.NoSender);
-        var wanted = b.Reports.FishForMessage<GenerateReport>(_ => true, TimeSpan.FromSeconds(30));
-        Assert.Equal(thisMonth.Before.Id, wanted.Report.Period);
-        var written = wanted.Notification with { Report = new WrittenReport("November", "", "", []) };
-        b.Alerts.Tell(new SendNotification(written), ActorRefs.NoSender);
-        Assert.Equal("November", b.NextPage().Report!.Subject);
+        var reportRequest = b.ReportProbe.FishForMessage<GenerateReport>(_ => true, TimeSpan.FromSeconds(30));
+        Assert.Equal(thisMonth.Previous.Id, reportRequest.Report.Period);
+        var reportNotification = reportRequest.Notification with { Report = new RenderedReport("November", "", "", []) };
+        b.Alerts.Tell(new SendNotification(reportNotification), ActorRefs.NoSender);
+        Assert.Equal("November", b.ExpectNotification().Report!.Subject);
 
-        b.Deliver(written);
-        b.Reports.ExpectNoMsg(TimeSpan.FromMilliseconds(500));
-        b.Alerts.Tell(new SendNotification(written), ActorRefs.NoSender);
-        b.Pages.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
+        b.ConfirmDelivery(reportNotification);
+        b.ReportProbe.ExpectNoMsg(TimeSpan.FromMilliseconds(500));
+        b.Alerts.Tell(new SendNotification(reportNotification), ActorRefs.NoSender);
+        b.NotificationProbe.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
     }
 
-    /// <summary>Two seeds that know each other; the first speaks to people.</summary>
-    private (AlertsKit First, AlertsKit Second) StartTwo()
+    /// <summary>Starts two connected seeds, of which the first is the leader.</summary>
+    private (AlertsTestKit First, AlertsTestKit Second) StartLeaderAndFollower()
     {
-        var b = Start(of: "b", second: true);
-        var a = Start(of: "a", peers: new Peers(said => b.Alerts.Tell(new PeerMessage("a", said), ActorRefs.NoSender)));
-        b.Alerts.Tell(new LeaderElected("a", There), ActorRefs.NoSender);
-        b.Introduce();
+        var b = Start(subdirectory: "b", mayBeFollower: true);
+        var a = Start(subdirectory: "a", peers: new FakePeers(update => b.Alerts.Tell(new PeerMessage("a", update), ActorRefs.NoSender)));
+        b.Alerts.Tell(new LeaderElected("a", RemoteAddress), ActorRefs.NoSender);
+        b.RegisterNode();
         a.Alerts.Tell(new PeerAppeared("b"), ActorRefs.NoSender);
         return (a, b);
     }
 
-    /// <summary>What one seed's alerts tell those of others.</summary>
-    private sealed class Peers(Action<AlertsSaid> hear) : ICanTell
+    /// <summary>Intercepts the replication messages that the alerts actor sends to peer seeds.</summary>
+    private sealed class FakePeers(Action<AlertsSaid> onMessage) : ICanTell
     {
-        public void Tell(object message, IActorRef? sender) => hear((AlertsSaid)((ToPeers)message).Message);
+        public void Tell(object message, IActorRef? sender) => onMessage((AlertsSaid)((ToPeers)message).Message);
     }
 }

@@ -1,101 +1,101 @@
 namespace ClusterMonitor.Seed.Tests.Alerts;
 
-/// <summary>What conditions mean for samples: rates, absence, sums, trends, and rules that change.</summary>
+/// <summary>Tests rule evaluation for rates, absent metrics, sums, trends and rule changes.</summary>
 public sealed class EvaluationTests
 {
     [Fact]
-    public void A_new_rule_fires_for_a_node_that_is_in_its_state_already()
+    public void New_rule_fires_for_a_node_that_is_already_in_the_matching_state()
     {
-        var s = AlertScenario.ToOps("").Nodes("a").State("a", AvailabilityLeft).Pass(60);
-        Assert.Empty(s.Book.Open);
-        s.Use("rules.gone { state = left, for = 30s }").Pass(1);
-        Assert.Equal("gone", s.Alert("a1").Rule);
+        var scenario = AlertScenario.WithOpsRoute("").AddNodes("a").SetNodeState("a", AvailabilityLeft).Advance(60);
+        Assert.Empty(scenario.EngineState.Open);
+        scenario.ReloadRules("rules.gone { state = left, for = 30s }").Advance(1);
+        Assert.Equal("gone", scenario.GetAlert("a1").Rule);
     }
 
     [Fact]
-    public void The_default_text_of_an_absence_names_the_attributes()
+    public void Default_text_of_an_absent_rule_includes_the_attributes()
     {
-        var s = AlertScenario.ToOps("rules.x { metric = container.cpu.time, attributes { container = \"web{1}\" }, absent = on }");
-        Assert.Equal("a reports no container.cpu.time (container=web{1})", s.Nodes("a").Pass(3).Alert("a1").Text);
+        var scenario = AlertScenario.WithOpsRoute("rules.x { metric = container.cpu.time, attributes { container = \"web{1}\" }, absent = on }");
+        Assert.Equal("a reports no container.cpu.time (container=web{1})", scenario.AddNodes("a").Advance(3).GetAlert("a1").Text);
     }
 
     [Fact]
-    public void A_counter_is_compared_by_its_rate()
+    public void Compares_a_counter_by_its_rate()
     {
-        var s = AlertScenario.ToOps("rules.errors { metric = system.network.errors, above = 5, clear = 1 }").Nodes("x").Pass(3);
-        s.Errors("x", 3).Pass(1).Errors("x", 3).Pass(3);
-        Assert.Empty(s.Book.Open);
-        s.Errors("x", 20).Pass(1);
-        Assert.Equal("eth0", Assert.Single(s.Book.Open.Values).Attributes["device"]);
-        s.Pass(2);
-        Assert.Empty(s.Book.Open);
+        var scenario = AlertScenario.WithOpsRoute("rules.errors { metric = system.network.errors, above = 5, clear = 1 }").AddNodes("x").Advance(3);
+        scenario.AddNetworkErrors("x", 3).Advance(1).AddNetworkErrors("x", 3).Advance(3);
+        Assert.Empty(scenario.EngineState.Open);
+        scenario.AddNetworkErrors("x", 20).Advance(1);
+        Assert.Equal("eth0", Assert.Single(scenario.EngineState.Open.Values).Attributes["device"]);
+        scenario.Advance(2);
+        Assert.Empty(scenario.EngineState.Open);
     }
 
     [Fact]
-    public void Absence_is_a_column_without_a_value_or_no_column_at_all_and_a_counters_first_reading_is_none()
+    public void Absent_rule_fires_for_a_missing_value_or_series_but_not_a_first_counter_sample()
     {
-        var s = AlertScenario.ToOps("""
+        var scenario = AlertScenario.WithOpsRoute("""
             rules.gone { metric = system.filesystem.utilization, attributes { mountpoint = "/" }, absent = on, for = 3s }
             rules.never { metric = no.such.metric, absent = on, for = 3s }
             rules.errors { metric = system.network.errors, absent = on }
-            """).Nodes("x").Pass(10);
-        Assert.Equal(["never"], s.Book.Open.Values.Select(a => a.Rule));
-        s.Full("x", double.NaN).Pass(6);
-        Assert.Equal(["gone", "never"], s.Book.Open.Values.Select(a => a.Rule).Order());
+            """).AddNodes("x").Advance(10);
+        Assert.Equal(["never"], scenario.EngineState.Open.Values.Select(a => a.Rule));
+        scenario.SetDiskUsage("x", double.NaN).Advance(6);
+        Assert.Equal(["gone", "never"], scenario.EngineState.Open.Values.Select(a => a.Rule).Order());
     }
 
     [Fact]
-    public void A_source_that_fails_while_the_agent_runs_fires_and_names_it()
+    public void Failed_collectors_fire_an_alert_that_lists_their_names()
     {
-        var s = AlertScenario.ToOps("""
+        var scenario = AlertScenario.WithOpsRoute("""
             rules.blind { metric = monitor.collectors.failed, above = 0, for = 2s, text = "{node}: {collectors}" }
-            """).Nodes("x").Pass(5);
-        Assert.Empty(s.Book.Open);
-        s.Failing("disk", "psi").Pass(4);
-        Assert.Equal("x: disk, psi", Assert.Single(s.Book.Open.Values).Text);
-        s.Failing().Pass(4);
-        Assert.Empty(s.Book.Open);
+            """).AddNodes("x").Advance(5);
+        Assert.Empty(scenario.EngineState.Open);
+        scenario.SetFailingCollectors("disk", "psi").Advance(4);
+        Assert.Equal("x: disk, psi", Assert.Single(scenario.EngineState.Open.Values).Text);
+        scenario.SetFailingCollectors().Advance(4);
+        Assert.Empty(scenario.EngineState.Open);
     }
 
     [Fact]
-    public void A_sum_is_one_thing()
+    public void Sum_rule_produces_a_single_alert_instance()
     {
-        var s = AlertScenario.ToOps("rules.both { metric = system.filesystem.utilization, sum = on, above = 90% }").Nodes("x");
-        s.Full("x", 0.5).Full("x", 0.6, column: 1).Pass(5);
-        Assert.Equal("", Assert.Single(s.Book.Open.Values).Instance);
+        var scenario = AlertScenario.WithOpsRoute("rules.both { metric = system.filesystem.utilization, sum = on, above = 90% }").AddNodes("x");
+        scenario.SetDiskUsage("x", 0.5).SetDiskUsage("x", 0.6, seriesIndex: 1).Advance(5);
+        Assert.Equal("", Assert.Single(scenario.EngineState.Open.Values).Instance);
     }
 
     [Fact]
-    public void A_level_that_will_be_full_within_a_day_fires_and_says_when()
+    public void Trend_rule_fires_with_the_predicted_time_until_full()
     {
-        var s = AlertScenario.ToOps("""
+        var scenario = AlertScenario.WithOpsRoute("""
             rules.soon { metric = system.filesystem.utilization, attributes { mountpoint = "/" }, reaches = 100%, within = 24h
                          over = 1h, for = 1m, text = "{mountpoint} {trend}" }
-            """).Nodes("x");
+            """).AddNodes("x");
         for (var i = 0; i < 60; i++)
         {
-            s.Full("x", 0.5 + (i * 0.001)).Pass(30, stepMs: 1000);
+            scenario.SetDiskUsage("x", 0.5 + (i * 0.001)).Advance(30, stepMs: 1000);
         }
 
-        var alert = Assert.Single(s.Book.Open.Values);
+        var alert = Assert.Single(scenario.EngineState.Open.Values);
         Assert.StartsWith("/ full in ", alert.Text, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_rule_that_changes_keeps_how_far_it_has_got_and_one_for_other_nodes_does_not_fire()
+    public void Changed_rule_keeps_its_pending_time_and_applies_only_to_matching_nodes()
     {
-        const string Disk = "rules.disk {{ metric = system.filesystem.utilization, above = {0}, for = 10s, nodes {{ name = \"x*\" }} }}";
-        string With(string limit) => string.Format(CultureInfo.InvariantCulture, Disk, limit);
-        var s = AlertScenario.ToOps(With("90%")).Nodes("x1", "y1").Full("x1", 0.95).Full("y1", 0.95).Pass(8);
-        s.Use(AlertScenario.Receivers + With("80%") + AlertScenario.Routes).Pass(4);
-        Assert.Equal(["x1"], s.Book.Open.Values.Select(a => a.Node));
+        const string RuleTemplate = "rules.disk {{ metric = system.filesystem.utilization, above = {0}, for = 10s, nodes {{ name = \"x*\" }} }}";
+        string FormatRule(string threshold) => string.Format(CultureInfo.InvariantCulture, RuleTemplate, threshold);
+        var scenario = AlertScenario.WithOpsRoute(FormatRule("90%")).AddNodes("x1", "y1").SetDiskUsage("x1", 0.95).SetDiskUsage("y1", 0.95).Advance(8);
+        scenario.ReloadRules(AlertScenario.Receivers + FormatRule("80%") + AlertScenario.Routes).Advance(4);
+        Assert.Equal(["x1"], scenario.EngineState.Open.Values.Select(a => a.Node));
     }
 
     [Fact]
-    public void A_state_that_lasts_over_a_restart_has_lasted_all_the_time()
+    public void Pending_time_of_a_state_rule_includes_seed_downtime()
     {
-        var s = AlertScenario.ToOps("rules.away { state = down, for = 10m }").Nodes("x").State("x", AvailabilityDown);
-        s.Pass(300, stepMs: 1000).Restart(TimeSpan.FromMinutes(4)).Pass(65, stepMs: 1000);
-        Assert.Single(s.Pages);
+        var scenario = AlertScenario.WithOpsRoute("rules.away { state = down, for = 10m }").AddNodes("x").SetNodeState("x", AvailabilityDown);
+        scenario.Advance(300, stepMs: 1000).Restart(TimeSpan.FromMinutes(4)).Advance(65, stepMs: 1000);
+        Assert.Single(scenario.Notifications);
     }
 }

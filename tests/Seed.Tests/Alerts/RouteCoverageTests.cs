@@ -17,15 +17,15 @@ public sealed class RouteCoverageTests
     [InlineData("{ match.rule = b, receivers = ops }", "critical alerts of a match no route")]
     [InlineData("{ match.rule = b }, { match.labels.team = web, receivers = ops }", "critical alerts of a match no route")]
     [InlineData("{ match.rule = b }, { match.node = db-1, receivers = ops }", "alerts of a match a route only for some nodes")]
-    public void Alerts_without_a_route_get_a_warning(string routes, string warning) =>
-        Assert.Contains(warning, Assert.Single(Warnings(routes)), StringComparison.Ordinal);
+    public void Warns_about_alerts_that_match_no_route(string routes, string expectedWarning) =>
+        Assert.Contains(expectedWarning, Assert.Single(GetWarnings(routes)), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("")]
     [InlineData("{ match.severity = critical, receivers = ops }, { receivers = [] }")]
     [InlineData("{ match.labels.team = db, receivers = ops }, { match.rule = b, receivers = ops }")]
-    public void Routes_that_cover_all_alerts_get_no_warning(string routes) => Assert.Empty(Warnings(routes));
+    public void Does_not_warn_when_routes_cover_all_alerts(string routes) => Assert.Empty(GetWarnings(routes));
 
-    private static IEnumerable<string> Warnings(string routes) =>
-        RouteCoverage.Warnings(AlertScenario.Read($"{Rules}routes = [ {routes} ]"));
+    private static IEnumerable<string> GetWarnings(string routes) =>
+        RouteCoverage.GetWarnings(AlertScenario.ParseRules($"{Rules}routes = [ {routes} ]"));
 }

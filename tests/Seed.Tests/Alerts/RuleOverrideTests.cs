@@ -4,11 +4,11 @@ using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
 
-/// <summary>Overrides per node or label, and edits of default rules.</summary>
+/// <summary>Tests per-node and per-label overrides, and changes to default rules.</summary>
 public sealed class RuleOverrideTests : IDisposable
 {
-    private const string Disk = "rules.disk { metric = system.filesystem.utilization, above = 90%, clear = 85% }\n";
-    private const string NearlyFull = "rules.filesystem-nearly-full";
+    private const string DiskRule = "rules.disk { metric = system.filesystem.utilization, above = 90%, clear = 85% }\n";
+    private const string NearlyFullRuleKey = "rules.filesystem-nearly-full";
 
     private readonly string _path = Path.GetTempFileName();
 
@@ -20,86 +20,86 @@ public sealed class RuleOverrideTests : IDisposable
     [InlineData("apt-daily-upgrade", false)]
     [InlineData("dnf-makecache", false)]
     [InlineData("plocate-updatedb", false)]
-    public void Short_runs_of_system_maintenance_jobs_do_not_alert_by_default(string job, bool isCovered)
+    public void Default_job_short_rule_excludes_system_maintenance_jobs(string job, bool isCovered)
     {
         var condition = Assert.IsType<ThresholdCondition>(DefaultRules.Set.Find("job-short")!.Condition);
-        Assert.Equal(isCovered, condition.Attributes.Fit(_ => job));
+        Assert.Equal(isCovered, condition.Attributes.Matches(_ => job));
     }
 
     [Fact]
-    public void A_node_has_its_own_threshold_and_clear_follows()
+    public void Node_override_changes_the_threshold_and_scales_the_clear_threshold()
     {
-        var s = AlertScenario.ToOps(Disk + "rules.disk.overrides.db-1.above = 95%").Nodes("DB-1", "web-1");
-        s.Full("DB-1", 0.93).Full("web-1", 0.93).Pass(3);
-        Assert.Equal("web-1", Assert.Single(s.Book.Open.Values).Node);
-        Assert.Contains("(limit 95%)", s.Full("DB-1", 0.96).Pass(3).Alert("a2").Text, StringComparison.Ordinal);
-        Assert.Equal(AlertState.Firing, s.Full("DB-1", 0.91).Pass(3).Alert("a2").State);
-        Assert.Equal(AlertState.Resolved, s.Full("DB-1", 0.89).Pass(3).Alert("a2").State);
+        var scenario = AlertScenario.WithOpsRoute(DiskRule + "rules.disk.overrides.db-1.above = 95%").AddNodes("DB-1", "web-1");
+        scenario.SetDiskUsage("DB-1", 0.93).SetDiskUsage("web-1", 0.93).Advance(3);
+        Assert.Equal("web-1", Assert.Single(scenario.EngineState.Open.Values).Node);
+        Assert.Contains("(limit 95%)", scenario.SetDiskUsage("DB-1", 0.96).Advance(3).GetAlert("a2").Text, StringComparison.Ordinal);
+        Assert.Equal(AlertState.Firing, scenario.SetDiskUsage("DB-1", 0.91).Advance(3).GetAlert("a2").State);
+        Assert.Equal(AlertState.Resolved, scenario.SetDiskUsage("DB-1", 0.89).Advance(3).GetAlert("a2").State);
     }
 
     [Fact]
-    public void A_node_name_wins_over_labels_and_keeps_their_other_settings()
+    public void Node_override_takes_precedence_over_a_label_override_and_inherits_its_settings()
     {
-        var s = AlertScenario.ToOps(
-            Disk + """rules.disk.overrides { db-1.above = 50%, "role=db" { above = 70%, severity = critical }, "ci-*".enabled = off }""");
-        s.Node("db-1", ("role", "db")).Node("db-2", ("role", "db")).Nodes("ci-1");
-        var alert = Assert.Single(s.Full("db-1", 0.6).Full("db-2", 0.6).Full("ci-1", 0.99).Pass(3).Book.Open.Values);
+        var scenario = AlertScenario.WithOpsRoute(
+            DiskRule + """rules.disk.overrides { db-1.above = 50%, "role=db" { above = 70%, severity = critical }, "ci-*".enabled = off }""");
+        scenario.AddNode("db-1", ("role", "db")).AddNode("db-2", ("role", "db")).AddNodes("ci-1");
+        var alert = Assert.Single(scenario.SetDiskUsage("db-1", 0.6).SetDiskUsage("db-2", 0.6).SetDiskUsage("ci-1", 0.99).Advance(3).EngineState.Open.Values);
         Assert.Equal(("db-1", Severity.Critical), (alert.Node, alert.Severity));
-        Assert.Equal(2, s.Full("db-2", 0.75).Pass(3).Book.Open.Count);
+        Assert.Equal(2, scenario.SetDiskUsage("db-2", 0.75).Advance(3).EngineState.Open.Count);
     }
 
     [Fact]
-    public void Raising_the_threshold_above_the_value_ends_the_alert()
+    public void Raising_the_threshold_above_the_value_resolves_the_alert()
     {
-        var s = AlertScenario.ToOps(Disk).Nodes("db-1").Full("db-1", 0.93).Pass(3);
-        s.Use(Disk + "rules.disk.overrides.db-1.above = 95%").Pass(3);
-        Assert.Equal(AlertState.Resolved, s.Alert("a1").State);
+        var scenario = AlertScenario.WithOpsRoute(DiskRule).AddNodes("db-1").SetDiskUsage("db-1", 0.93).Advance(3);
+        scenario.ReloadRules(DiskRule + "rules.disk.overrides.db-1.above = 95%").Advance(3);
+        Assert.Equal(AlertState.Resolved, scenario.GetAlert("a1").State);
     }
 
     [Fact]
-    public void A_rule_that_is_turned_off_for_a_node_and_on_again_fires_again()
+    public void Rule_fires_again_after_being_disabled_and_reenabled_for_a_node()
     {
-        var s = AlertScenario.ToOps(Disk).Nodes("db-1").Full("db-1", 0.93).Pass(3);
-        s.Use(Disk + "rules.disk.overrides.db-1.enabled = off").Sweep();
-        Assert.Equal("the rule no longer covers it", s.Alert("a1").Ended);
-        Assert.Equal(AlertState.Firing, s.Use(Disk).Pass(3).Alert("a2").State);
+        var scenario = AlertScenario.WithOpsRoute(DiskRule).AddNodes("db-1").SetDiskUsage("db-1", 0.93).Advance(3);
+        scenario.ReloadRules(DiskRule + "rules.disk.overrides.db-1.enabled = off").Sweep();
+        Assert.Equal("the rule no longer covers it", scenario.GetAlert("a1").Ended);
+        Assert.Equal(AlertState.Firing, scenario.ReloadRules(DiskRule).Advance(3).GetAlert("a2").State);
     }
 
     [Fact]
-    public void Rules_on_states_and_their_replay_use_overrides()
+    public void Overrides_apply_to_state_rules_and_their_replay()
     {
         const string Rule = "state = down, for = 10s, overrides { slow.for = 1m, off.enabled = off }";
         string[] names = ["fast", "slow", "off"];
-        var s = AlertScenario.ToOps($"rules.away {{ {Rule} }}").Nodes(names);
-        Array.ForEach(names, name => s.State(name, AvailabilityDown));
-        Assert.Equal("fast", Assert.Single(s.Pass(30).Book.Open.Values).Node);
+        var scenario = AlertScenario.WithOpsRoute($"rules.away {{ {Rule} }}").AddNodes(names);
+        Array.ForEach(names, name => scenario.SetNodeState(name, AvailabilityDown));
+        Assert.Equal("fast", Assert.Single(scenario.Advance(30).EngineState.Open.Values).Node);
 
-        var query = new ReplayQuery { Name = "away", Rule = s.Rules.Find("away")!.Definition, ToMs = 100_000 };
+        var query = new ReplayQuery { Name = "away", Rule = scenario.Rules.Find("away")!.Definition, ToMs = 100_000 };
         var down = new NodeStanding { State = AvailabilityDown };
         FleetNode[] nodes = [.. names.Select(n => new FleetNode { NodeId = n, Identity = new NodeIdentity { Name = n }, Standing = down })];
-        var answer = RuleReplayReader.ReadStates(RuleReplayReader.RuleOf(query), query, nodes, nodes, new EventsAnswer());
-        Assert.Equal([("fast", 10_000L), ("slow", 60_000L)], answer.Firings.Select(f => (f.Node, f.FromMs)));
+        var response = RuleReplayReader.ReplayStates(RuleReplayReader.ParseRule(query), query, nodes, nodes, new EventsAnswer());
+        Assert.Equal([("fast", 10_000L), ("slow", 60_000L)], response.Firings.Select(f => (f.Node, f.FromMs)));
     }
 
     [Theory]
-    [InlineData(NearlyFull + ".above = 95%", "filesystem-nearly-full", 0.95, 0.92)]
-    [InlineData(NearlyFull + ".above = 80%", "filesystem-nearly-full", 0.8, 0.7733)]
-    [InlineData(NearlyFull + " { above = 80%, clear = 60% }", "filesystem-nearly-full", 0.8, 0.6)]
-    [InlineData(NearlyFull + " { above = 80%, overrides.db-1.above = 90% }", "filesystem-nearly-full", 0.9, 0.8733)]
-    [InlineData(NearlyFull + ".overrides.db-1 { above = 80%, clear = 50% }", "filesystem-nearly-full", 0.8, 0.5)]
-    [InlineData("rules.mine = ${" + NearlyFull + "} { nodes = db-1, above = 45% }", "mine", 0.45, 0.435)]
+    [InlineData(NearlyFullRuleKey + ".above = 95%", "filesystem-nearly-full", 0.95, 0.92)]
+    [InlineData(NearlyFullRuleKey + ".above = 80%", "filesystem-nearly-full", 0.8, 0.7733)]
+    [InlineData(NearlyFullRuleKey + " { above = 80%, clear = 60% }", "filesystem-nearly-full", 0.8, 0.6)]
+    [InlineData(NearlyFullRuleKey + " { above = 80%, overrides.db-1.above = 90% }", "filesystem-nearly-full", 0.9, 0.8733)]
+    [InlineData(NearlyFullRuleKey + ".overrides.db-1 { above = 80%, clear = 50% }", "filesystem-nearly-full", 0.8, 0.5)]
+    [InlineData("rules.mine = ${" + NearlyFullRuleKey + "} { nodes = db-1, above = 45% }", "mine", 0.45, 0.435)]
     [InlineData("rules.swap-storm.above = 200", "swap-storm", 200, 40)]
     [InlineData("rules.disk-worn.overrides.db-1.below = 30%", "disk-worn", 0.3, 0.3)]
     [InlineData("rules.p { process = nginx, overrides.db-1.fewer-than = 4 }", "p", 4, 4)]
-    public void Clear_follows_a_changed_threshold_also_in_a_replay(string text, string name, double threshold, double clear)
+    public void Clear_threshold_follows_a_changed_threshold_in_evaluation_and_replay(string text, string name, double threshold, double clear)
     {
-        var rules = Read(text);
-        Assert.Empty(rules.Doubts);
-        var replayed = RuleReplayReader.RuleOf(new ReplayQuery { Name = name, Rule = rules.Find(name)!.Definition });
+        var rules = LoadRules(text);
+        Assert.Empty(rules.Warnings);
+        var replayed = RuleReplayReader.ParseRule(new ReplayQuery { Name = name, Rule = rules.Find(name)!.Definition });
         Assert.All([rules.Find(name)!, replayed], rule =>
         {
-            var condition = (ThresholdCondition)rule.For("db-1", ImmutableDictionary<string, string>.Empty)!.Condition;
-            Assert.Equal((threshold, clear), (condition.Threshold, Math.Round(condition.Clear, 4)));
+            var condition = (ThresholdCondition)rule.ResolveFor("db-1", ImmutableDictionary<string, string>.Empty)!.Condition;
+            Assert.Equal((threshold, clear), (condition.Threshold, Math.Round(condition.ClearThreshold, 4)));
         });
     }
 
@@ -109,29 +109,29 @@ public sealed class RuleOverrideTests : IDisposable
     [InlineData("nodes = \"role=db\"")]
     [InlineData("nodes { name = db-1 }")]
     [InlineData("nodes.labels.role = db")]
-    public void Limiting_a_default_rule_to_some_nodes_gets_a_warning(string nodes)
+    public void Warns_when_a_default_rule_is_restricted_to_some_nodes(string nodes)
     {
-        var rules = Read($"{NearlyFull} {{ {nodes}, above = 95% }}");
+        var rules = LoadRules($"{NearlyFullRuleKey} {{ {nodes}, above = 95% }}");
         var rule = rules.Find("filesystem-nearly-full")!;
-        Assert.NotNull(rule.For("db-1", new Dictionary<string, string> { ["role"] = "db" }));
-        Assert.Null(rule.For("web-1", new Dictionary<string, string>()));
-        Assert.Contains("off for all other nodes", Assert.Single(rules.Doubts), StringComparison.Ordinal);
+        Assert.NotNull(rule.ResolveFor("db-1", new Dictionary<string, string> { ["role"] = "db" }));
+        Assert.Null(rule.ResolveFor("web-1", new Dictionary<string, string>()));
+        Assert.Contains("off for all other nodes", Assert.Single(rules.Warnings), StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData(NearlyFull + ".nodes = \"!db-1\"")]
-    [InlineData(NearlyFull + ".overrides { \"*\".enabled = off, db-1.enabled = on }")]
+    [InlineData(NearlyFullRuleKey + ".nodes = \"!db-1\"")]
+    [InlineData(NearlyFullRuleKey + ".overrides { \"*\".enabled = off, db-1.enabled = on }")]
     [InlineData("rules.filesystem-full-soon.enabled = off")]
     [InlineData("routes = [ { match.rule = [\"filesystem-*\", receiver-broken, \"!mine\"] } ]")]
-    public void A_deliberate_edit_gets_no_warning(string text) => Assert.Empty(Read(text).Doubts);
+    public void Does_not_warn_about_an_intentional_change(string text) => Assert.Empty(LoadRules(text).Warnings);
 
     [Theory]
-    [InlineData(NearlyFull + ".overrides.db-1.above = 95", "overrides.db-1.above is 95, and system.filesystem.utilization is never more")]
+    [InlineData(NearlyFullRuleKey + ".overrides.db-1.above = 95", "overrides.db-1.above is 95, and system.filesystem.utilization is never more")]
     [InlineData("rules.memory-ful.enabled = off", "no rule has this name; did you mean memory-full?")]
     [InlineData("routes = [ { match.rule = \"filesystems-*\" } ]", "routes[0].match.rule: no rule matches \"filesystems-*\"")]
     [InlineData("rules.x { state = down, inhibits.rules = job-lat }", "no rule matches \"job-lat\"; did you mean job-late?")]
-    public void A_probable_mistake_gets_a_warning(string text, string warning) =>
-        Assert.Contains(warning, Assert.Single(Read(text).Doubts), StringComparison.Ordinal);
+    public void Warns_about_a_likely_mistake(string text, string warning) =>
+        Assert.Contains(warning, Assert.Single(LoadRules(text).Warnings), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("db-1 = 95%", "it must be a block for a node or a label, such as db-1 { above = … }")]
@@ -140,8 +140,8 @@ public sealed class RuleOverrideTests : IDisposable
     [InlineData("db-1 { above = 80%, clear = 90% }", "clear must be below the limit")]
     [InlineData("db-1.example.above = 95%", "in quotes: overrides.\"db-1.example\"")]
     [InlineData("db-1.example.org.above = 95%", "in quotes: overrides.\"db-1.example.org\"")]
-    public void A_malformed_override_is_refused(string text, string error) => Assert.Contains(
-        error, Assert.Throws<HoconException>(() => Read($"{Disk}rules.disk.overrides {{ {text} }}")).Message, StringComparison.Ordinal);
+    public void Rejects_a_malformed_override(string text, string error) => Assert.Contains(
+        error, Assert.Throws<HoconException>(() => LoadRules($"{DiskRule}rules.disk.overrides {{ {text} }}")).Message, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("rules.memory-ful.overrides.db-1.above = 95%", "no rule with this name to change; did you mean memory-full?")]
@@ -149,10 +149,10 @@ public sealed class RuleOverrideTests : IDisposable
     [InlineData("rules.dsk.overrides.db-1.above = 95%", "did you mean disk?")]
     [InlineData("rules.unheard-of.overrides.db-1.above = 95%", "no rule with this name to change")]
     [InlineData("rules.disk2 { metrc = load, above = 1 }", "did you mean metric?")]
-    public void A_misspelled_rule_gets_a_suggestion(string text, string error) =>
-        Assert.Contains(error, Assert.Throws<HoconException>(() => Read(Disk + text)).Message, StringComparison.Ordinal);
+    public void Suggests_a_correction_for_a_misspelled_rule_or_key(string text, string error) =>
+        Assert.Contains(error, Assert.Throws<HoconException>(() => LoadRules(DiskRule + text)).Message, StringComparison.Ordinal);
 
-    private RuleSet Read(string text)
+    private RuleSet LoadRules(string text)
     {
         File.WriteAllText(_path, text);
         return new RulesFile(_path, _ => null, new ChannelDependencies(TimeProvider.System, _ => null)).Read();

@@ -32,19 +32,19 @@ public sealed class RuleSetReaderTests
     [InlineData("grouping { by = rule, waite = 3s }", "rules.conf:1:31", "grouping.waite is no key", "did you mean wait?")]
     [InlineData("rules.a { metric = m, abov = 90% }", "rules.conf:1:30", "rules.a.abov is no key", "did you mean above?")]
     [InlineData("rulez {}", "rules.conf:1:7", "rulez is no key", "did you mean rules?")]
-    public void A_mistake_names_file_line_column_and_key_and_what_may_stand_there(string text, string place, string problem, string hint)
+    public void Error_includes_the_file_line_column_key_and_a_hint(string text, string position, string error, string hint)
     {
-        var e = Assert.Throws<HoconException>(() => AlertScenario.Read(text));
-        Assert.StartsWith(place, e.Message, StringComparison.Ordinal);
-        Assert.Contains(problem, e.Message, StringComparison.Ordinal);
+        var e = Assert.Throws<HoconException>(() => AlertScenario.ParseRules(text));
+        Assert.StartsWith(position, e.Message, StringComparison.Ordinal);
+        Assert.Contains(error, e.Message, StringComparison.Ordinal);
         Assert.Contains(hint, e.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', e.Message);
     }
 
     [Fact]
-    public void A_rule_is_five_lines()
+    public void Parses_a_process_rule_with_a_node_selector()
     {
-        var rule = Assert.Single(AlertScenario.Read("""
+        var rule = Assert.Single(AlertScenario.ParseRules("""
             rules.backup {
               process = "python3 advertiseserver.py"
               for = 1m
@@ -55,51 +55,51 @@ public sealed class RuleSetReaderTests
         Assert.Equal("python3 advertiseserver.py", rule.Process);
         Assert.Equal(60_000, rule.ForMs);
         Assert.Equal(Severity.Critical, rule.Severity);
-        var web = new Dictionary<string, string> { ["group"] = "web" };
-        Assert.True(rule.Nodes.Fit("web-1", web));
-        Assert.True(rule.Nodes.Fit("WEB-1", web));
-        Assert.False(rule.Nodes.Fit("Web-Test1", web));
-        Assert.False(rule.Nodes.Fit("web-test1", web));
-        Assert.False(rule.Nodes.Fit("web-1", new Dictionary<string, string>()));
+        var webLabels = new Dictionary<string, string> { ["group"] = "web" };
+        Assert.True(rule.Nodes.Matches("web-1", webLabels));
+        Assert.True(rule.Nodes.Matches("WEB-1", webLabels));
+        Assert.False(rule.Nodes.Matches("Web-Test1", webLabels));
+        Assert.False(rule.Nodes.Matches("web-test1", webLabels));
+        Assert.False(rule.Nodes.Matches("web-1", new Dictionary<string, string>()));
     }
 
     [Theory]
     [InlineData("nginx", "nginx.service")]
     [InlineData("backup.timer", "backup.timer")]
-    public void A_rule_about_a_unit_has_agents_watch_it(string written, string unit)
+    public void Unit_rule_adds_the_unit_to_the_watch_list_of_matching_nodes(string configuredName, string unit)
     {
-        var rules = AlertScenario.Read($"rules.web {{ unit = {written}, nodes {{ name = web-1 }} }}");
-        Assert.Equal([unit], rules.WatchedOn("web-1", new Dictionary<string, string>()).Units);
-        Assert.Empty(rules.WatchedOn("db-1", new Dictionary<string, string>()).Units);
+        var rules = AlertScenario.ParseRules($"rules.web {{ unit = {configuredName}, nodes {{ name = web-1 }} }}");
+        Assert.Equal([unit], rules.GetWatchList("web-1", new Dictionary<string, string>()).Units);
+        Assert.Empty(rules.GetWatchList("db-1", new Dictionary<string, string>()).Units);
         Assert.Contains(
             "must be the name of a unit of systemd",
-            Assert.Throws<HoconException>(() => AlertScenario.Read("rules.web { unit = \"app-*\" }")).Message);
+            Assert.Throws<HoconException>(() => AlertScenario.ParseRules("rules.web { unit = \"app-*\" }")).Message);
     }
 
     [Fact]
-    public void An_operators_file_lies_over_the_default_rules()
+    public void Uses_the_default_rules_when_the_rules_file_is_missing()
     {
         var file = new RulesFile("no-such-file.conf", _ => null, new(TimeProvider.System, _ => null));
         var rules = file.Default;
         Assert.Contains(rules.Rules, r => r.Name == "node-unreachable");
         Assert.Contains(rules.Rules, r => r.Name == "filesystem-full-soon" && r.Condition is TrendCondition);
         Assert.Empty(rules.Receivers);
-        Assert.Same(rules.Rules[0].Name, file.Changed()!.Rules[0].Name);
-        Assert.Null(file.Changed());
+        Assert.Same(rules.Rules[0].Name, file.ReloadIfChanged()!.Rules[0].Name);
+        Assert.Null(file.ReloadIfChanged());
     }
 
     [Fact]
-    public void A_file_that_is_being_written_is_waited_for()
+    public void Waits_for_the_rules_file_to_stop_changing_before_reloading()
     {
         var path = Path.GetTempFileName();
         File.WriteAllText(path, "receivers.push { type = ntfy, topic = x }");
         var file = new RulesFile(path, _ => null, new(TimeProvider.System, _ => null));
-        Assert.Single(file.Changed()!.Receivers);
+        Assert.Single(file.ReloadIfChanged()!.Receivers);
         File.WriteAllText(path, "");
-        Assert.Null(file.Changed());
+        Assert.Null(file.ReloadIfChanged());
         File.WriteAllText(path, "receivers { push { type = ntfy, topic = x }, pull { type = ntfy, topic = y } }");
-        Assert.Null(file.Changed());
-        Assert.Equal(2, file.Changed()!.Receivers.Count);
+        Assert.Null(file.ReloadIfChanged());
+        Assert.Equal(2, file.ReloadIfChanged()!.Receivers.Count);
         File.Delete(path);
     }
 
@@ -109,59 +109,59 @@ public sealed class RuleSetReaderTests
     [InlineData("10GiB", 10_737_418_240)]
     [InlineData("500ms", 0.5)]
     [InlineData("2m", 120)]
-    public void A_limit_may_be_a_share_a_size_or_a_time(string text, double value)
+    public void Parses_a_threshold_as_a_ratio_size_or_duration(string text, double value)
     {
-        Assert.True(ThresholdParser.TryParse(text, out var read));
-        Assert.Equal(value, read, 9);
+        Assert.True(ThresholdParser.TryParse(text, out var parsed));
+        Assert.Equal(value, parsed, 9);
     }
 
     [Fact]
-    public void Routes_and_silences_know_nodes_in_any_letter_case()
+    public void Routes_and_silences_match_node_names_case_insensitively()
     {
         var alert = new AlertInfo { Id = "a1", Rule = "disk", Node = "Web-1" };
-        var routes = AlertScenario.Read(
+        var routes = AlertScenario.ParseRules(
             "receivers.ops {}\nroutes = [ { match { node = \"web-*\" }, receivers = ops }, { match { labels { node = WEB-1 } }, receivers "
                 + "= ops } ]").Routes;
-        Assert.All(routes, r => Assert.True(r.Labels.Fit(key => AlertFields.Of(alert, key))));
+        Assert.All(routes, r => Assert.True(r.Labels.Matches(key => AlertFields.GetValue(alert, key))));
 
-        var (now, later) = (new ClockReading(0, 0), 60_000);
-        Assert.True(new Silence(new SilenceInfo { Node = "WEB-1", UntilMs = later }, now).Fits(alert));
-        Assert.True(new Silence(new SilenceInfo { Labels = { ["node"] = "web*" }, UntilMs = later }, now).Fits(alert));
-        Assert.False(new Silence(new SilenceInfo { Rule = "DISK", UntilMs = later }, now).Fits(alert));
+        var (now, untilMs) = (new ClockReading(0, 0), 60_000);
+        Assert.True(new Silence(new SilenceInfo { Node = "WEB-1", UntilMs = untilMs }, now).Matches(alert));
+        Assert.True(new Silence(new SilenceInfo { Labels = { ["node"] = "web*" }, UntilMs = untilMs }, now).Matches(alert));
+        Assert.False(new Silence(new SilenceInfo { Rule = "DISK", UntilMs = untilMs }, now).Matches(alert));
     }
 
     [Fact]
-    public void Quiet_from_a_time_to_the_same_is_the_whole_day()
+    public void Quiet_hours_with_equal_start_and_end_cover_the_whole_day()
     {
-        var quiet = AlertScenario.Read("receivers.a { quiet { from = \"00:00\", to = \"00:00\" } }").Quiet["a"];
-        Assert.All([0L, 43_200_000, 86_399_999], ms => Assert.True(quiet.Hold(Severity.Warning, ms)));
-        Assert.False(quiet.Hold(Severity.Critical, 0));
+        var quietHours = AlertScenario.ParseRules("receivers.a { quiet { from = \"00:00\", to = \"00:00\" } }").Quiet["a"];
+        Assert.All([0L, 43_200_000, 86_399_999], ms => Assert.True(quietHours.ShouldHold(Severity.Warning, ms)));
+        Assert.False(quietHours.ShouldHold(Severity.Critical, 0));
     }
 
     [Fact]
-    public void Patterns_include_and_exclude()
+    public void Patterns_support_inclusion_and_exclusion()
     {
-        Assert.True(new Patterns(["!tmpfs", "!nfs*"]).Fit("ext4"));
-        Assert.False(new Patterns(["!tmpfs", "!nfs*"]).Fit("nfs4"));
-        Assert.False(new Patterns(["web-*", "!web-9"]).Fit("web-9"));
-        Assert.False(new Patterns(["web-*"]).Fit("db-1"));
-        Assert.True(new Patterns([""]).Fit(""));
-        Assert.False(new Patterns([""]).Fit("0"));
+        Assert.True(new Patterns(["!tmpfs", "!nfs*"]).Matches("ext4"));
+        Assert.False(new Patterns(["!tmpfs", "!nfs*"]).Matches("nfs4"));
+        Assert.False(new Patterns(["web-*", "!web-9"]).Matches("web-9"));
+        Assert.False(new Patterns(["web-*"]).Matches("db-1"));
+        Assert.True(new Patterns([""]).Matches(""));
+        Assert.False(new Patterns([""]).Matches("0"));
     }
 
     [Fact]
-    public void Hostile_names_stay_on_one_line_and_long_ones_are_cut()
+    public void Template_replaces_line_breaks_and_truncates_long_values()
     {
-        var text = TextTemplate.Parse("{node}: {mountpoint} {{x}} {nothing}", out var problem);
-        Assert.Null(problem);
-        Assert.Equal("a  b: /\u00a0 {x} ?", text.Fill(n => n switch { "node" => "a\r\nb", "mountpoint" => "/\u00a0", _ => null }));
-        Assert.Equal(TextTemplate.Longest, text.Fill(_ => new string('x', 10_000)).Length);
+        var text = TextTemplate.Parse("{node}: {mountpoint} {{x}} {nothing}", out var error);
+        Assert.Null(error);
+        Assert.Equal("a  b: /\u00a0 {x} ?", text.Render(n => n switch { "node" => "a\r\nb", "mountpoint" => "/\u00a0", _ => null }));
+        Assert.Equal(TextTemplate.MaxLength, text.Render(_ => new string('x', 10_000)).Length);
     }
 
     [Theory]
     [InlineData("load {instance} is high", "load is high")]
     [InlineData("{instance} load is high", "load is high")]
     [InlineData("load{instance} is  high", "load is  high")]
-    public void An_empty_value_leaves_no_extra_space(string template, string expected) =>
-        Assert.Equal(expected, TextTemplate.Parse(template, out _).Fill(_ => ""));
+    public void Template_leaves_no_extra_space_for_an_empty_value(string template, string expected) =>
+        Assert.Equal(expected, TextTemplate.Parse(template, out _).Render(_ => ""));
 }

@@ -4,31 +4,31 @@ namespace ClusterMonitor.Seed.Tests.Alerts;
 
 public sealed class TrendTests
 {
-    private static Trend Feed(Func<int, double> level, int seconds, long overMs = 6 * 3_600_000)
+    private static Trend CreateTrend(Func<int, double> valueAt, int seconds, long windowMs = 6 * 3_600_000)
     {
-        var trend = new Trend(overMs);
+        var trend = new Trend(windowMs);
         for (var i = 0; i < seconds; i++)
         {
-            trend.Add(1_700_000_000_000 + (i * 1000L), level(i));
+            trend.Add(1_700_000_000_000 + (i * 1000L), valueAt(i));
         }
 
         return trend;
     }
 
     [Fact]
-    public void A_level_that_rises_steadily_is_full_when_a_line_says_so()
+    public void Predicts_the_time_until_full_for_a_linear_increase()
     {
-        // From 10 % at 1 % per minute: 85 minutes are left after 5.
-        var trend = Feed(i => 0.1 + (i / 6000.0), 300);
+        // The value starts at 10% and rises by 1% per minute, so 85 minutes remain after 5 minutes.
+        var trend = CreateTrend(i => 0.1 + (i / 6000.0), 300);
         Assert.InRange(trend.SecondsTo(1, 0.15), 5_000, 5_200);
-        Assert.Equal("full in 1h 25m", trend.Say(0.15, 1));
+        Assert.Equal("full in 1h 25m", trend.Format(0.15, 1));
     }
 
     [Fact]
-    public void Hours_fit_into_the_same_memory_and_old_times_drop_out()
+    public void Discards_samples_older_than_the_window()
     {
-        // Level for 10 hours, then rising: the line over the last 6 h sees the rise.
-        var trend = Feed(i => i < 36_000 ? 0.5 : 0.5 + ((i - 36_000) * 1e-5), 36_000 + 21_600);
+        // The value is flat for 10 hours and then rises for 6 hours, so the window contains only the rise.
+        var trend = CreateTrend(i => i < 36_000 ? 0.5 : 0.5 + ((i - 36_000) * 1e-5), 36_000 + 21_600);
         Assert.InRange(trend.Slope, 0.9e-5, 1.1e-5);
         Assert.InRange(trend.SpanMs, 5 * 3_600_000, 7 * 3_600_000);
     }
@@ -36,55 +36,55 @@ public sealed class TrendTests
     [Theory]
     [InlineData(60)]
     [InlineData(7_200)]
-    public void A_level_that_rose_once_and_stays_there_is_never_full(int riseAt)
+    public void Single_step_increase_is_reported_as_level(int stepAtSeconds)
     {
-        var trend = Feed(i => i < riseAt ? 0.2 : 0.92, riseAt + Math.Max(40, riseAt));
-        Assert.Equal("level", trend.Say(0.92, 1));
+        var trend = CreateTrend(i => i < stepAtSeconds ? 0.2 : 0.92, stepAtSeconds + Math.Max(40, stepAtSeconds));
+        Assert.Equal("level", trend.Format(0.92, 1));
     }
 
     [Fact]
-    public void Noise_around_a_level_is_no_trend()
+    public void Noise_around_a_constant_value_does_not_predict_full_within_a_day()
     {
-        var dice = new Random(1);
-        var trend = Feed(_ => 0.5 + (dice.NextDouble() * 0.01), 7_200);
+        var random = new Random(1);
+        var trend = CreateTrend(_ => 0.5 + (random.NextDouble() * 0.01), 7_200);
         Assert.True(trend.SecondsTo(1, 0.5) > 86_400);
     }
 
     [Fact]
-    public void A_level_that_falls_is_never_full()
+    public void Decreasing_value_never_becomes_full()
     {
-        var trend = Feed(i => 0.9 - (i * 1e-5), 3_600);
+        var trend = CreateTrend(i => 0.9 - (i * 1e-5), 3_600);
         Assert.Equal(double.PositiveInfinity, trend.SecondsTo(1, 0.86));
-        Assert.Equal("falling", trend.Say(0.86, 1));
+        Assert.Equal("falling", trend.Format(0.86, 1));
     }
 
     [Fact]
-    public void Nothing_is_known_before_a_few_means_and_after_a_clock_that_was_set_back()
+    public void Slope_is_NaN_with_too_few_samples_or_after_the_clock_is_set_back()
     {
-        var trend = Feed(i => i, 10);
+        var trend = CreateTrend(i => i, 10);
         Assert.True(double.IsNaN(trend.Slope));
-        trend = Feed(i => i, 600);
+        trend = CreateTrend(i => i, 600);
         trend.Add(1_600_000_000_000, 5);
         Assert.True(double.IsNaN(trend.Slope));
         Assert.False(trend.Add(1_600_000_001_000, double.NaN));
     }
 
     [Fact]
-    public void With_its_past_a_trend_that_just_began_is_that_of_hours()
+    public void Backfilled_history_extends_a_new_trend_to_the_full_window()
     {
-        const long Hour = 3_600_000;
-        const long Now = 1_700_000_000_000;
-        double Level(long timeMs) => 0.9 - ((Now - timeMs) / (double)Hour * 0.01);
-        var trend = new Trend(6 * Hour);
+        const long HourMs = 3_600_000;
+        const long NowMs = 1_700_000_000_000;
+        double GetValueAt(long timeMs) => 0.9 - ((NowMs - timeMs) / (double)HourMs * 0.01);
+        var trend = new Trend(6 * HourMs);
         for (var second = 0; second < 30; second++)
         {
-            trend.Add(Now + (second * 1000L), Level(Now));
+            trend.Add(NowMs + (second * 1000L), GetValueAt(NowMs));
         }
 
-        // Also what overlaps with what it has seen itself.
-        trend.Precede(Enumerable.Range(0, 361).Select(i => (Now - (6 * Hour) + (i * 60_000L), Level(Now - (6 * Hour) + (i * 60_000L)))));
-        trend.Add(Now + 30_000, Level(Now));
-        Assert.InRange(trend.SpanMs, 5 * Hour, 6 * Hour);
+        // The history deliberately overlaps the live samples.
+        trend.Backfill(Enumerable.Range(0, 361).Select(i => (NowMs - (6 * HourMs) + (i * 60_000L), GetValueAt(NowMs - (6 * HourMs) + (i * 60_000L)))));
+        trend.Add(NowMs + 30_000, GetValueAt(NowMs));
+        Assert.InRange(trend.SpanMs, 5 * HourMs, 6 * HourMs);
         Assert.InRange(trend.SecondsTo(1, 0.9), 9.5 * 3600, 10.5 * 3600);
     }
 }

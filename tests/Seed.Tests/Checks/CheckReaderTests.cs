@@ -15,9 +15,9 @@ public sealed class CheckReaderTests
     [InlineData("mail { tls = \"ПРИМЕР.example:25\" }", CheckKind.Tls, "xn--e1afmkfd.example:25", "xn--e1afmkfd.example")]
     [InlineData("web { dns = münchen.example }", CheckKind.Dns, "xn--mnchen-3ya.example", "xn--mnchen-3ya.example")]
     [InlineData("web = \"https://münchen.example/ü\"", CheckKind.Http, "https://münchen.example/ü", "xn--mnchen-3ya.example")]
-    public void An_address_alone_tells_how_to_look_at_it(string text, CheckKind kind, string target, string host)
+    public void Parses_the_check_kind_target_and_host(string text, CheckKind kind, string target, string host)
     {
-        var check = Assert.Single(Read(text));
+        var check = Assert.Single(Parse(text));
         Assert.Equal((kind, target, host), (check.Task.Kind, check.Task.Target, check.Host));
         Assert.Equal(10_000, check.Task.IntervalMs);
         Assert.NotEqual(0UL, check.Task.Revision);
@@ -41,10 +41,10 @@ public sealed class CheckReaderTests
     [InlineData("web { dns = a.example, match = some }", "checks.conf:1:32", "must be all or any")]
     [InlineData("web { process = nginx }", "checks.conf:1:5", "on which machines?")]
     [InlineData("new { version = \"https://a.example/\" }", "checks.conf:1:5", "which version runs here?")]
-    public void A_mistake_names_file_line_column_and_what_may_stand_there(string text, string place, string hint)
+    public void Reports_the_position_and_a_hint_for_invalid_config(string text, string position, string hint)
     {
-        var e = Assert.Throws<HoconException>(() => Read(text));
-        Assert.StartsWith(place, e.Message, StringComparison.Ordinal);
+        var e = Assert.Throws<HoconException>(() => Parse(text));
+        Assert.StartsWith(position, e.Message, StringComparison.Ordinal);
         Assert.Contains(hint, e.Message, StringComparison.Ordinal);
     }
 
@@ -56,18 +56,18 @@ public sealed class CheckReaderTests
     [InlineData("from { where = europe }", 3, true, false)]
     [InlineData("from { where = europe }, places = all", int.MaxValue, true, false)]
     [InlineData("places = 7", 7, true, true)]
-    public void Who_looks_is_said_by_names_labels_or_a_number(string text, int places, bool web, bool db)
+    public void Selects_locations_by_name_label_or_count(string text, int locations, bool matchesWeb, bool matchesDb)
     {
-        var check = Assert.Single(Read($"shop {{ tcp = \"a:1\", {text} }}"));
-        Assert.Equal(places, check.Places);
-        Assert.Equal(web, check.From.Fit("WEB-1", new Dictionary<string, string> { ["where"] = "europe" }));
-        Assert.Equal(db, check.From.Fit("db-1", new Dictionary<string, string> { ["where"] = "asia" }));
+        var check = Assert.Single(Parse($"shop {{ tcp = \"a:1\", {text} }}"));
+        Assert.Equal(locations, check.LocationCount);
+        Assert.Equal(matchesWeb, check.From.Matches("WEB-1", new Dictionary<string, string> { ["where"] = "europe" }));
+        Assert.Equal(matchesDb, check.From.Matches("db-1", new Dictionary<string, string> { ["where"] = "asia" }));
     }
 
     [Fact]
-    public void What_is_expected_is_told_to_agents_and_changes_the_revision()
+    public void Parses_http_options_and_changes_the_revision_only_for_probe_settings()
     {
-        var check = Assert.Single(Read("""
+        var check = Assert.Single(Parse("""
             shop {
               http = "https://shop.example/health"
               every = 30s, timeout = 3s, slower-than = 800ms, agree = 3
@@ -82,17 +82,17 @@ public sealed class CheckReaderTests
             (http.Method, http.Text, http.JsonPath, http.JsonValue, http.MinBytes, http.MaxBytes));
         Assert.Equal([200, 204], http.Statuses);
         Assert.Equal("k", http.Headers["X-Key"]);
-        Assert.Equal((800, 3, "web-1", "anna"), (check.SlowerThanMs, check.Agree, check.RunsOn, check.Labels["owner"]));
+        Assert.Equal((800, 3, "web-1", "anna"), (check.SlowerThanMs, check.Quorum, check.RunsOn, check.Labels["owner"]));
 
-        ulong Revision(string text) => Read(text)[0].Task.Revision;
-        Assert.Equal(Revision("a { tcp = \"a:1\" }"), Revision("a { tcp = \"a:1\", agree = 1, labels { b = c } }"));
-        Assert.NotEqual(Revision("a { tcp = \"a:1\" }"), Revision("a { tcp = \"a:1\", timeout = 1s }"));
+        ulong GetRevision(string text) => Parse(text)[0].Task.Revision;
+        Assert.Equal(GetRevision("a { tcp = \"a:1\" }"), GetRevision("a { tcp = \"a:1\", agree = 1, labels { b = c } }"));
+        Assert.NotEqual(GetRevision("a { tcp = \"a:1\" }"), GetRevision("a { tcp = \"a:1\", timeout = 1s }"));
     }
 
     [Fact]
-    public void A_page_may_show_a_certificate_of_an_own_authority_and_a_version_stands_behind_a_text_or_in_json()
+    public void Parses_tls_options_of_http_checks_and_text_or_json_selectors_of_version_checks()
     {
-        var checks = Read("""
+        var checks = Parse("""
             a { http = "https://a.example/", days = 14, any-chain = on }
             b { http = "https://b.example/" }
             c { version = "https://c.example/", runs = "1.2", text = "Latest: " }
@@ -111,9 +111,9 @@ public sealed class CheckReaderTests
     [InlineData("a { tcp = \"a.example:443\" }", 0, false)]
     public void Certificate_checks_without_days_get_a_default_warning_threshold(string text, int days, bool allowWarnings)
     {
-        var task = Read(text)[0].Task;
+        var task = Parse(text)[0].Task;
         Assert.Equal((days, allowWarnings), (task.DefaultExpiryDays, task.AllowWarnings));
     }
 
-    private static IReadOnlyList<Check> Read(string text) => CheckReader.Read(HoconReader.Read(text, "checks.conf"));
+    private static IReadOnlyList<Check> Parse(string text) => CheckReader.Read(HoconReader.Read(text, "checks.conf"));
 }

@@ -3,123 +3,121 @@ using ClusterMonitor.Seed.Checks.Reading;
 
 namespace ClusterMonitor.Seed.Tests.Checks;
 
-/// <summary>
-/// The actor of checks on a real journal: what it tells agents, alerts and dashboards, and what is still known after a restart.
-/// </summary>
-public sealed class ChecksActorTests : FolderTest
+/// <summary>Tests the checks actor against a real journal, including recovery after a restart.</summary>
+public sealed class ChecksActorTests : DataFolderTestBase
 {
-    public ChecksActorTests() => Write("shop = \"https://shop.example/\"");
+    public ChecksActorTests() => WriteChecksFile("shop = \"https://shop.example/\"");
 
     [Fact]
-    public void Agents_are_told_what_to_look_at_and_the_outage_that_they_see_outlives_the_seed()
+    public void Assigns_checks_to_agents_and_recovers_an_outage_after_a_restart()
     {
-        using (var life = new Life(Folder.Path))
+        using (var harness = new ActorHarness(Folder.Path))
         {
-            life.See(CheckOutcome.Good, "", 1);
-            life.Until(AvailabilityUp);
-            life.See(CheckOutcome.Bad, "connect timed out", 2);
-            Assert.StartsWith("connect timed out (from a, b", life.Until(AvailabilityDown).Reason, StringComparison.Ordinal);
-            life.AwaitAssert(() =>
+            harness.ReportFromAllLocations(CheckOutcome.Good, "", 1);
+            harness.WaitForState(AvailabilityUp);
+            harness.ReportFromAllLocations(CheckOutcome.Bad, "connect timed out", 2);
+            Assert.StartsWith("connect timed out (from a, b", harness.WaitForState(AvailabilityDown).Reason, StringComparison.Ordinal);
+            harness.AwaitAssert(() =>
             {
-                var outage = Assert.Single(life.Ask<ChecksFrame>(new ChecksPull { Check = "shop" }).Services[0].Outages);
+                var outage = Assert.Single(harness.Ask<ChecksFrame>(new ChecksPull { Check = "shop" }).Services[0].Outages);
                 Assert.InRange(outage.ToMs - outage.FromMs, 100, long.MaxValue);
-            }, Life.Patience);
+            }, ActorHarness.WaitTimeout);
 
             Assert.Equal(
                 [AvailabilityUp, AvailabilityDown],
-                life.Ask<EventsAnswer>(new EventsQuery { ToMs = long.MaxValue }).Services.Select(e => e.To).TakeLast(2));
-            Assert.Equal(QueryRefusal.UnknownNode, life.Ask<QueryRefused>(new EventsQuery { Node = "shoe", ToMs = 1 }).Reason);
+                harness.Ask<EventsAnswer>(new EventsQuery { ToMs = long.MaxValue }).Services.Select(e => e.To).TakeLast(2));
+            Assert.Equal(QueryRefusal.UnknownNode, harness.Ask<QueryRefused>(new EventsQuery { Node = "shoe", ToMs = 1 }).Reason);
 
-            // This is answered when it is written, which is after what came before it.
-            life.Ask<OperatorDone>(new SetMaintenance { Node = "shop" });
+            // The response is sent only after the event is persisted, so all earlier events are persisted as well.
+            harness.Ask<OperatorDone>(new SetMaintenance { Node = "shop" });
         }
 
-        // Nothing was said to the first life at its end.
-        using var next = new Life(Folder.Path);
-        var before = next.Ask<ChecksFrame>(new ChecksPull { Check = "shop" }).Services[0];
-        Assert.Equal(AvailabilityUnknown, before.Standing.State);
-        Assert.StartsWith("connect timed out (from a, b", Assert.Single(before.Outages).Reason, StringComparison.Ordinal);
-        next.See(CheckOutcome.Bad, "connect timed out", 9);
-        next.Until(AvailabilityDown);
+        // The first instance stopped without a shutdown message.
+        using var restarted = new ActorHarness(Folder.Path);
+        var recovered = restarted.Ask<ChecksFrame>(new ChecksPull { Check = "shop" }).Services[0];
+        Assert.Equal(AvailabilityUnknown, recovered.Standing.State);
+        Assert.StartsWith("connect timed out (from a, b", Assert.Single(recovered.Outages).Reason, StringComparison.Ordinal);
+        restarted.ReportFromAllLocations(CheckOutcome.Bad, "connect timed out", 9);
+        restarted.WaitForState(AvailabilityDown);
     }
 
     [Fact]
-    public void A_broken_file_changes_nothing_and_is_shown()
+    public void Keeps_the_previous_checks_and_reports_an_error_when_the_file_is_invalid()
     {
-        using var life = new Life(Folder.Path);
-        life.See(CheckOutcome.Good, "", 1);
-        life.Until(AvailabilityUp);
-        Write("shop = \"ftp://shop.example/\"\n");
-        life.AwaitAssert(() =>
+        using var harness = new ActorHarness(Folder.Path);
+        harness.ReportFromAllLocations(CheckOutcome.Good, "", 1);
+        harness.WaitForState(AvailabilityUp);
+        WriteChecksFile("shop = \"ftp://shop.example/\"\n");
+        harness.AwaitAssert(() =>
         {
-            var frame = life.Ask<ChecksFrame>(new ChecksPull());
+            var frame = harness.Ask<ChecksFrame>(new ChecksPull());
             Assert.Contains("checks.conf:1:8", frame.Problem, StringComparison.Ordinal);
             Assert.Equal("https://shop.example/", Assert.Single(frame.Services).Target);
         }, TimeSpan.FromSeconds(20));
     }
 
     [Fact]
-    public void A_file_that_is_being_written_is_waited_for()
+    public void Reloads_the_file_only_after_it_stops_changing()
     {
         var file = new ChecksFile(Path.Combine(Folder.Path, "checks.conf"), _ => null);
-        Assert.Single(file.Changed()!);
-        Write("");
-        Assert.Null(file.Changed());
-        Write("shop = \"https://shop.example/\"\nother = \"https://shop.example/other\"");
-        Assert.Null(file.Changed());
-        Assert.Equal(2, file.Changed()!.Count);
-        Assert.Null(file.Changed());
+        Assert.Single(file.ReloadIfChanged()!);
+        WriteChecksFile("");
+        Assert.Null(file.ReloadIfChanged());
+        WriteChecksFile("shop = \"https://shop.example/\"\nother = \"https://shop.example/other\"");
+        Assert.Null(file.ReloadIfChanged());
+        Assert.Equal(2, file.ReloadIfChanged()!.Count);
+        Assert.Null(file.ReloadIfChanged());
     }
 
     [Fact]
-    public void A_check_can_be_tried_and_a_service_rest()
+    public void Runs_a_check_on_demand_and_reports_expected_off_during_maintenance()
     {
-        using var life = new Life(Folder.Path);
-        life.See(CheckOutcome.Good, "", 1);
-        life.Until(AvailabilityUp);
+        using var harness = new ActorHarness(Folder.Path);
+        harness.ReportFromAllLocations(CheckOutcome.Good, "", 1);
+        harness.WaitForState(AvailabilityUp);
 
-        life.Checks.Tell(new TryCheck { Check = "shop" }, life.TestActor);
-        var trial = life.Nodes.FishForMessage<ChecksPlanned>(
-            p => p.Of.Count == 3 && p.Of.Values.All(a => a.Tasks.Any(t => t.Once)), Life.Patience);
-        foreach (var (id, assigned) in trial.Of)
+        harness.Checks.Tell(new TryCheck { Check = "shop" }, harness.TestActor);
+        var testPlan = harness.Nodes.FishForMessage<ChecksPlanned>(
+            p => p.Assignments.Count == 3 && p.Assignments.Values.All(a => a.Tasks.Any(t => t.Once)), ActorHarness.WaitTimeout);
+        foreach (var (id, assigned) in testPlan.Assignments)
         {
-            life.Tell(id, assigned.Tasks.Single(t => t.Once), CheckOutcome.Good, "", 1);
+            harness.ReportResult(id, assigned.Tasks.Single(t => t.Once), CheckOutcome.Good, "", 1);
         }
 
-        var tried = life.FishForMessage<CheckTried>(_ => true, Life.Patience);
-        Assert.Equal(["a", "b", "c"], tried.Places.Select(p => p.Node));
-        Assert.All(tried.Places, p => Assert.Equal(7_000, p.Last.Phases.ConnectUs));
+        var testResult = harness.FishForMessage<CheckTried>(_ => true, ActorHarness.WaitTimeout);
+        Assert.Equal(["a", "b", "c"], testResult.Places.Select(p => p.Node));
+        Assert.All(testResult.Places, p => Assert.Equal(7_000, p.Last.Phases.ConnectUs));
 
         Assert.Contains(
-            "expected off", life.Ask<OperatorDone>(new SetMaintenance { Node = "shop", ForMs = 60_000 }).Text, StringComparison.Ordinal);
-        life.See(CheckOutcome.Bad, "refused", 2);
-        life.Until(AvailabilityExpectedOff);
-        Assert.Equal(QueryRefusal.UnknownNode, life.Ask<QueryRefused>(new TryCheck { Check = "shoe" }).Reason);
+            "expected off", harness.Ask<OperatorDone>(new SetMaintenance { Node = "shop", ForMs = 60_000 }).Text, StringComparison.Ordinal);
+        harness.ReportFromAllLocations(CheckOutcome.Bad, "refused", 2);
+        harness.WaitForState(AvailabilityExpectedOff);
+        Assert.Equal(QueryRefusal.UnknownNode, harness.Ask<QueryRefused>(new TryCheck { Check = "shoe" }).Reason);
     }
 
-    private void Write(string text) => File.WriteAllText(Path.Combine(Folder.Path, "checks.conf"), text);
+    private void WriteChecksFile(string text) => File.WriteAllText(Path.Combine(Folder.Path, "checks.conf"), text);
 
-    /// <summary>A seed's life with three agents.</summary>
-    private sealed class Life : TestKit
+    /// <summary>Hosts one run of the checks actor with three agents.</summary>
+    private sealed class ActorHarness : TestKit
     {
-        public static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
-        private long _look = 1_700_000_000_000;
+        public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
+        private long _probeTimeMs = 1_700_000_000_000;
 
-        public Life(string folder)
-            : base(TestJournal.Setup(folder))
+        public ActorHarness(string folder)
+            : base(TestJournal.CreateSetup(folder))
         {
             (Nodes, Alerts) = (CreateTestProbe(), CreateTestProbe());
             var membership = CreateTestProbe();
             var file = new ChecksFile(Path.Combine(folder, "checks.conf"), _ => null);
-            var world = new ChecksDependencies(membership.Ref, Nodes.Ref, Alerts.Ref, ActorRefs.Nobody, file, TimeProvider.System);
+            var dependencies = new ChecksDependencies(membership.Ref, Nodes.Ref, Alerts.Ref, ActorRefs.Nobody, file, TimeProvider.System);
             var settings = new ChecksSettings("seed", 9, "")
             {
-                TickEvery = TimeSpan.FromMilliseconds(20),
-                ReadEvery = TimeSpan.FromMilliseconds(50),
-                WatchedEvery = TimeSpan.FromMilliseconds(20),
+                TickInterval = TimeSpan.FromMilliseconds(20),
+                ReloadInterval = TimeSpan.FromMilliseconds(50),
+                LivenessInterval = TimeSpan.FromMilliseconds(20),
             };
-            Checks = Sys.ActorOf(Props.Create(() => new ChecksActor(settings, world)), "checks");
-            membership.FishForMessage<RepublishState>(_ => true, Patience);
+            Checks = Sys.ActorOf(Props.Create(() => new ChecksActor(settings, dependencies)), "checks");
+            membership.FishForMessage<RepublishState>(_ => true, WaitTimeout);
             foreach (var name in new[] { "a", "b", "c" })
             {
                 Checks.Tell(
@@ -133,29 +131,29 @@ public sealed class ChecksActorTests : FolderTest
         public TestProbe Alerts { get; }
         public IActorRef Checks { get; }
 
-        /// <summary>All places have looked, this often in a row with this result.</summary>
-        public void See(CheckOutcome outcome, string reason, int inARow)
+        /// <summary>Reports the same outcome and consecutive count from every location.</summary>
+        public void ReportFromAllLocations(CheckOutcome outcome, string reason, int consecutiveCount)
         {
-            _planned ??= Nodes.FishForMessage<ChecksPlanned>(p => p.Of.Count == 3, Patience);
-            _look++;
-            foreach (var (id, assigned) in _planned.Of)
+            _plan ??= Nodes.FishForMessage<ChecksPlanned>(p => p.Assignments.Count == 3, WaitTimeout);
+            _probeTimeMs++;
+            foreach (var (id, assigned) in _plan.Assignments)
             {
-                Tell(id, Assert.Single(assigned.Tasks), outcome, reason, inARow);
+                ReportResult(id, Assert.Single(assigned.Tasks), outcome, reason, consecutiveCount);
             }
         }
 
-        public void Tell(string id, CheckTask task, CheckOutcome outcome, string reason, int inARow) =>
-            Checks.Tell(ChecksScenario.Seen(id, task, _look, outcome, reason, inARow, tookUs: 7_000), TestActor);
+        public void ReportResult(string id, CheckTask task, CheckOutcome outcome, string reason, int consecutiveCount) =>
+            Checks.Tell(ChecksScenario.CreateReport(id, task, _probeTimeMs, outcome, reason, consecutiveCount, durationUs: 7_000), TestActor);
 
-        public NodeStanding Until(AvailabilityState state) =>
-            Alerts.FishForMessage<ServiceStatusChanged>(s => s.Standing.State == state, Patience).Standing;
+        public NodeStanding WaitForState(AvailabilityState state) =>
+            Alerts.FishForMessage<ServiceStatusChanged>(s => s.Status.State == state, WaitTimeout).Status;
 
         public T Ask<T>(object request)
         {
             Checks.Tell(request, TestActor);
-            return FishForMessage<T>(_ => true, Patience);
+            return FishForMessage<T>(_ => true, WaitTimeout);
         }
 
-        private ChecksPlanned? _planned;
+        private ChecksPlanned? _plan;
     }
 }

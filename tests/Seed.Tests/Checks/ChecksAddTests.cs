@@ -1,15 +1,15 @@
 namespace ClusterMonitor.Seed.Tests.Checks;
 
-public sealed class ChecksAddTests : FolderTest
+public sealed class ChecksAddTests : DataFolderTestBase
 {
     [Theory]
     [InlineData("::1", "ipv6--1")]
     [InlineData("[::1]:8080", "ipv6--1")]
     [InlineData("2001:db8::1", "2001-db8--1")]
     [InlineData("https://www.shop.example/", "shop.example")]
-    public async Task A_check_is_named_after_its_host(string address, string name)
+    public async Task Derives_the_check_name_from_the_host(string address, string name)
     {
-        var added = await Quiet.SeedAsync(["checks", "add", address, "--data", Folder.Path]);
+        var added = await TestCli.RunSeedAsync(["checks", "add", address, "--data", Folder.Path]);
         Assert.StartsWith($"{name} is in ", added.Output, StringComparison.Ordinal);
     }
 }

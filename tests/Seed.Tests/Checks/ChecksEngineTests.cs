@@ -6,246 +6,244 @@ namespace ClusterMonitor.Seed.Tests.Checks;
 
 public sealed class ChecksEngineTests(ITestOutputHelper output)
 {
-    private const string Shop = "shop { http = \"https://shop.example/\" }";
+    private const string ShopConfig = "shop { http = \"https://shop.example/\" }";
 
     [Fact]
-    public void One_place_alone_is_a_fact_about_that_place()
+    public void Check_stays_up_when_only_one_location_fails()
     {
-        var seen = new ChecksScenario("shop { http = \"https://shop.example/\", places = 5 }", "tokyo", "paris", "oslo", "rome", "lima")
-            .AllWell();
-        Assert.Equal((AvailabilityUp, "fine from 5 places"), (seen.State, seen.Shop.Reason));
+        var scenario = new ChecksScenario("shop { http = \"https://shop.example/\", places = 5 }", "tokyo", "paris", "oslo", "rome", "lima")
+            .ProbeSuccessfully();
+        Assert.Equal((AvailabilityUp, "fine from 5 places"), (scenario.State, scenario.Shop.Reason));
 
-        seen.Look(Tokyo).Look(Tokyo).Look(Tokyo);
-        Assert.Equal((AvailabilityUp, "not reachable from tokyo: connect timed out; fine from 4 others"), (seen.State, seen.Shop.Reason));
-        Assert.Equal(PlaceSays.Bad, seen.Shop.Views.Single(v => v.Place.Name == "tokyo").Says);
-        Assert.DoesNotContain(seen.Events, e => e is StateChanged { To: AvailabilityDown });
+        scenario.Probe(FailInTokyo).Probe(FailInTokyo).Probe(FailInTokyo);
+        Assert.Equal((AvailabilityUp, "not reachable from tokyo: connect timed out; fine from 4 others"), (scenario.State, scenario.Shop.Reason));
+        Assert.Equal(PlaceSays.Bad, scenario.Shop.LocationStates.Single(v => v.Location.Name == "tokyo").Status);
+        Assert.DoesNotContain(scenario.Events, e => e is StateChanged { To: AvailabilityDown });
 
-        static string? Tokyo(string place) => place == "tokyo" ? "connect timed out" : null;
+        static string? FailInTokyo(string location) => location == "tokyo" ? "connect timed out" : null;
     }
 
     [Fact]
-    public void A_service_is_down_when_enough_places_say_so_twice_in_a_row()
+    public void Check_goes_down_when_a_quorum_of_locations_fails_twice_in_a_row()
     {
-        var seen = new ChecksScenario(Shop, "tokyo", "paris", "oslo").AllWell(3);
-        seen.Look(NotOslo);
-        Assert.Equal(AvailabilityUp, seen.State);
-        seen.Look(NotOslo);
-        Assert.Equal((AvailabilityDown, "status 500 (from paris, tokyo)"), (seen.State, seen.Shop.Reason));
+        var scenario = new ChecksScenario(ShopConfig, "tokyo", "paris", "oslo").ProbeSuccessfully(3);
+        scenario.Probe(FailExceptInOslo);
+        Assert.Equal(AvailabilityUp, scenario.State);
+        scenario.Probe(FailExceptInOslo);
+        Assert.Equal((AvailabilityDown, "status 500 (from paris, tokyo)"), (scenario.State, scenario.Shop.Reason));
 
-        seen.AllWell();
-        Assert.Equal(AvailabilityUp, seen.State);
-        var outage = Assert.Single(seen.Shop.Ledger.Outages(3_600_000, seen.Now.WallMs));
+        scenario.ProbeSuccessfully();
+        Assert.Equal(AvailabilityUp, scenario.State);
+        var outage = Assert.Single(scenario.Shop.History.GetOutages(3_600_000, scenario.Now.WallMs));
         Assert.Equal(10_000, outage.ToMs - outage.FromMs);
         Assert.Equal("status 500 (from paris, tokyo)", outage.Reason);
 
-        static string? NotOslo(string place) => place == "oslo" ? null : "status 500";
+        static string? FailExceptInOslo(string location) => location == "oslo" ? null : "status 500";
     }
 
-    /// <summary>A message holds 4 MiB: 2,000 services that three places look at, or one that 10,000 nodes look at.</summary>
+    /// <summary>A 4 MiB message must hold 2,000 checks with three locations each, or one check with 10,000 locations.</summary>
     [Theory]
     [InlineData(3, 2_000)]
     [InlineData(100, 100)]
-    public void What_dashboards_get_of_services_fits_into_one_message(int places, int times)
+    public void Checks_frame_fits_in_one_message(int locations, int checkCount)
     {
-        var names = Enumerable.Range(0, places).Select(i => $"web-{i:00000}.berlin").ToArray();
-        var seen = new ChecksScenario("shop { http = \"https://shop.example/\", places = all }", names);
-        seen.Look(_ => "connect timed out after 5s").Look(_ => "connect timed out after 5s");
-        var bytes = seen.Engine.FrameSince(0, seen.Now.WallMs).CalculateSize();
-        output.WriteLine($"{places} places: {bytes} bytes");
-        Assert.Equal(places, seen.Places.Count());
-        Assert.InRange(bytes * times, 1, 4 << 20);
+        var names = Enumerable.Range(0, locations).Select(i => $"web-{i:00000}.berlin").ToArray();
+        var scenario = new ChecksScenario("shop { http = \"https://shop.example/\", places = all }", names);
+        scenario.Probe(_ => "connect timed out after 5s").Probe(_ => "connect timed out after 5s");
+        var bytes = scenario.Engine.CreateFrame(0, scenario.Now.WallMs).CalculateSize();
+        output.WriteLine($"{locations} places: {bytes} bytes");
+        Assert.Equal(locations, scenario.Locations.Count());
+        Assert.InRange(bytes * checkCount, 1, 4 << 20);
     }
 
     [Fact]
-    public void Slow_counts_too()
+    public void Slow_responses_count_as_failures()
     {
-        var seen = new ChecksScenario("shop { http = \"https://shop.example/\", slower-than = 800ms }", "tokyo", "paris", "oslo").AllWell();
-        seen.Look(_ => null, tookMs: 1_200);
-        Assert.Equal(AvailabilityUp, seen.State);
-        seen.Look(_ => null, tookMs: 1_200);
-        Assert.Equal((AvailabilityDown, "answers only after 1.2s (limit 800ms) (from oslo, paris, tokyo)"), (seen.State, seen.Shop.Reason));
+        var scenario = new ChecksScenario("shop { http = \"https://shop.example/\", slower-than = 800ms }", "tokyo", "paris", "oslo").ProbeSuccessfully();
+        scenario.Probe(_ => null, durationMs: 1_200);
+        Assert.Equal(AvailabilityUp, scenario.State);
+        scenario.Probe(_ => null, durationMs: 1_200);
+        Assert.Equal((AvailabilityDown, "answers only after 1.2s (limit 800ms) (from oslo, paris, tokyo)"), (scenario.State, scenario.Shop.Reason));
     }
 
     [Fact]
-    public void Who_goes_away_is_replaced_and_neither_ends_an_outage_nor_begins_one()
+    public void Replaces_an_unreachable_agent_without_ending_the_outage()
     {
-        var seen = new ChecksScenario(Shop, "a", "b", "c", "d").AllWell();
-        var looking = seen.Places.ToList();
-        seen.Look(p => p == looking[2] ? null : "refused").Look(p => p == looking[2] ? null : "refused");
-        Assert.Equal(AvailabilityDown, seen.State);
+        var scenario = new ChecksScenario(ShopConfig, "a", "b", "c", "d").ProbeSuccessfully();
+        var assigned = scenario.Locations.ToList();
+        scenario.Probe(p => p == assigned[2] ? null : "refused").Probe(p => p == assigned[2] ? null : "refused");
+        Assert.Equal(AvailabilityDown, scenario.State);
 
-        seen.Node(looking[0], AvailabilityUnreachable);
-        Assert.DoesNotContain(looking[0], seen.Places);
-        Assert.Equal(3, seen.Places.Count());
-        Assert.Equal(AvailabilityDown, seen.State);
-        seen.AllWell();
-        Assert.Equal(AvailabilityUp, seen.State);
+        scenario.SetNodeState(assigned[0], AvailabilityUnreachable);
+        Assert.DoesNotContain(assigned[0], scenario.Locations);
+        Assert.Equal(3, scenario.Locations.Count());
+        Assert.Equal(AvailabilityDown, scenario.State);
+        scenario.ProbeSuccessfully();
+        Assert.Equal(AvailabilityUp, scenario.State);
     }
 
     [Fact]
-    public void An_agent_that_may_not_look_is_passed_over()
+    public void Skips_an_agent_that_is_not_permitted_to_run_the_check()
     {
-        var seen = new ChecksScenario(Shop, "a", "b", "c", "d");
-        var first = seen.Places.First();
-        seen.Look(p => p == first ? "may not look there" : null);
-        Assert.DoesNotContain(first, seen.Places);
-        Assert.Equal(3, seen.Places.Count());
-        var info = seen.Engine.Show(seen.Shop, seen.Now.WallMs, withLedger: false);
+        var scenario = new ChecksScenario(ShopConfig, "a", "b", "c", "d");
+        var first = scenario.Locations.First();
+        scenario.Probe(p => p == first ? "may not look there" : null);
+        Assert.DoesNotContain(first, scenario.Locations);
+        Assert.Equal(3, scenario.Locations.Count());
+        var info = scenario.Engine.GetServiceInfo(scenario.Shop, scenario.Now.WallMs, includeHistory: false);
         Assert.Equal("may not look there", Assert.Single(info.Places, p => p.Says == PlaceSays.NotDone).Last.Reason);
 
-        // When nobody may, that is the reason.
-        seen.Look(_ => "may not look there").Look(_ => "may not look there");
-        Assert.Equal(AvailabilityUnknown, seen.State);
-        Assert.Contains("may not look there", seen.Shop.Reason, StringComparison.Ordinal);
+        // If no agent is permitted to run the check, the refusal becomes the status reason.
+        scenario.Probe(_ => "may not look there").Probe(_ => "may not look there");
+        Assert.Equal(AvailabilityUnknown, scenario.State);
+        Assert.Contains("may not look there", scenario.Shop.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void An_agent_that_could_not_run_a_check_keeps_it_and_counts_as_soon_as_it_can()
+    public void Keeps_the_check_assigned_to_an_agent_that_cannot_run_it_and_uses_its_next_result()
     {
-        var seen = new ChecksScenario(Shop, "a").Look(_ => "may not ping");
-        Assert.Equal(AvailabilityUnknown, seen.State);
-        var task = Assert.Single(seen.Engine.Assigned([])["id-a"].Tasks);
-        Assert.Equal("a", Assert.Single(seen.Engine.PlacesOf(seen.Shop.Check)).Name);
+        var scenario = new ChecksScenario(ShopConfig, "a").Probe(_ => "may not ping");
+        Assert.Equal(AvailabilityUnknown, scenario.State);
+        var task = Assert.Single(scenario.Engine.GetAssignments([])["id-a"].Tasks);
+        Assert.Equal("a", Assert.Single(scenario.Engine.GetLocations(scenario.Shop.Check)).Name);
 
-        seen.Engine.Take(ChecksScenario.Seen("id-a", task, seen.Now.WallMs + 1, CheckOutcome.Good, "", 1, 50), seen.Now);
+        scenario.Engine.Apply(ChecksScenario.CreateReport("id-a", task, scenario.Now.WallMs + 1, CheckOutcome.Good, "", 1, 50), scenario.Now);
 
-        Assert.Equal(AvailabilityUp, seen.Pass().AllWell().State);
+        Assert.Equal(AvailabilityUp, scenario.Advance().ProbeSuccessfully().State);
     }
 
     [Fact]
-    public void A_warning_from_one_location_leaves_the_service_up_and_only_good_results_clear_it()
+    public void Warning_from_one_location_keeps_the_check_up_and_clears_only_on_success()
     {
-        var seen = new ChecksScenario("shop { http = \"https://shop.example/\", days = 14 }", "a", "b");
-        Assert.Null(seen.Shop.Warning);
-        var task = Assert.Single(seen.AllWell().Engine.Assigned([])["id-a"].Tasks);
+        var scenario = new ChecksScenario("shop { http = \"https://shop.example/\", days = 14 }", "a", "b");
+        Assert.Null(scenario.Shop.Warning);
+        var task = Assert.Single(scenario.ProbeSuccessfully().Engine.GetAssignments([])["id-a"].Tasks);
         Assert.True(task.AllowWarnings);
-        var warned = ChecksScenario.Seen("id-a", task, seen.Now.WallMs + 1, CheckOutcome.Good, "", 2, 50);
-        warned.Results[0].Warning = new CheckWarning { Kind = CheckWarningKind.Certificate, Text = "expires soon" };
+        var report = ChecksScenario.CreateReport("id-a", task, scenario.Now.WallMs + 1, CheckOutcome.Good, "", 2, 50);
+        report.Results[0].Warning = new CheckWarning { Kind = CheckWarningKind.Certificate, Text = "expires soon" };
 
-        seen.Engine.Take(warned, seen.Now);
+        scenario.Engine.Apply(report, scenario.Now);
 
-        Assert.Equal((AvailabilityUp, "fine from 2 places; expires soon"), (seen.State, seen.Shop.Reason));
-        Assert.Equal(warned.Results[0].Warning, seen.Shop.Warning);
-        Assert.Null(seen.Look(_ => "connection refused").Shop.Warning);
-        Assert.Equal(new CheckWarning(), seen.AllWell().Shop.Warning);
+        Assert.Equal((AvailabilityUp, "fine from 2 places; expires soon"), (scenario.State, scenario.Shop.Reason));
+        Assert.Equal(report.Results[0].Warning, scenario.Shop.Warning);
+        Assert.Null(scenario.Probe(_ => "connection refused").Shop.Warning);
+        Assert.Equal(new CheckWarning(), scenario.ProbeSuccessfully().Shop.Warning);
     }
 
     [Fact]
-    public void An_agent_that_says_nothing_is_passed_over()
+    public void Skips_agents_that_report_no_results()
     {
-        var seen = new ChecksScenario(Shop, "a", "b", "c", "d");
-        var before = seen.Places.ToHashSet();
-        seen.Pass(36_000);
-        Assert.Single(seen.Places);
-        Assert.DoesNotContain(seen.Places.Single(), before);
+        var scenario = new ChecksScenario(ShopConfig, "a", "b", "c", "d");
+        var before = scenario.Locations.ToHashSet();
+        scenario.Advance(36_000);
+        Assert.Single(scenario.Locations);
+        Assert.DoesNotContain(scenario.Locations.Single(), before);
     }
 
     [Fact]
-    public void When_all_other_agents_are_lost_the_seeds_own_line_is_cut()
+    public void Check_is_unknown_instead_of_down_when_the_seed_is_isolated()
     {
-        var seen = new ChecksScenario(Shop, "seed", "paris", "oslo").AllWell();
-        seen.Node("paris", AvailabilityUnreachable).Node("oslo", AvailabilityDown);
-        seen.Look(_ => "connect timed out").Look(_ => "connect timed out");
-        Assert.Equal(AvailabilityUnknown, seen.State);
-        Assert.StartsWith("the seed's own line is cut: none of 2 agents", seen.Shop.Reason, StringComparison.Ordinal);
-        Assert.Empty(seen.Shop.Ledger.Outages(3_600_000, seen.Now.WallMs));
+        var scenario = new ChecksScenario(ShopConfig, "seed", "paris", "oslo").ProbeSuccessfully();
+        scenario.SetNodeState("paris", AvailabilityUnreachable).SetNodeState("oslo", AvailabilityDown);
+        scenario.Probe(_ => "connect timed out").Probe(_ => "connect timed out");
+        Assert.Equal(AvailabilityUnknown, scenario.State);
+        Assert.StartsWith("the seed's own line is cut: none of 2 agents", scenario.Shop.Reason, StringComparison.Ordinal);
+        Assert.Empty(scenario.Shop.History.GetOutages(3_600_000, scenario.Now.WallMs));
 
-        // What the seed can still reach proves that its line is well.
-        seen.AllWell();
-        Assert.Equal(AvailabilityUp, seen.State);
+        // A successful probe from the seed proves that its network connection works.
+        scenario.ProbeSuccessfully();
+        Assert.Equal(AvailabilityUp, scenario.State);
     }
 
     [Theory]
     [InlineData("shop { http = \"https://web-1.example/\" }")]
     [InlineData("shop { http = \"https://shop.test/\", runs-on = WEB-1 }")]
-    public void A_dead_machine_is_why_its_services_are_down(string check)
+    public void Attributes_a_failure_to_the_host_node_when_that_node_is_down(string check)
     {
-        var seen = new ChecksScenario(check, "web-1", "paris", "oslo", "rome").AllWell();
-        Assert.Equal("id-web-1", seen.Shop.Machine?.NodeId);
-        seen.Node("web-1", AvailabilityDown).Look(_ => "no route").Look(_ => "no route");
-        Assert.Equal(AvailabilityDown, seen.State);
-        Assert.StartsWith("its machine web-1 is down; no route", seen.Shop.Reason, StringComparison.Ordinal);
+        var scenario = new ChecksScenario(check, "web-1", "paris", "oslo", "rome").ProbeSuccessfully();
+        Assert.Equal("id-web-1", scenario.Shop.HostNode?.NodeId);
+        scenario.SetNodeState("web-1", AvailabilityDown).Probe(_ => "no route").Probe(_ => "no route");
+        Assert.Equal(AvailabilityDown, scenario.State);
+        Assert.StartsWith("its machine web-1 is down; no route", scenario.Shop.Reason, StringComparison.Ordinal);
 
-        // Nobody is surprised when its machine rests.
-        seen.Node("web-1", AvailabilityExpectedOff, seen.Now.WallMs + 60_000);
-        Assert.Equal(AvailabilityExpectedOff, seen.State);
+        // Check failures are expected while the host node is expected-off.
+        scenario.SetNodeState("web-1", AvailabilityExpectedOff, scenario.Now.WallMs + 60_000);
+        Assert.Equal(AvailabilityExpectedOff, scenario.State);
     }
 
     [Fact]
-    public void An_address_that_several_nodes_have_names_no_machine()
+    public void Does_not_infer_a_host_node_from_an_address_shared_by_several_nodes()
     {
-        var seen = new ChecksScenario("shop = \"http://127.0.0.1/\"").Node("a", AvailabilityUp, host: "127.0.0.1");
-        Assert.Equal("id-a", seen.Shop.Machine?.NodeId);
-        Assert.Null(seen.Node("b", AvailabilityUp, host: "127.0.0.1").Shop.Machine);
+        var scenario = new ChecksScenario("shop = \"http://127.0.0.1/\"").SetNodeState("a", AvailabilityUp, host: "127.0.0.1");
+        Assert.Equal("id-a", scenario.Shop.HostNode?.NodeId);
+        Assert.Null(scenario.SetNodeState("b", AvailabilityUp, host: "127.0.0.1").Shop.HostNode);
     }
 
     [Fact]
-    public void Within_maintenance_a_service_is_expected_to_be_off()
+    public void Failing_check_is_expected_off_until_maintenance_ends()
     {
-        var seen = new ChecksScenario(Shop, "a", "b", "c").AllWell();
-        seen.Engine.Expect(seen.Shop, new SetMaintenance { ForMs = 60_000, Why = "new shelves", Who = "anna" }, seen.Now);
-        Assert.Equal(AvailabilityUp, seen.State);
-        seen.Look(_ => "refused").Look(_ => "refused");
-        Assert.Equal((AvailabilityExpectedOff, "maintenance (new shelves); refused (from a, b, c)"), (seen.State, seen.Shop.Reason));
-        seen.Look(_ => "refused").Look(_ => "refused").Look(_ => "refused").Look(_ => "refused");
-        Assert.Equal(AvailabilityDown, seen.State);
+        var scenario = new ChecksScenario(ShopConfig, "a", "b", "c").ProbeSuccessfully();
+        scenario.Engine.ApplyMaintenance(scenario.Shop, new SetMaintenance { ForMs = 60_000, Why = "new shelves", Who = "anna" }, scenario.Now);
+        Assert.Equal(AvailabilityUp, scenario.State);
+        scenario.Probe(_ => "refused").Probe(_ => "refused");
+        Assert.Equal((AvailabilityExpectedOff, "maintenance (new shelves); refused (from a, b, c)"), (scenario.State, scenario.Shop.Reason));
+        scenario.Probe(_ => "refused").Probe(_ => "refused").Probe(_ => "refused").Probe(_ => "refused");
+        Assert.Equal(AvailabilityDown, scenario.State);
     }
 
     [Fact]
-    public void Another_target_begins_anew_and_what_is_taken_out_has_left()
+    public void Changing_the_target_resets_results_and_removing_the_check_marks_it_as_left()
     {
-        var seen = new ChecksScenario(Shop, "a", "b", "c").AllWell();
-        seen.Use("shop = \"https://new.example/\"");
-        Assert.All(seen.Shop.Views, v => Assert.Equal(PlaceSays.Nothing, v.Says));
-        Assert.Equal(AvailabilityUp, seen.State);
-        var known = seen.Engine.Version;
-        seen.Use("other = \"https://new.example/\"");
-        Assert.Equal(AvailabilityLeft, seen.Book.Services["shop"].State);
-        var frame = seen.Engine.FrameSince(known, 0);
+        var scenario = new ChecksScenario(ShopConfig, "a", "b", "c").ProbeSuccessfully();
+        scenario.LoadChecks("shop = \"https://new.example/\"");
+        Assert.All(scenario.Shop.LocationStates, v => Assert.Equal(PlaceSays.Nothing, v.Status));
+        Assert.Equal(AvailabilityUp, scenario.State);
+        var knownVersion = scenario.Engine.Version;
+        scenario.LoadChecks("other = \"https://new.example/\"");
+        Assert.Equal(AvailabilityLeft, scenario.ChecksState.Services["shop"].State);
+        var frame = scenario.Engine.CreateFrame(knownVersion, 0);
         Assert.Equal((true, "other"), (frame.Full, Assert.Single(frame.Services).Name));
-        Assert.Equal((false, 0), (seen.Engine.FrameSince(frame.Version, 0).Full, seen.Engine.FrameSince(frame.Version, 0).Services.Count));
+        Assert.Equal((false, 0), (scenario.Engine.CreateFrame(frame.Version, 0).Full, scenario.Engine.CreateFrame(frame.Version, 0).Services.Count));
     }
 
     [Fact]
-    public void A_renamed_check_is_one_service_for_the_public()
+    public void Renamed_check_can_be_reported_as_one_status_page_component()
     {
-        var seen = new ChecksScenario(Shop, "a", "b", "c").AllWell();
-        seen.Use(Shop.Replace("shop {", "store {", StringComparison.Ordinal));
-        Assert.Equal("its check is called store now", seen.Book.Services["shop"].Transitions[^1].Reason);
-        var query = new StateTimelinesQuery(0, seen.Now.WallMs + 1);
-        Assert.Equal(["shop", "store"], seen.Book.Lives(query).Lives.Select(l => l.Name));
-        Assert.Equal(["store", "store"], seen.Book.Lives(query with { AsThen = true }).Lives.Select(l => l.Name));
+        var scenario = new ChecksScenario(ShopConfig, "a", "b", "c").ProbeSuccessfully();
+        scenario.LoadChecks(ShopConfig.Replace("shop {", "store {", StringComparison.Ordinal));
+        Assert.Equal("its check is called store now", scenario.ChecksState.Services["shop"].Transitions[^1].Reason);
+        var query = new StateTimelinesQuery(0, scenario.Now.WallMs + 1);
+        Assert.Equal(["shop", "store"], scenario.ChecksState.GetTimelines(query).Timelines.Select(l => l.Name));
+        Assert.Equal(["store", "store"], scenario.ChecksState.GetTimelines(query with { UseHistoricalIdentity = true }).Timelines.Select(l => l.Name));
     }
 
-    /// <summary>
-    /// Whatever places say and whoever goes: it never goes down without two that say so twice, and the journal replays to the same book.
-    /// </summary>
+    /// <summary>Also verifies that replaying the journal produces the same state.</summary>
     [Fact]
-    public void No_order_of_looks_makes_an_outage_that_one_place_alone_sees() => Prop.ForAll(
+    public void Failures_from_a_single_location_never_cause_an_outage() => Prop.ForAll(
         Gen.Choose(0, 5).ArrayOf(40).ToArbitrary(),
         steps =>
         {
-            var seen = new ChecksScenario(Shop, "a", "b", "c", "d").AllWell();
+            var scenario = new ChecksScenario(ShopConfig, "a", "b", "c", "d").ProbeSuccessfully();
             foreach (var step in steps)
             {
-                // Only a is ever badly connected; the others come and go.
+                // Only agent "a" reports failures, while agent "b" disconnects and reconnects.
                 _ = step switch
                 {
-                    0 or 1 or 2 => seen.Look(p => p == "a" ? "timed out" : null),
-                    3 => seen.Node("b", AvailabilityDown),
-                    4 => seen.Node("b", AvailabilityUp),
-                    _ => seen.AllWell(),
+                    0 or 1 or 2 => scenario.Probe(p => p == "a" ? "timed out" : null),
+                    3 => scenario.SetNodeState("b", AvailabilityDown),
+                    4 => scenario.SetNodeState("b", AvailabilityUp),
+                    _ => scenario.ProbeSuccessfully(),
                 };
             }
 
-            var again = new Seed.Checks.Judging.ChecksState();
-            foreach (var e in seen.Events)
+            var replayed = new Seed.Checks.Judging.ChecksState();
+            foreach (var e in scenario.Events)
             {
-                again.Apply(e, seen.Now);
+                replayed.Apply(e, scenario.Now);
             }
 
-            return seen.State == AvailabilityUp
-                && !seen.Events.OfType<StateChanged>().Any(c => c.To == AvailabilityDown)
-                && again.ToSnapshot(seen.Now).Equals(seen.Book.ToSnapshot(seen.Now));
+            return scenario.State == AvailabilityUp
+                && !scenario.Events.OfType<StateChanged>().Any(c => c.To == AvailabilityDown)
+                && replayed.ToSnapshot(scenario.Now).Equals(scenario.ChecksState.ToSnapshot(scenario.Now));
         }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(100));
 }

@@ -2,7 +2,7 @@ using ClusterMonitor.Seed.Checks.Reading;
 
 namespace ClusterMonitor.Seed.Tests.Checks;
 
-public sealed class ChecksFileTests : FolderTest
+public sealed class ChecksFileTests : DataFolderTestBase
 {
     private const string Text = """
         # mine
@@ -17,20 +17,20 @@ public sealed class ChecksFileTests : FolderTest
 
         """;
 
-    private string File => Path.Combine(Folder.Path, "checks.conf");
+    private string FilePath => Path.Combine(Folder.Path, "checks.conf");
 
     [Theory]
     [InlineData("shop", "shop = \"https://shop.example/\"   # a shop\n", "")]
     [InlineData("api", "api {\n  http = \"https://api.example/health\"\n\n  json { path = status, value = ok }\n}\n", "")]
     [InlineData("off", "off { tcp = \"x:1\", enabled = off }\n", "")]
     [InlineData("b", "", "b = null\n")]
-    public void A_check_is_removed_and_nothing_else(string name, string cut, string added)
+    public void Removes_only_the_named_check(string name, string removed, string added)
     {
-        System.IO.File.WriteAllText(File, Text);
-        Assert.True(ChecksFile.Remove(File, name, _ => null, out _));
-        Assert.Equal((cut.Length == 0 ? Text : Text.Replace(cut, "", StringComparison.Ordinal)) + added, System.IO.File.ReadAllText(File));
-        Assert.False(ChecksFile.Remove(File, name, _ => null, out var others));
-        Assert.Equal(4, others.Count);
+        System.IO.File.WriteAllText(FilePath, Text);
+        Assert.True(ChecksFile.Remove(FilePath, name, _ => null, out _));
+        Assert.Equal((removed.Length == 0 ? Text : Text.Replace(removed, "", StringComparison.Ordinal)) + added, System.IO.File.ReadAllText(FilePath));
+        Assert.False(ChecksFile.Remove(FilePath, name, _ => null, out var remaining));
+        Assert.Equal(4, remaining.Count);
         Assert.Single(Directory.GetFiles(Folder.Path));
     }
 }

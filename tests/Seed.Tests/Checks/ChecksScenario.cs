@@ -4,42 +4,41 @@ using ClusterMonitor.Seed.Checks.Reading;
 
 namespace ClusterMonitor.Seed.Tests.Checks;
 
-/// <summary>Agents that look at services, in a time of their own. The seed's own machine is called <c>seed</c>.</summary>
+/// <summary>Drives a checks engine with simulated agents and a virtual clock. The seed's own node is named <c>seed</c>.</summary>
 internal sealed class ChecksScenario
 {
-    public const long Start = 1_700_000_000_000;
+    public const long StartMs = 1_700_000_000_000;
 
-    private readonly Dictionary<(string Node, string Check), int> _inARow = [];
+    private readonly Dictionary<(string Node, string Check), int> _consecutiveCounts = [];
 
     public ChecksScenario(string checks, params string[] agents)
     {
-        Engine = new ChecksEngine(Book, "seed", "seed");
+        Engine = new ChecksEngine(ChecksState, "seed", "seed");
         foreach (var agent in agents)
         {
-            Node(agent, AvailabilityUp);
+            SetNodeState(agent, AvailabilityUp);
         }
 
-        Use(checks);
+        LoadChecks(checks);
     }
 
-    public ChecksState Book { get; } = new();
+    public ChecksState ChecksState { get; } = new();
     public ChecksEngine Engine { get; }
 
-    /// <summary>All that was to be journalled.</summary>
+    /// <summary>The events that the engine has emitted for the journal.</summary>
     public List<IMessage> Events { get; } = [];
 
-    public ClockReading Now { get; private set; } = new(Start, 1_000);
+    public ClockReading Now { get; private set; } = new(StartMs, 1_000);
 
-    public Service Shop => Engine.Services["shop"];
+    public MonitoredService Shop => Engine.Services["shop"];
 
-    public AvailabilityState State => Shop.Ledger.State;
+    public AvailabilityState State => Shop.History.State;
 
-    /// <summary>Names of those that look at it now.</summary>
-    public IEnumerable<string> Places => Shop.Views.Select(v => v.Place.Name).Order();
+    /// <summary>The sorted names of the agents that are assigned to the <c>shop</c> check.</summary>
+    public IEnumerable<string> Locations => Shop.LocationStates.Select(v => v.Location.Name).Order();
 
-    /// <summary>What an agent sends about one task.</summary>
-    public static ChecksSeen Seen(
-        string nodeId, CheckTask task, long timeMs, CheckOutcome outcome, string reason, int inARow, long tookUs) => new()
+    public static ChecksSeen CreateReport(
+        string nodeId, CheckTask task, long timeMs, CheckOutcome outcome, string reason, int consecutiveCount, long durationUs) => new()
         {
             NodeId = nodeId,
             Incarnation = 1,
@@ -52,61 +51,61 @@ internal sealed class ChecksScenario
                 TimeMs = timeMs,
                 Outcome = outcome,
                 Reason = reason,
-                InARow = inARow,
-                Phases = new CheckPhases { ConnectUs = tookUs, AllUs = tookUs },
+                InARow = consecutiveCount,
+                Phases = new CheckPhases { ConnectUs = durationUs, AllUs = durationUs },
             },
         },
         };
 
-    public ChecksScenario Use(string checks)
+    public ChecksScenario LoadChecks(string checks)
     {
-        Engine.Use(CheckReader.Read(HoconReader.Read(checks, "checks.conf")), Now);
-        return Pass();
+        Engine.UpdateChecks(CheckReader.Read(HoconReader.Read(checks, "checks.conf")), Now);
+        return Advance();
     }
 
-    public ChecksScenario Node(string name, AvailabilityState state, long maintenanceUntilMs = 0, string? host = null)
+    public ChecksScenario SetNodeState(string name, AvailabilityState state, long maintenanceUntilMs = 0, string? host = null)
     {
         var identity = new NodeIdentity { Name = name, Incarnation = 1, Address = $"akka.tls://monitor@{host ?? name + ".example"}:4100" };
-        Engine.Take(new NodeStatusChanged(
+        Engine.Apply(new NodeStatusChanged(
             "id-" + name, identity, new NodeStanding { State = state, MaintenanceUntilMs = maintenanceUntilMs }));
-        return Pass();
+        return Advance();
     }
 
-    /// <summary>Time passes; nobody says anything.</summary>
-    public ChecksScenario Pass(long ms = 0)
+    /// <summary>Advances the clock without reporting any results.</summary>
+    public ChecksScenario Advance(long ms = 0)
     {
         Now = new ClockReading(Now.WallMs + ms, Now.MonoMs + ms);
-        Engine.Pass(Now);
-        Events.AddRange(Engine.TakeEvents());
+        Engine.Tick(Now);
+        Events.AddRange(Engine.DrainEvents());
         return this;
     }
 
-    /// <summary>All who look at the shop have looked, one interval later.</summary>
-    /// <param name="why">Why a place sees it badly; null: it sees it well.</param>
-    /// <param name="tookMs">How long a good answer took.</param>
-    public ChecksScenario Look(Func<string, string?> why, int tookMs = 50)
+    /// <summary>Advances the clock by one interval and reports a result from every location of the <c>shop</c> check.</summary>
+    /// <param name="getFailureReason">Returns the failure reason for a location, or null if its probe succeeds.</param>
+    /// <param name="durationMs">The response time to report.</param>
+    public ChecksScenario Probe(Func<string, string?> getFailureReason, int durationMs = 50)
     {
-        Pass(10_000);
-        foreach (var view in Shop.Views.ToList())
+        Advance(10_000);
+        foreach (var view in Shop.LocationStates.ToList())
         {
-            var (node, reason) = (view.Place.Name, why(view.Place.Name));
+            var (node, reason) = (view.Location.Name, getFailureReason(view.Location.Name));
             var outcome = reason is null ? CheckOutcome.Good
                 : reason.StartsWith("may not", StringComparison.Ordinal) ? CheckOutcome.NotDone
                 : CheckOutcome.Bad;
             var key = (node, reason is null ? "good" : "bad");
-            _inARow.Remove((node, reason is null ? "bad" : "good"));
-            _inARow[key] = _inARow.GetValueOrDefault(key) + 1;
-            Engine.Take(Seen(view.Place.NodeId, Shop.Check.Task, Now.WallMs, outcome, reason ?? "", _inARow[key], tookMs * 1_000), Now);
+            _consecutiveCounts.Remove((node, reason is null ? "bad" : "good"));
+            _consecutiveCounts[key] = _consecutiveCounts.GetValueOrDefault(key) + 1;
+            Engine.Apply(CreateReport(view.Location.NodeId, Shop.Check.Task, Now.WallMs, outcome, reason ?? "", _consecutiveCounts[key], durationMs * 1_000), Now);
         }
 
-        return Pass();
+        return Advance();
     }
 
-    public ChecksScenario AllWell(int times = 1)
+    public ChecksScenario ProbeSuccessfully(int times = 1)
     {
         for (var i = 0; i < times; i++)
         {
-            Look(_ => null);
+            Probe(_ => null);
         }
 
         return this;

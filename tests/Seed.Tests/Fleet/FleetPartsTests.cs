@@ -3,81 +3,81 @@ using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Tests.Fleet;
 
-/// <summary>A fleet larger than one message reaches a dashboard whole.</summary>
+/// <summary>Verifies that a dashboard receives the complete fleet when it does not fit in one message.</summary>
 public sealed class FleetPartsTests
 {
-    private const int Most = 10_000;
+    private const int MaxPartBytes = 10_000;
 
     private readonly FleetTable _table = new();
-    private readonly FleetState _shown = new();
-    private int _parts;
+    private readonly FleetState _clientState = new();
+    private int _partCount;
 
     public FleetPartsTests()
     {
         for (var i = 0; i < 500; i++)
         {
-            Change(i, AvailabilityUp);
+            SetState(i, AvailabilityUp);
         }
     }
 
     [Fact]
-    public void Each_part_fits_and_together_they_are_the_fleet()
+    public void Splits_the_fleet_into_parts_within_the_size_limit()
     {
-        Read();
-        Assert.InRange(_parts, 10, 50);
-        Assert.Equal(500, _shown.CountOf(AvailabilityUp));
-        Read();
-        Assert.Equal((1, 500), (_parts, _shown.Count));
+        ReadAllParts();
+        Assert.InRange(_partCount, 10, 50);
+        Assert.Equal(500, _clientState.GetCount(AvailabilityUp));
+        ReadAllParts();
+        Assert.Equal((1, 500), (_partCount, _clientState.Count));
     }
 
     [Fact]
-    public void What_changes_between_two_parts_is_told_after_them()
+    public void Delivers_changes_made_between_parts_in_the_next_read()
     {
-        Read(between: () =>
+        ReadAllParts(betweenParts: () =>
         {
-            Change(0, AvailabilityDown);
-            Change(499, AvailabilityDown);
+            SetState(0, AvailabilityDown);
+            SetState(499, AvailabilityDown);
             _table.Apply(new NodeRemoved("n001"));
         });
-        Read();
-        Assert.Equal((499, 2), (_shown.Count, _shown.CountOf(AvailabilityDown)));
+        ReadAllParts();
+        Assert.Equal((499, 2), (_clientState.Count, _clientState.GetCount(AvailabilityDown)));
     }
 
     [Fact]
-    public void A_fleet_of_another_process_of_the_seed_takes_the_place_of_what_was_shown()
+    public void Replaces_the_client_state_when_the_seed_incarnation_changes()
     {
-        Read();
-        var next = new FleetTable();
-        next.Apply(new NodeStatusChanged("other", new NodeIdentity { Name = "other" }, new NodeStanding()));
-        var frame = next.FrameSince(0);
+        ReadAllParts();
+        var restartedTable = new FleetTable();
+        restartedTable.Apply(new NodeStatusChanged("other", new NodeIdentity { Name = "other" }, new NodeStanding()));
+        var frame = restartedTable.CreateFrame(0);
         frame.SeedIncarnation = 2;
-        Assert.True(_shown.Apply(frame));
-        Assert.Equal(1, _shown.Count);
+        Assert.True(_clientState.Apply(frame));
+        Assert.Equal(1, _clientState.Count);
     }
 
-    private void Change(int i, AvailabilityState state) => _table.Apply(new NodeStatusChanged(
+    private void SetState(int i, AvailabilityState state) => _table.Apply(new NodeStatusChanged(
         $"n{i:000}",
         new NodeIdentity { Name = $"n{i:000}", Labels = { ["purpose"] = new string('x', 300) } },
         new NodeStanding { State = state }));
 
-    private void Read(Action? between = null)
+    private void ReadAllParts(Action? betweenParts = null)
     {
-        _parts = 0;
+        _partCount = 0;
         do
         {
-            var pull = _shown.Pull();
-            var frame = _table.FrameSince(pull.KnownVersion);
+            var pull = _clientState.CreatePull();
+            var frame = _table.CreateFrame(pull.KnownVersion);
             frame.SeedIncarnation = 1;
             frame.TimeMs = 1;
-            var part = FleetParts.Of(frame, pull.After, Most);
-            Assert.InRange(part.CalculateSize(), 0, Most + 100);
-            Assert.True(_shown.Apply(part));
-            _parts++;
-            if (_parts == 5)
+            var part = FleetParts.GetPage(frame, pull.After, MaxPartBytes);
+            Assert.InRange(part.CalculateSize(), 0, MaxPartBytes + 100);
+            Assert.True(_clientState.Apply(part));
+            _partCount++;
+            if (_partCount == 5)
             {
-                between?.Invoke();
+                betweenParts?.Invoke();
             }
         }
-        while (_shown.IsPartial);
+        while (_clientState.IsPartial);
     }
 }

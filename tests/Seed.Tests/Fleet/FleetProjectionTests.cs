@@ -2,12 +2,12 @@ using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Tests.Fleet;
 
-/// <summary>The projection's time passes when the tests say so.</summary>
+/// <summary>Uses the Akka.NET test scheduler, so timers fire only when a test advances it.</summary>
 public sealed class FleetProjectionTests : TestKit
 {
     private const ulong Incarnation = 99;
 
-    private static readonly SeedIdentity Facts = new("seed-1", "127.0.0.1:4053", "1.2.3", 5, Incarnation);
+    private static readonly SeedIdentity Identity = new("seed-1", "127.0.0.1:4053", "1.2.3", 5, Incarnation);
 
     private readonly TestProbe _membership;
     private readonly IActorRef _fleet;
@@ -17,10 +17,10 @@ public sealed class FleetProjectionTests : TestKit
     {
         _membership = CreateTestProbe();
         ICanTell membership = _membership.Ref;
-        _fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(Facts, membership, TimeProvider.System, null)));
+        _fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(Identity, membership, TimeProvider.System, null)));
     }
 
-    private static NodeStatusChanged Standing(string id) =>
+    private static NodeStatusChanged CreateStatusChange(string id) =>
         new(id, new NodeIdentity { Name = "name-" + id }, new NodeStanding { State = AvailabilityUp });
 
     private FleetFrame Pull(int maxWaitMs = 0)
@@ -29,26 +29,26 @@ public sealed class FleetProjectionTests : TestKit
         return ExpectMsg<FleetFrame>();
     }
 
-    /// <summary>Asks for what is newer than all there is.</summary>
+    /// <summary>Starts a long poll for changes after the current version.</summary>
     private void PullNext(int maxWaitMs)
     {
-        var known = Pull();
-        _fleet.Tell(new FleetPull { SeedIncarnation = Incarnation, KnownVersion = known.Version, MaxWaitMs = maxWaitMs }, TestActor);
+        var current = Pull();
+        _fleet.Tell(new FleetPull { SeedIncarnation = Incarnation, KnownVersion = current.Version, MaxWaitMs = maxWaitMs }, TestActor);
     }
 
-    /// <summary>It has taken all it was told, and has said nothing since.</summary>
-    private void Settle()
+    /// <summary>Waits until the projection has processed all earlier messages, and fails if it sent a frame in the meantime.</summary>
+    private void AssertNoFrameSent()
     {
         _fleet.Tell(new GetConnectedPeers(), TestActor);
         ExpectMsg<ConnectedPeers>();
     }
 
-    private void Pass(int ms) => ((TestScheduler)Sys.Scheduler).Advance(TimeSpan.FromMilliseconds(ms));
+    private void Advance(int ms) => ((TestScheduler)Sys.Scheduler).Advance(TimeSpan.FromMilliseconds(ms));
 
     [Fact]
-    public void The_first_pull_is_answered_at_once_with_all_and_the_seed()
+    public void First_pull_immediately_returns_a_full_frame_with_seed_info()
     {
-        _fleet.Tell(Standing("b"), TestActor);
+        _fleet.Tell(CreateStatusChange("b"), TestActor);
         var frame = Pull(60_000);
         Assert.True(frame.Full);
         Assert.Single(frame.Nodes);
@@ -58,9 +58,9 @@ public sealed class FleetProjectionTests : TestKit
     }
 
     [Fact]
-    public void A_viewer_of_a_large_fleet_gets_a_burst_of_samples_as_one_frame()
+    public void Batches_a_burst_of_samples_into_one_frame_for_a_large_fleet()
     {
-        Enumerable.Range(0, 1_500).ToList().ForEach(n => _fleet.Tell(Standing($"n{n}"), TestActor));
+        Enumerable.Range(0, 1_500).ToList().ForEach(n => _fleet.Tell(CreateStatusChange($"n{n}"), TestActor));
         var pull = new FleetPull
         {
             SeedIncarnation = Incarnation,
@@ -69,66 +69,66 @@ public sealed class FleetProjectionTests : TestKit
             Parts = true,
             Sight = new FleetSight { NodeIds = { "n1", "n2" } },
         };
-        _fleet.Tell(SampledNode.With("n1", new NodeVitals { TimeMs = 1_000 }), TestActor);
+        _fleet.Tell(NodeSampledFactory.FromVitals("n1", new NodeVitals { TimeMs = 1_000 }), TestActor);
         _fleet.Tell(pull, TestActor);
-        Settle();
-        Pass(59);
-        _fleet.Tell(SampledNode.With("n2", new NodeVitals { TimeMs = 1_000 }), TestActor);
-        Settle();
-        Pass(1);
+        AssertNoFrameSent();
+        Advance(59);
+        _fleet.Tell(NodeSampledFactory.FromVitals("n2", new NodeVitals { TimeMs = 1_000 }), TestActor);
+        AssertNoFrameSent();
+        Advance(1);
         Assert.Equal(["n1", "n2"], ExpectMsg<FleetFrame>().Nodes.Select(n => n.NodeId));
     }
 
     [Fact]
-    public void A_pull_of_who_knows_everything_waits_for_the_next_change()
+    public void Up_to_date_pull_waits_for_the_next_change()
     {
-        _fleet.Tell(Standing("b"), TestActor);
+        _fleet.Tell(CreateStatusChange("b"), TestActor);
         PullNext(60_000);
-        Settle();
-        Pass(5_000);
-        Settle();
+        AssertNoFrameSent();
+        Advance(5_000);
+        AssertNoFrameSent();
 
-        _fleet.Tell(SampledNode.With("b", new NodeVitals { TimeMs = 1_000 }), TestActor);
-        Settle();
-        Pass(15);
+        _fleet.Tell(NodeSampledFactory.FromVitals("b", new NodeVitals { TimeMs = 1_000 }), TestActor);
+        AssertNoFrameSent();
+        Advance(15);
         var frame = ExpectMsg<FleetFrame>();
         Assert.False(frame.Full);
         Assert.NotNull(Assert.Single(frame.Nodes).Vitals);
     }
 
     [Fact]
-    public void Changes_of_one_burst_come_in_one_frame()
+    public void Batches_a_burst_of_status_changes_into_one_frame()
     {
         PullNext(60_000);
         for (var i = 0; i < 20; i++)
         {
-            _fleet.Tell(Standing("n" + i), TestActor);
+            _fleet.Tell(CreateStatusChange("n" + i), TestActor);
         }
 
-        Settle();
-        Pass(15);
+        AssertNoFrameSent();
+        Advance(15);
         Assert.Equal(20, ExpectMsg<FleetFrame>().Nodes.Count);
     }
 
     [Fact]
-    public void A_pull_that_waited_long_enough_gets_an_empty_frame()
+    public void Returns_an_empty_frame_when_the_pull_times_out()
     {
         PullNext(50);
-        Settle();
-        Pass(50);
+        AssertNoFrameSent();
+        Advance(50);
         Assert.Empty(ExpectMsg<FleetFrame>().Nodes);
     }
 
     [Fact]
-    public void A_frame_of_another_life_of_the_seed_is_answered_with_all()
+    public void Returns_a_full_frame_when_the_pull_has_another_seed_incarnation()
     {
-        _fleet.Tell(Standing("b"), TestActor);
+        _fleet.Tell(CreateStatusChange("b"), TestActor);
         _fleet.Tell(new FleetPull { SeedIncarnation = 1, KnownVersion = 2, MaxWaitMs = 60_000 }, TestActor);
         Assert.True(ExpectMsg<FleetFrame>().Full);
     }
 
     [Fact]
-    public void Warnings_stand_in_each_frame_until_they_are_over()
+    public void Includes_a_warning_in_frames_until_it_is_cleared()
     {
         _fleet.Tell(new WarningRaised("disk", "the disk is full"), TestActor);
         Assert.Equal("the disk is full", Pull().Seed.Warning);
@@ -137,9 +137,9 @@ public sealed class FleetProjectionTests : TestKit
     }
 
     [Fact]
-    public void A_projection_that_failed_asks_for_all_of_it_again()
+    public void Requests_the_full_state_again_after_a_failure()
     {
-        _fleet.Tell(Standing(null!), TestActor);
+        _fleet.Tell(CreateStatusChange(null!), TestActor);
         _membership.ExpectMsg<RepublishState>();
     }
 }

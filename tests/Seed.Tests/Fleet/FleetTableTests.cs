@@ -11,14 +11,14 @@ public sealed class FleetTableTests
     private void Register(string id, AvailabilityState state = AvailabilityUp) =>
         _table.Apply(new NodeStatusChanged(id, new NodeIdentity { Name = "name-" + id }, new NodeStanding { State = state }));
 
-    private void Sample(string id, long second = 1, float cpu = 0.5f) =>
-        _table.Apply(SampledNode.With(id, new NodeVitals { TimeMs = second * 1000, Cpu = cpu }));
+    private void AddSample(string id, long second = 1, float cpu = 0.5f) =>
+        _table.Apply(NodeSampledFactory.FromVitals(id, new NodeVitals { TimeMs = second * 1000, Cpu = cpu }));
 
     [Fact]
-    public void The_first_frame_is_whole_and_has_trails()
+    public void First_frame_is_full_and_includes_CPU_trails()
     {
-        Sample("b");
-        var frame = _table.FrameSince(0);
+        AddSample("b");
+        var frame = _table.CreateFrame(0);
         Assert.True(frame.Full);
         var node = Assert.Single(frame.Nodes);
         Assert.NotNull(node.Identity);
@@ -28,13 +28,13 @@ public sealed class FleetTableTests
     }
 
     [Fact]
-    public void A_delta_has_only_the_parts_that_changed()
+    public void Delta_contains_only_the_changed_fields()
     {
         Register("c");
-        Sample("b");
-        var known = _table.FrameSince(0).Version;
-        Sample("b", second: 2);
-        var frame = _table.FrameSince(known);
+        AddSample("b");
+        var known = _table.CreateFrame(0).Version;
+        AddSample("b", second: 2);
+        var frame = _table.CreateFrame(known);
         Assert.False(frame.Full);
         var node = Assert.Single(frame.Nodes);
         Assert.Equal("b", node.NodeId);
@@ -45,78 +45,78 @@ public sealed class FleetTableTests
     }
 
     [Fact]
-    public void A_node_is_not_shown_before_it_is_known_whose_it_is_and_then_whole()
+    public void Omits_a_node_until_its_identity_is_known_and_then_sends_it_in_full()
     {
-        Sample("c");
-        var known = _table.FrameSince(0);
+        AddSample("c");
+        var known = _table.CreateFrame(0);
         Assert.Single(known.Nodes);
         Register("c");
-        var node = Assert.Single(_table.FrameSince(known.Version).Nodes);
+        var node = Assert.Single(_table.CreateFrame(known.Version).Nodes);
         Assert.NotNull(node.Identity);
         Assert.False(node.CpuTrail.IsEmpty);
     }
 
     [Fact]
-    public void A_minute_out_of_the_history_is_sent_to_those_who_know_the_node_already()
+    public void Sends_a_CPU_trail_loaded_from_history_as_a_delta()
     {
-        Sample("b", second: 12, cpu: 1);
-        var known = _table.FrameSince(0).Version;
+        AddSample("b", second: 12, cpu: 1);
+        var known = _table.CreateFrame(0).Version;
         var history = new CpuTrail();
         history.Add(10_000, 0.25);
         _table.Apply("b", history);
-        Assert.Equal([50, 255, 200], Assert.Single(_table.FrameSince(known).Nodes).CpuTrail.ToByteArray()[^3..]);
+        Assert.Equal([50, 255, 200], Assert.Single(_table.CreateFrame(known).Nodes).CpuTrail.ToByteArray()[^3..]);
     }
 
     [Fact]
-    public void A_removed_node_is_named_until_all_have_heard_of_it()
+    public void Reports_a_removal_only_to_clients_with_an_older_version()
     {
-        var known = _table.FrameSince(0).Version;
+        var known = _table.CreateFrame(0).Version;
         _table.Apply(new NodeRemoved("b"));
-        Assert.Equal(["b"], _table.FrameSince(known).Removed);
-        Assert.Empty(_table.FrameSince(_table.Version).Removed);
-        Assert.Empty(_table.FrameSince(0).Nodes);
+        Assert.Equal(["b"], _table.CreateFrame(known).Removed);
+        Assert.Empty(_table.CreateFrame(_table.Version).Removed);
+        Assert.Empty(_table.CreateFrame(0).Nodes);
     }
 
     [Fact]
-    public void A_node_that_comes_back_after_its_removal_is_there()
+    public void Sends_a_full_frame_when_a_removed_node_registers_again()
     {
-        var known = _table.FrameSince(0).Version;
+        var known = _table.CreateFrame(0).Version;
         _table.Apply(new NodeRemoved("b"));
         Register("b");
-        var frame = _table.FrameSince(known);
+        var frame = _table.CreateFrame(known);
         Assert.True(frame.Full);
         Assert.NotNull(Assert.Single(frame.Nodes).Identity);
     }
 
     [Fact]
-    public void Who_missed_more_removals_than_are_remembered_gets_everything()
+    public void Sends_a_full_frame_when_the_client_missed_more_removals_than_are_retained()
     {
-        var known = _table.FrameSince(0).Version;
+        var known = _table.CreateFrame(0).Version;
         for (var i = 0; i < 1_100; i++)
         {
             Register("x" + i);
             _table.Apply(new NodeRemoved("x" + i));
         }
 
-        Assert.True(_table.FrameSince(known).Full);
+        Assert.True(_table.CreateFrame(known).Full);
     }
 
     [Fact]
-    public void A_version_from_the_future_is_of_another_life()
+    public void Sends_a_full_frame_when_the_client_version_is_in_the_future()
     {
-        Assert.True(_table.FrameSince(_table.Version + 5).Full);
+        Assert.True(_table.CreateFrame(_table.Version + 5).Full);
     }
 
     [Fact]
-    public void Nothing_new_is_an_empty_frame()
+    public void Returns_an_empty_frame_when_nothing_changed()
     {
-        var frame = _table.FrameSince(_table.Version);
+        var frame = _table.CreateFrame(_table.Version);
         Assert.False(frame.Full);
         Assert.Empty(frame.Nodes);
     }
 
     [Fact]
-    public void Deltas_put_together_are_the_whole()
+    public void Merged_deltas_equal_the_full_frame()
     {
         var random = new Random(4053);
         var view = new Dictionary<string, FleetNode>();
@@ -133,27 +133,27 @@ public sealed class FleetTableTests
                     Register(id, (AvailabilityState)random.Next(1, 9));
                     break;
                 default:
-                    Sample(id, i);
+                    AddSample(id, i);
                     break;
             }
 
             if (random.Next(7) == 0)
             {
-                known = Merge(view, _table.FrameSince(known));
+                known = Merge(view, _table.CreateFrame(known));
             }
         }
 
-        Merge(view, _table.FrameSince(known));
-        var whole = _table.FrameSince(0).Nodes.ToDictionary(n => n.NodeId);
-        Assert.Equal(whole.Keys.Order(), view.Keys.Order());
+        Merge(view, _table.CreateFrame(known));
+        var fullState = _table.CreateFrame(0).Nodes.ToDictionary(n => n.NodeId);
+        Assert.Equal(fullState.Keys.Order(), view.Keys.Order());
         Assert.All(
-            whole,
+            fullState,
             n => Assert.Equal(
                 (n.Value.Identity, n.Value.Standing, n.Value.Vitals), (view[n.Key].Identity, view[n.Key].Standing, view[n.Key].Vitals)));
     }
 
     [Fact]
-    public void Nodes_are_found_by_id_and_by_name()
+    public void Finds_nodes_by_id_and_by_case_insensitive_name()
     {
         Assert.Equal("b", _table.Find("b")?.NodeId);
         Assert.Equal("b", _table.Find("name-b")?.NodeId);
@@ -162,11 +162,11 @@ public sealed class FleetTableTests
     }
 
     [Fact]
-    public void Connected_are_those_that_speak()
+    public void Counts_up_and_suspect_nodes_as_connected()
     {
         Register("c", AvailabilityDown);
         Register("d", AvailabilitySuspect);
-        Assert.Equal(2, _table.Connected);
+        Assert.Equal(2, _table.ConnectedCount);
         Assert.Equal(["name-b", "name-d"], _table.ConnectedNames);
     }
 

@@ -6,57 +6,57 @@ namespace ClusterMonitor.Seed.Tests.Fleet;
 
 public sealed class HistoryQueryHandlerTests : TestKit
 {
-    private const long Then = 1_000_000;
+    private const long BaseTimeMs = 1_000_000;
 
-    private static readonly SeedIdentity Facts = new("seed-1", "127.0.0.1:4053", "1.2.3", 5, 99);
+    private static readonly SeedIdentity Identity = new("seed-1", "127.0.0.1:4053", "1.2.3", 5, 99);
 
     private readonly FakeHistory _history = new();
     private readonly TestProbe _membership;
     private readonly TestProbe _checks;
-    private readonly IActorRef _desk;
+    private readonly IActorRef _handler;
 
     public HistoryQueryHandlerTests()
     {
         (_membership, _checks) = (CreateTestProbe(), CreateTestProbe());
         var (membership, checks, history) = (_membership.Ref, _checks.Ref, _history);
-        _desk = Sys.ActorOf(Props.Create(() => new HistoryQueryHandler(membership, checks, history, Facts, TimeProvider.System)));
+        _handler = Sys.ActorOf(Props.Create(() => new HistoryQueryHandler(membership, checks, history, Identity, TimeProvider.System)));
     }
 
     [Fact]
-    public void The_fleet_at_an_instant_is_the_ledgers_standing_with_the_historys_numbers()
+    public void Fleet_snapshot_combines_node_status_with_historical_metrics()
     {
-        _history.Vitals["a"] = new NodeVitals { TimeMs = Then - 300, Cpu = 0.5f };
-        _history.Vitals["down"] = new NodeVitals { TimeMs = Then - 300, Cpu = 0.9f };
-        _desk.Tell(new FleetAtQuery { TimeMs = Then }, TestActor);
-        Assert.Equal(Then, _membership.ExpectMsg<FleetStatusQuery>().TimeMs);
-        _membership.Reply(new FleetStatus([Node("a"), Node("silent"), Node("down", AvailabilityDown)]));
-        var at = ExpectMsg<FleetAt>();
+        _history.Vitals["a"] = new NodeVitals { TimeMs = BaseTimeMs - 300, Cpu = 0.5f };
+        _history.Vitals["down"] = new NodeVitals { TimeMs = BaseTimeMs - 300, Cpu = 0.9f };
+        _handler.Tell(new FleetAtQuery { TimeMs = BaseTimeMs }, TestActor);
+        Assert.Equal(BaseTimeMs, _membership.ExpectMsg<FleetStatusQuery>().TimeMs);
+        _membership.Reply(new FleetStatus([CreateNode("a"), CreateNode("silent"), CreateNode("down", AvailabilityDown)]));
+        var snapshot = ExpectMsg<FleetAt>();
 
-        Assert.Equal((Then, "seed-1"), (at.TimeMs, at.Seed.Name));
-        Assert.Equal(["a", "silent", "down"], at.Nodes.Select(n => n.Identity.Name));
-        Assert.Equal(0.5f, at.Nodes[0].Vitals.Cpu);
-        Assert.Equal([7], at.Nodes[0].CpuTrail.ToByteArray());
-        Assert.Null(at.Nodes[1].Vitals);
-        Assert.Null(at.Nodes[2].Vitals);
-        Assert.Equal(["a", "silent"], _history.Asked);
+        Assert.Equal((BaseTimeMs, "seed-1"), (snapshot.TimeMs, snapshot.Seed.Name));
+        Assert.Equal(["a", "silent", "down"], snapshot.Nodes.Select(n => n.Identity.Name));
+        Assert.Equal(0.5f, snapshot.Nodes[0].Vitals.Cpu);
+        Assert.Equal([7], snapshot.Nodes[0].CpuTrail.ToByteArray());
+        Assert.Null(snapshot.Nodes[1].Vitals);
+        Assert.Null(snapshot.Nodes[2].Vitals);
+        Assert.Equal(["a", "silent"], _history.RequestedNodeIds);
     }
 
     [Fact]
-    public void A_fleet_larger_than_a_message_comes_in_parts_and_each_reads_the_history_of_its_own_nodes()
+    public void Splits_a_large_fleet_into_parts_and_reads_history_only_for_the_nodes_in_each_part()
     {
-        var fleet = Enumerable.Range(0, 100).Select(i => Node($"n{i:00}")).ToList();
+        var fleet = Enumerable.Range(0, 100).Select(i => CreateNode($"n{i:00}")).ToList();
         fleet.ForEach(n => n.Identity.Labels["purpose"] = new string('x', 100_000));
-        var query = new FleetAtQuery { TimeMs = Then, Parts = true };
+        var query = new FleetAtQuery { TimeMs = BaseTimeMs, Parts = true };
         var names = new List<string>();
         do
         {
-            _history.Asked = [];
-            _desk.Tell(query, TestActor);
+            _history.RequestedNodeIds = [];
+            _handler.Tell(query, TestActor);
             _membership.ExpectMsg<FleetStatusQuery>();
             _membership.Reply(new FleetStatus([.. fleet.Select(n => n.Clone()).Reverse()]));
             var part = ExpectMsg<FleetAt>();
             Assert.InRange(part.CalculateSize(), 1, 3 << 20);
-            Assert.Equal(part.Nodes.Select(n => n.NodeId), _history.Asked);
+            Assert.Equal(part.Nodes.Select(n => n.NodeId), _history.RequestedNodeIds);
             names.AddRange(part.Nodes.Select(n => n.NodeId));
             query.After = part.More;
         }
@@ -65,13 +65,13 @@ public sealed class HistoryQueryHandlerTests : TestKit
     }
 
     [Fact]
-    public void The_future_can_not_be_looked_at()
+    public void Rejects_future_and_empty_time_ranges()
     {
-        _desk.Tell(new FleetAtQuery { TimeMs = long.MaxValue }, TestActor);
+        _handler.Tell(new FleetAtQuery { TimeMs = long.MaxValue }, TestActor);
         Assert.Equal(QueryRefusal.BadRange, ExpectMsg<QueryRefused>().Reason);
-        _desk.Tell(new TopQuery { FromMs = long.MaxValue - 1, ToMs = long.MaxValue }, TestActor);
+        _handler.Tell(new TopQuery { FromMs = long.MaxValue - 1, ToMs = long.MaxValue }, TestActor);
         Assert.Equal(QueryRefusal.BadRange, ExpectMsg<QueryRefused>().Reason);
-        _desk.Tell(new TopQuery { FromMs = 5, ToMs = 5 }, TestActor);
+        _handler.Tell(new TopQuery { FromMs = 5, ToMs = 5 }, TestActor);
         Assert.Equal(QueryRefusal.BadRange, ExpectMsg<QueryRefused>().Reason);
     }
 
@@ -80,171 +80,171 @@ public sealed class HistoryQueryHandlerTests : TestKit
     [InlineData(TopBy.Max, false, "a b")]
     [InlineData(TopBy.Last, false, "b c")]
     [InlineData(TopBy.Mean, true, "a c")]
-    public void The_top_is_ranked_as_asked(TopBy by, bool lowest, string names)
+    public void Top_query_ranks_nodes_by_the_requested_aggregate_and_order(TopBy by, bool lowest, string names)
     {
         _history.Points["a"] = [[0.1, 0.1, 0.9], [0.1, 0.2, 0.3]];
         _history.Points["b"] = [[0.5, 0.5, 0.5], [0.7, 0.7, 0.7]];
         _history.Points["c"] = [[0.4, 0.4, 0.4]];
-        var answer = Ask<TopAnswer>(new TopQuery { FromMs = 1, ToMs = Then, By = by, Lowest = lowest, Count = 2, Selector = Cpu });
+        var response = QueryTop<TopAnswer>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs, By = by, Lowest = lowest, Count = 2, Selector = CpuSelector });
 
-        Assert.Equal(names, string.Join(' ', answer.Entries.Select(e => e.Node)));
-        Assert.Equal((5, 2, 0), (answer.Nodes, answer.NodesWithout, answer.NodesFailed));
-        Assert.Equal("1", answer.Unit);
+        Assert.Equal(names, string.Join(' ', response.Entries.Select(e => e.Node)));
+        Assert.Equal((5, 2, 0), (response.Nodes, response.NodesWithout, response.NodesFailed));
+        Assert.Equal("1", response.Unit);
     }
 
     [Fact]
-    public void The_time_of_the_most_is_that_of_its_second_and_not_of_its_hour()
+    public void Top_query_reports_the_time_of_the_maximum_with_one_second_resolution()
     {
         _history.Points["a"] = [[0.5, 0.5, 0.9]];
-        _history.WithinHourMs = 1_234_000;
+        _history.PeakOffsetMs = 1_234_000;
 
-        var most = Assert.Single(Ask<TopAnswer>(new TopQuery { FromMs = 0, ToMs = Then, Selector = Cpu }).Entries);
+        var entry = Assert.Single(QueryTop<TopAnswer>(new TopQuery { FromMs = 0, ToMs = BaseTimeMs, Selector = CpuSelector }).Entries);
 
-        Assert.InRange(most.MaxMs, 1_234_000, 1_234_999);
-        Assert.Equal("a", most.Node);
+        Assert.InRange(entry.MaxMs, 1_234_000, 1_234_999);
+        Assert.Equal("a", entry.Node);
     }
 
     [Fact]
-    public void A_metric_that_nobody_has_is_refused_and_one_that_is_ambiguous_as_well()
+    public void Top_query_rejects_an_unknown_ambiguous_or_missing_metric()
     {
         _history.Refusal = new QueryRefused { Reason = QueryRefusal.UnknownMetric, Text = "no such metric" };
-        Assert.Equal("no such metric", Ask<QueryRefused>(new TopQuery { FromMs = 1, ToMs = Then, Selector = Cpu }).Text);
+        Assert.Equal("no such metric", QueryTop<QueryRefused>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs, Selector = CpuSelector }).Text);
         _history.Refusal = new QueryRefused { Reason = QueryRefusal.Ambiguous, Text = "which?" };
-        Assert.Equal("which?", Ask<QueryRefused>(new TopQuery { FromMs = 1, ToMs = Then, Selector = Cpu }).Text);
-        Assert.Contains("name a metric", Ask<QueryRefused>(new TopQuery { FromMs = 1, ToMs = Then }).Text);
+        Assert.Equal("which?", QueryTop<QueryRefused>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs, Selector = CpuSelector }).Text);
+        Assert.Contains("name a metric", QueryTop<QueryRefused>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs }).Text);
     }
 
     [Fact]
-    public void A_rule_about_states_is_replayed_from_the_ledger_also_for_who_was_not_known_at_the_beginning()
+    public void Replays_a_state_rule_from_availability_history_including_nodes_added_later()
     {
-        _desk.Tell(new ReplayQuery { Name = "away", Rule = "state = down, for = 10s", FromMs = Then, ToMs = Then + 100_000 }, TestActor);
-        Everybody();
+        _handler.Tell(new ReplayQuery { Name = "away", Rule = "state = down, for = 10s", FromMs = BaseTimeMs, ToMs = BaseTimeMs + 100_000 }, TestActor);
+        ReplyWithAllNodes();
         _membership.ExpectMsg<FleetStatusQuery>();
-        _membership.Reply(new FleetStatus([Node("a", AvailabilityDown), Node("b")]));
+        _membership.Reply(new FleetStatus([CreateNode("a", AvailabilityDown), CreateNode("b")]));
         _membership.ExpectMsg<EventsQuery>();
         _membership.Reply(new EventsAnswer
         {
-            Transitions = { Change("a", AvailabilityUp, 30), Change("c", AvailabilityDown, 50), Change("b", AvailabilityDown, 95) },
+            Transitions = { CreateTransition("a", AvailabilityUp, 30), CreateTransition("c", AvailabilityDown, 50), CreateTransition("b", AvailabilityDown, 95) },
         });
 
-        var answer = ExpectMsg<ReplayAnswer>();
+        var response = ExpectMsg<ReplayAnswer>();
         Assert.Equal(
-            [("a", Then + 10_000, Then + 30_000), ("c", Then + 60_000, 0L)], answer.Firings.Select(f => (f.Node, f.FromMs, f.ToMs)));
-        Assert.Equal((2, 5), (answer.Total, answer.Nodes));
+            [("a", BaseTimeMs + 10_000, BaseTimeMs + 30_000), ("c", BaseTimeMs + 60_000, 0L)], response.Firings.Select(f => (f.Node, f.FromMs, f.ToMs)));
+        Assert.Equal((2, 5), (response.Total, response.Nodes));
 
-        _desk.Tell(new ReplayQuery { Name = "x", Rule = "metric = m, abov = 1", FromMs = Then, ToMs = Then + 1 }, TestActor);
+        _handler.Tell(new ReplayQuery { Name = "x", Rule = "metric = m, abov = 1", FromMs = BaseTimeMs, ToMs = BaseTimeMs + 1 }, TestActor);
         Assert.Contains("did you mean above?", ExpectMsg<QueryRefused>().Text, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_rule_about_services_is_replayed_from_their_own_ledgers()
+    public void Replays_a_check_rule_from_the_availability_history_of_checks()
     {
         const string Rule = "service = down, nodes { name = \"shop*\" }";
-        _desk.Tell(new ReplayQuery { Name = "service-down", Rule = Rule, FromMs = Then, ToMs = Then + 100_000 }, TestActor);
+        _handler.Tell(new ReplayQuery { Name = "service-down", Rule = Rule, FromMs = BaseTimeMs, ToMs = BaseTimeMs + 100_000 }, TestActor);
         _checks.ExpectMsg<FleetStatusQuery>();
-        _checks.Reply(new FleetStatus([Node("shop"), Node("mail")]));
-        _checks.ExpectMsg<FleetStatusQuery>(q => Assert.Equal(Then, q.TimeMs));
-        _checks.Reply(new FleetStatus([Node("shop"), Node("mail")]));
+        _checks.Reply(new FleetStatus([CreateNode("shop"), CreateNode("mail")]));
+        _checks.ExpectMsg<FleetStatusQuery>(q => Assert.Equal(BaseTimeMs, q.TimeMs));
+        _checks.Reply(new FleetStatus([CreateNode("shop"), CreateNode("mail")]));
         _checks.ExpectMsg<EventsQuery>();
         _checks.Reply(new EventsAnswer
         {
-            Services = { Change("mail", AvailabilityDown, 10), Change("shop", AvailabilityDown, 30), Change("shop", AvailabilityUp, 50) },
+            Services = { CreateTransition("mail", AvailabilityDown, 10), CreateTransition("shop", AvailabilityDown, 30), CreateTransition("shop", AvailabilityUp, 50) },
         });
 
-        var answer = ExpectMsg<ReplayAnswer>();
-        Assert.Equal([("shop", Then + 30_000, Then + 50_000)], answer.Firings.Select(f => (f.Node, f.FromMs, f.ToMs)));
-        Assert.Equal(1, answer.Nodes);
+        var response = ExpectMsg<ReplayAnswer>();
+        Assert.Equal([("shop", BaseTimeMs + 30_000, BaseTimeMs + 50_000)], response.Firings.Select(f => (f.Node, f.FromMs, f.ToMs)));
+        Assert.Equal(1, response.Nodes);
     }
 
     [Fact]
-    public void A_history_is_given_part_by_part_and_the_next_is_made_only_when_asked_for()
+    public void Streams_history_parts_on_demand()
     {
         _history.Points["a"] = [[1, 1, 1], [2, 2, 2]];
-        _desk.Tell(new HistoryOpen { Query = new HistoryQuery { Node = "a" } }, TestActor);
+        _handler.Tell(new HistoryOpen { Query = new HistoryQuery { Node = "a" } }, TestActor);
         var first = ExpectMsg<HistoryPart>();
         Assert.Equal(1, first.Answer.Series[0].Avg[0]);
-        Assert.Equal(1, _history.PartsMade);
+        Assert.Equal(1, _history.PartsProduced);
 
-        _desk.Tell(new HistoryNext { Stream = first.Stream }, TestActor);
+        _handler.Tell(new HistoryNext { Stream = first.Stream }, TestActor);
         Assert.Equal(2, ExpectMsg<HistoryPart>().Answer.Series[0].Avg[0]);
-        _desk.Tell(new HistoryNext { Stream = first.Stream }, TestActor);
+        _handler.Tell(new HistoryNext { Stream = first.Stream }, TestActor);
         var last = ExpectMsg<HistoryPart>();
         Assert.True(last.Last);
         Assert.Null(last.Answer);
 
-        _desk.Tell(new HistoryNext { Stream = first.Stream }, TestActor);
+        _handler.Tell(new HistoryNext { Stream = first.Stream }, TestActor);
         Assert.Contains("there is no stream", ExpectMsg<QueryRefused>().Text);
     }
 
     [Fact]
-    public void A_history_that_is_stopped_is_cancelled_even_while_a_part_is_made()
+    public void Stopping_a_history_stream_cancels_the_read_in_progress()
     {
         _history.Points["a"] = [[1, 1, 1], [2, 2, 2]];
-        _history.Hold = new TaskCompletionSource();
-        _desk.Tell(new HistoryOpen { Query = new HistoryQuery { Node = "a" } }, TestActor);
+        _history.ReadGate = new TaskCompletionSource();
+        _handler.Tell(new HistoryOpen { Query = new HistoryQuery { Node = "a" } }, TestActor);
         AwaitAssert(() => Assert.True(_history.Token.CanBeCanceled));
-        _desk.Tell(new HistoryStop { Stream = 1 }, TestActor);
+        _handler.Tell(new HistoryStop { Stream = 1 }, TestActor);
         AwaitAssert(() => Assert.True(_history.Token.IsCancellationRequested));
-        _history.Hold.SetResult();
-        AwaitAssert(() => Assert.True(_history.Closed));
+        _history.ReadGate.SetResult();
+        AwaitAssert(() => Assert.True(_history.IsClosed));
     }
 
     [Fact]
-    public void What_is_wrong_with_a_history_is_told_with_its_first_part()
+    public void Returns_the_error_as_the_first_response_of_a_history_stream()
     {
         _history.Refusal = new QueryRefused { Reason = QueryRefusal.UnknownMetric, Text = "no such metric" };
-        _desk.Tell(new HistoryOpen { Query = new HistoryQuery { Node = "a" } }, TestActor);
+        _handler.Tell(new HistoryOpen { Query = new HistoryQuery { Node = "a" } }, TestActor);
         Assert.Equal("no such metric", ExpectMsg<QueryRefused>().Text);
     }
 
-    private static MetricSelector Cpu => new() { Metric = "system.cpu.utilization" };
+    private static MetricSelector CpuSelector => new() { Metric = "system.cpu.utilization" };
 
-    private static FleetNode Node(string id, AvailabilityState state = AvailabilityUp) =>
+    private static FleetNode CreateNode(string id, AvailabilityState state = AvailabilityUp) =>
         new() { NodeId = id, Identity = new NodeIdentity { Name = id }, Standing = new NodeStanding { State = state } };
 
-    private static StateChanged Change(string id, AvailabilityState to, int second) =>
-        new() { NodeId = id, To = to, TimeMs = Then + (second * 1000) };
+    private static StateChanged CreateTransition(string id, AvailabilityState to, int second) =>
+        new() { NodeId = id, To = to, TimeMs = BaseTimeMs + (second * 1000) };
 
-    private void Everybody()
+    private void ReplyWithAllNodes()
     {
         _membership.ExpectMsg<FleetStatusQuery>();
-        _membership.Reply(new FleetStatus([Node("a"), Node("b"), Node("c"), Node("d"), Node("e")]));
+        _membership.Reply(new FleetStatus([CreateNode("a"), CreateNode("b"), CreateNode("c"), CreateNode("d"), CreateNode("e")]));
     }
 
-    private T Ask<T>(TopQuery query)
+    private T QueryTop<T>(TopQuery query)
     {
-        _desk.Tell(query, TestActor);
-        Everybody();
+        _handler.Tell(query, TestActor);
+        ReplyWithAllNodes();
         return ExpectMsg<T>();
     }
 
-    /// <summary>A history of a few points, each a part of its own.</summary>
+    /// <summary>An in-memory history that returns each point as a separate part.</summary>
     private sealed class FakeHistory : INodeHistory
     {
         public Dictionary<string, NodeVitals> Vitals { get; } = [];
         public Dictionary<string, double[][]> Points { get; } = [];
-        public IReadOnlyCollection<string> Asked { get; set; } = [];
+        public IReadOnlyCollection<string> RequestedNodeIds { get; set; } = [];
 
-        /// <summary>How long after the beginning of a point its values were, which only seconds tell.</summary>
-        public long WithinHourMs { get; set; }
+        /// <summary>The offset that is added to point timestamps in queries with one-second resolution.</summary>
+        public long PeakOffsetMs { get; set; }
 
         public QueryRefused? Refusal { get; set; }
-        public int PartsMade { get; private set; }
-        public TaskCompletionSource? Hold { get; set; }
+        public int PartsProduced { get; private set; }
+        public TaskCompletionSource? ReadGate { get; set; }
         public CancellationToken Token { get; private set; }
-        public bool Closed { get; private set; }
+        public bool IsClosed { get; private set; }
 
-        public Task<IReadOnlyDictionary<string, T>> EachAsync<T>(
-            IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancel = default)
+        public Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
+            IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancellationToken = default)
             where T : class => Task.FromResult<IReadOnlyDictionary<string, T>>(new Dictionary<string, T>());
 
         public async IAsyncEnumerable<HistoryAnswer> ReadAsync(
-            HistoryQuery query, [EnumeratorCancellation] CancellationToken cancel = default)
+            HistoryQuery query, [EnumeratorCancellation] CancellationToken cancellationToken = default)
         {
-            Token = cancel;
+            Token = cancellationToken;
             try
             {
-                await (Hold?.Task ?? Task.CompletedTask);
+                await (ReadGate?.Task ?? Task.CompletedTask);
                 if (Refusal is not null)
                 {
                     throw new QueryRefusedException(Refusal);
@@ -252,24 +252,24 @@ public sealed class HistoryQueryHandlerTests : TestKit
 
                 foreach (var point in Points.GetValueOrDefault(query.Node, []))
                 {
-                    PartsMade++;
+                    PartsProduced++;
                     var series = new HistorySeries { Unit = "1" };
-                    series.Add(query.FromMs + PartsMade + (query.StepMs == 1000 ? WithinHourMs : 0), point[0], point[1], point[2]);
-                    var answer = new HistoryAnswer { Node = query.Node };
-                    answer.Series.Add(series);
-                    yield return answer;
+                    series.Add(query.FromMs + PartsProduced + (query.StepMs == 1000 ? PeakOffsetMs : 0), point[0], point[1], point[2]);
+                    var response = new HistoryAnswer { Node = query.Node };
+                    response.Series.Add(series);
+                    yield return response;
                 }
             }
             finally
             {
-                Closed = true;
+                IsClosed = true;
             }
         }
 
-        public Task<IReadOnlyDictionary<string, NodeAtInstant>> AtAsync(
-            IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancel = default)
+        public Task<IReadOnlyDictionary<string, NodeAtInstant>> ReadAtAsync(
+            IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancellationToken = default)
         {
-            Asked = nodeIds;
+            RequestedNodeIds = nodeIds;
             return Task.FromResult<IReadOnlyDictionary<string, NodeAtInstant>>(Vitals.Where(v => nodeIds.Contains(v.Key)).ToDictionary(
                 v => v.Key, v => new NodeAtInstant(v.Value, [7])));
         }

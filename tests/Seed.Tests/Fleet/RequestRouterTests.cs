@@ -4,38 +4,38 @@ namespace ClusterMonitor.Seed.Tests.Fleet;
 
 public sealed class RequestRouterTests : TestKit
 {
-    private static readonly SeedIdentity Facts = new("seed-1", "127.0.0.1:4053", "1.2.3", 5, 99);
+    private static readonly SeedIdentity Identity = new("seed-1", "127.0.0.1:4053", "1.2.3", 5, 99);
 
     private readonly TestProbe _nodes;
     private readonly TestProbe _membership;
-    private readonly IActorRef _door;
-    private readonly RequestRouterDependencies _needs;
+    private readonly IActorRef _router;
+    private readonly RequestRouterDependencies _dependencies;
 
     public RequestRouterTests()
     {
         _nodes = CreateTestProbe();
         _membership = CreateTestProbe();
         ICanTell membership = _membership.Ref;
-        var fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(Facts, membership, TimeProvider.System, null)));
-        fleet.Tell(Standing("id-b", "b"), ActorRefs.NoSender);
-        fleet.Tell(Standing("id-s", "seed-1"), ActorRefs.NoSender);
-        var world = _needs = new RequestRouterDependencies(_nodes.Ref, _membership.Ref, fleet, Facts, "seed-1", TimeProvider.System);
-        _door = Sys.ActorOf(Props.Create(() => new RequestRouter(world)));
+        var fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(Identity, membership, TimeProvider.System, null)));
+        fleet.Tell(CreateStatusChange("id-b", "b"), ActorRefs.NoSender);
+        fleet.Tell(CreateStatusChange("id-s", "seed-1"), ActorRefs.NoSender);
+        var dependencies = _dependencies = new RequestRouterDependencies(_nodes.Ref, _membership.Ref, fleet, Identity, "seed-1", TimeProvider.System);
+        _router = Sys.ActorOf(Props.Create(() => new RequestRouter(dependencies)));
     }
 
-    private static NodeStatusChanged Standing(string id, string name) =>
+    private static NodeStatusChanged CreateStatusChange(string id, string name) =>
         new(id, new NodeIdentity { Name = name }, new NodeStanding { State = AvailabilityUp });
 
     [Fact]
-    public void A_viewer_is_welcomed_and_counted()
+    public void Welcomes_a_dashboard_and_counts_it_as_connected()
     {
-        _door.Tell(new DashboardHello { Who = "ann@laptop" }, TestActor);
+        _router.Tell(new DashboardHello { Who = "ann@laptop" }, TestActor);
         var welcome = ExpectMsg<DashboardWelcome>();
         Assert.Equal(99ul, welcome.SeedIncarnation);
         Assert.Equal(1, welcome.Seed.DashboardsConnected);
         AwaitAssert(() =>
         {
-            _door.Tell(new FleetPull(), TestActor);
+            _router.Tell(new FleetPull(), TestActor);
             Assert.Equal(1, ExpectMsg<FleetFrame>().Seed.DashboardsConnected);
         });
     }
@@ -44,7 +44,7 @@ public sealed class RequestRouterTests : TestKit
     public void Long_reasons_are_truncated_before_they_are_stored()
     {
         var alerts = CreateTestProbe();
-        var dependencies = _needs with { Alerts = alerts.Ref };
+        var dependencies = _dependencies with { Alerts = alerts.Ref };
         var router = Sys.ActorOf(Props.Create(() => new RequestRouter(dependencies)));
         var reason = new string('x', 498) + string.Concat(Enumerable.Repeat("🙂", 7_000));
         var expected = new string('x', 498) + "…";
@@ -57,36 +57,36 @@ public sealed class RequestRouterTests : TestKit
     }
 
     [Fact]
-    public void A_response_that_exceeds_a_frame_becomes_an_error()
+    public void Replaces_a_response_that_exceeds_the_frame_size_with_an_error()
     {
         var response = new AlertsAnswer { Deeds = { new AlertDeed { What = new string('x', 70_000) } } };
-        Assert.Same(response, RequestLimits.FitFrame(response, 128 << 10));
-        Assert.Equal(QueryRefusal.TooLarge, Assert.IsType<QueryRefused>(RequestLimits.FitFrame(response, 64 << 10)).Reason);
+        Assert.Same(response, RequestLimits.EnforceFrameSize(response, 128 << 10));
+        Assert.Equal(QueryRefusal.TooLarge, Assert.IsType<QueryRefused>(RequestLimits.EnforceFrameSize(response, 64 << 10)).Reason);
     }
 
     [Theory]
     [InlineData("b")]
     [InlineData("id-b")]
-    public void A_question_by_name_or_id_goes_on_by_id_and_its_answer_to_the_asker(string node)
+    public void Resolves_the_node_id_forwards_the_query_and_replies_to_the_sender(string node)
     {
-        _door.Tell(new HistoryQuery { Node = node, StepMs = 1_000 }, TestActor);
-        var asked = _nodes.ExpectMsg<HistoryQuery>();
-        Assert.Equal("id-b", asked.Node);
-        Assert.Equal(1_000, asked.StepMs);
+        _router.Tell(new HistoryQuery { Node = node, StepMs = 1_000 }, TestActor);
+        var forwarded = _nodes.ExpectMsg<HistoryQuery>();
+        Assert.Equal("id-b", forwarded.Node);
+        Assert.Equal(1_000, forwarded.StepMs);
         _nodes.Reply(new HistoryAnswer { Node = "b" });
         ExpectMsg<HistoryAnswer>();
     }
 
     [Fact]
-    public void A_question_about_a_node_that_is_not_there_is_refused()
+    public void Rejects_requests_for_an_unknown_node()
     {
-        foreach (var question in new object[]
+        foreach (var request in new object[]
         {
             new HistoryQuery { Node = "x" }, new NodeQuery { Node = "x" }, new EventsQuery { Node = "x" },
             new SetMaintenance { Node = "x" }, new ForgetNode { Node = "x" },
         })
         {
-            _door.Tell(question, TestActor);
+            _router.Tell(request, TestActor);
             var refused = ExpectMsg<QueryRefused>();
             Assert.Equal(QueryRefusal.UnknownNode, refused.Reason);
             Assert.Contains("\"x\"", refused.Text, StringComparison.Ordinal);
@@ -94,33 +94,33 @@ public sealed class RequestRouterTests : TestKit
     }
 
     [Fact]
-    public void Events_of_all_nodes_need_no_node()
+    public void Forwards_an_events_query_without_a_node_to_membership()
     {
-        _door.Tell(new EventsQuery { ToMs = 5 }, TestActor);
+        _router.Tell(new EventsQuery { ToMs = 5 }, TestActor);
         _membership.ExpectMsg<EventsQuery>();
         Assert.Equal(TestActor, _membership.LastSender);
     }
 
     [Fact]
-    public void Events_of_all_are_those_of_services_too()
+    public void Events_query_without_a_node_includes_check_events()
     {
         var checks = CreateTestProbe();
-        ICanTell toChecks = checks.Ref;
-        var (needs, membership) = (_needs with { Checks = toChecks }, _membership);
-        var door = Sys.ActorOf(Props.Create(() => new RequestRouter(needs)));
-        door.Tell(new EventsQuery { ToMs = 5 }, TestActor);
+        ICanTell checksRef = checks.Ref;
+        var (dependencies, membership) = (_dependencies with { Checks = checksRef }, _membership);
+        var router = Sys.ActorOf(Props.Create(() => new RequestRouter(dependencies)));
+        router.Tell(new EventsQuery { ToMs = 5 }, TestActor);
         checks.ExpectMsg<EventsQuery>();
         checks.Reply(new EventsAnswer { Services = { new StateChanged { NodeId = "shop" } } });
         membership.ExpectMsg<EventsQuery>();
         membership.Reply(new EventsAnswer { Transitions = { new StateChanged { NodeId = "a" } } });
-        var answer = ExpectMsg<EventsAnswer>();
-        Assert.Equal(("a", "shop"), (answer.Transitions.Single().NodeId, answer.Services.Single().NodeId));
+        var response = ExpectMsg<EventsAnswer>();
+        Assert.Equal(("a", "shop"), (response.Transitions.Single().NodeId, response.Services.Single().NodeId));
     }
 
     [Fact]
-    public void A_node_is_told_of_by_fleet_ledger_and_aggregate_together()
+    public void Node_query_combines_fleet_availability_and_aggregate_data()
     {
-        _door.Tell(new NodeQuery { Node = "b" }, TestActor);
+        _router.Tell(new NodeQuery { Node = "b" }, TestActor);
         _membership.ExpectMsg<AvailabilityQuery>();
         _membership.Reply(new AvailabilityResponse(
             new Evidence { Phi = 1.5 }, [new StateChanged { Reason = "first" }], [], 7, [new Outage(1, 2, "why")]));
@@ -137,9 +137,9 @@ public sealed class RequestRouterTests : TestKit
     }
 
     [Fact]
-    public void A_node_whose_aggregate_can_not_answer_is_told_of_without_its_values()
+    public void Node_query_succeeds_when_the_aggregate_refuses_the_query()
     {
-        _door.Tell(new NodeQuery { Node = "b" }, TestActor);
+        _router.Tell(new NodeQuery { Node = "b" }, TestActor);
         _membership.ExpectMsg<AvailabilityQuery>();
         _membership.Reply(new AvailabilityResponse(new Evidence(), [], [], 7, []));
         _nodes.ExpectMsg<AggregateQuery>();
@@ -148,11 +148,11 @@ public sealed class RequestRouterTests : TestKit
     }
 
     [Fact]
-    public void Who_would_notice_the_end_are_the_other_agents_and_the_viewers_elsewhere()
+    public void Connected_peers_exclude_the_local_agent_and_local_viewers()
     {
-        _door.Tell(new DashboardHello { Who = "me@here" }, TestActor);
+        _router.Tell(new DashboardHello { Who = "me@here" }, TestActor);
         ExpectMsg<DashboardWelcome>();
-        _door.Tell(new GetConnectedPeers(), TestActor);
+        _router.Tell(new GetConnectedPeers(), TestActor);
         var connected = ExpectMsg<ConnectedPeers>();
         Assert.Equal(["b"], connected.Agents);
         Assert.Empty(connected.Viewers);

@@ -9,37 +9,37 @@ public sealed class ViewerListTests
     private readonly ViewerList _viewers = new();
 
     [Fact]
-    public void Viewers_are_named_and_the_silent_ones_forgotten()
+    public void Lists_viewers_by_name_and_expires_inactive_ones()
     {
-        _viewers.Hello(Laptop, "ann@laptop", 0);
-        _viewers.Heard(Laptop, 20_000);
-        _viewers.Sweep(20_000 + ViewerList.SilentMs);
-        Assert.Equal(["ann@laptop"], _viewers.Remote);
-        _viewers.Sweep(20_001 + ViewerList.SilentMs);
+        _viewers.Register(Laptop, "ann@laptop", 0);
+        _viewers.RecordActivity(Laptop, 20_000);
+        _viewers.RemoveIdle(20_000 + ViewerList.IdleTimeoutMs);
+        Assert.Equal(["ann@laptop"], _viewers.RemoteUsers);
+        _viewers.RemoveIdle(20_001 + ViewerList.IdleTimeoutMs);
         Assert.Equal(0, _viewers.Count);
     }
 
     [Fact]
-    public void A_viewer_whose_link_broke_is_gone()
+    public void Removes_a_viewer_when_it_disconnects()
     {
-        _viewers.Hello(Laptop, "ann@laptop", 0);
-        _viewers.Gone(Laptop);
+        _viewers.Register(Laptop, "ann@laptop", 0);
+        _viewers.Remove(Laptop);
         Assert.Equal(0, _viewers.Count);
     }
 
     [Fact]
-    public void What_a_viewer_calls_itself_can_not_draw_on_the_screen()
+    public void Strips_control_characters_and_truncates_viewer_names()
     {
-        _viewers.Hello(Laptop, "ann\u001b[2J" + new string('x', 500), 0);
-        Assert.Equal("ann[2J" + new string('x', 122), Assert.Single(_viewers.Remote));
+        _viewers.Register(Laptop, "ann\u001b[2J" + new string('x', 500), 0);
+        Assert.Equal("ann[2J" + new string('x', 122), Assert.Single(_viewers.RemoteUsers));
     }
 
     [Fact]
-    public void The_list_of_viewers_is_bounded()
+    public void Limits_the_number_of_viewers()
     {
         for (var i = 0; i < ViewerList.MaxViewers + 10; i++)
         {
-            _viewers.Hello(new Address("akka.ssl.tcp", "clustermonitor", "10.0.0.9", i), "ann", 0);
+            _viewers.Register(new Address("akka.ssl.tcp", "clustermonitor", "10.0.0.9", i), "ann", 0);
         }
 
         Assert.Equal(ViewerList.MaxViewers, _viewers.Count);

@@ -6,13 +6,13 @@ namespace ClusterMonitor.Seed.Tests.Fleet;
 public sealed class WorkloadQueryHandlerTests : TestKit
 {
     [Fact]
-    public void The_fleets_list_has_the_true_total_and_keeps_failed_workloads()
+    public void Truncated_fleet_list_reports_the_full_total_and_keeps_failed_workloads()
     {
         var (nodes, membership) = (CreateTestProbe(), CreateTestProbe());
-        var desk = Sys.ActorOf(Props.Create(() => new WorkloadQueryHandler(nodes.Ref, membership.Ref, "seed", TimeProvider.System)));
-        desk.Tell(new WorkloadsQuery(), TestActor);
+        var handler = Sys.ActorOf(Props.Create(() => new WorkloadQueryHandler(nodes.Ref, membership.Ref, "seed", TimeProvider.System)));
+        handler.Tell(new WorkloadsQuery(), TestActor);
         membership.ExpectMsg<FleetStatusQuery>();
-        membership.Reply(new FleetStatus([Node("a"), Node("b")]));
+        membership.Reply(new FleetStatus([CreateNode("a"), CreateNode("b")]));
 
         nodes.ExpectMsg<AgentRequest>();
         nodes.Reply(new WorkloadList
@@ -21,7 +21,7 @@ public sealed class WorkloadQueryHandlerTests : TestKit
             Workloads = { Enumerable.Range(0, 5000).Select(_ => new WorkloadLine { CpuPermyriad = 5 }) },
         });
 
-        // An older agent sends no total.
+        // Older agents do not send a total.
         nodes.ExpectMsg<AgentRequest>();
         nodes.Reply(new WorkloadList { Workloads = { new WorkloadLine { Name = "failed", InTrouble = true } } });
 
@@ -29,5 +29,5 @@ public sealed class WorkloadQueryHandlerTests : TestKit
         Assert.Equal((7001, 5000, "failed"), (list.Total, list.Workloads.Count, list.Workloads[^1].Name));
     }
 
-    private static FleetNode Node(string id) => new() { NodeId = id, Standing = new NodeStanding { State = AvailabilityUp } };
+    private static FleetNode CreateNode(string id) => new() { NodeId = id, Standing = new NodeStanding { State = AvailabilityUp } };
 }

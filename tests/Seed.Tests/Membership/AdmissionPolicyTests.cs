@@ -4,35 +4,35 @@ namespace ClusterMonitor.Seed.Tests.Membership;
 
 public sealed class AdmissionPolicyTests
 {
-    private static NodeHello Hello(string id = "id-b", string name = "b", ulong incarnation = 2, long started = 2_000) =>
-        new() { NodeId = id, Name = name, Incarnation = incarnation, StartedMs = started };
+    private static NodeHello CreateHello(string id = "id-b", string name = "b", ulong incarnation = 2, long startedMs = 2_000) =>
+        new() { NodeId = id, Name = name, Incarnation = incarnation, StartedMs = startedMs };
 
-    private static NodeRegistration Known(
-        string id = "id-b", ulong incarnation = 1, long started = 1_000, bool holds = true, params ulong[] replaced) =>
-        new(id, "akka.ssl.tcp://clustermonitor@10.0.0.5:4711", incarnation, started, holds, holds, replaced);
-
-    [Fact]
-    public void The_same_process_may_say_hello_as_often_as_it_likes() =>
-        Assert.Null(AdmissionPolicy.Refusal(Hello(incarnation: 1, started: 1_000), Known(), Known()));
+    private static NodeRegistration CreateRegistration(
+        string id = "id-b", ulong incarnation = 1, long startedMs = 1_000, bool holdsName = true, params ulong[] replaced) =>
+        new(id, "akka.ssl.tcp://clustermonitor@10.0.0.5:4711", incarnation, startedMs, holdsName, holdsName, replaced);
 
     [Fact]
-    public void A_replaced_incarnation_is_refused()
+    public void Admits_repeated_hellos_from_the_same_process() =>
+        Assert.Null(AdmissionPolicy.Evaluate(CreateHello(incarnation: 1, startedMs: 1_000), CreateRegistration(), CreateRegistration()));
+
+    [Fact]
+    public void Rejects_a_replaced_incarnation()
     {
-        var refusal = AdmissionPolicy.Refusal(Hello(incarnation: 1, started: 9_000), Known(incarnation: 2, holds: false, replaced: 1), null);
+        var refusal = AdmissionPolicy.Evaluate(CreateHello(incarnation: 1, startedMs: 9_000), CreateRegistration(incarnation: 2, holdsName: false, replaced: 1), null);
         Assert.Equal(HelloRefusal.StaleIncarnation, refusal?.Reason);
         Assert.Contains("copy of the other's data folder", refusal!.Text, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)] // the seed still awaits the process before
-    public void A_restart_after_the_clock_was_set_back_is_admitted(bool holds) =>
-        Assert.Null(AdmissionPolicy.Refusal(Hello(started: 500), Known(holds: holds) with { Speaks = false }, null));
+    [InlineData(true)] // Old process still awaited.
+    public void Admits_a_restarted_agent_after_its_clock_was_set_back(bool holdsName) =>
+        Assert.Null(AdmissionPolicy.Evaluate(CreateHello(startedMs: 500), CreateRegistration(holdsName: holdsName) with { IsConnected = false }, null));
 
     [Fact]
-    public void Another_node_does_not_get_a_name_whose_owner_is_connected()
+    public void Rejects_a_name_that_is_in_use_by_a_connected_node()
     {
-        var refusal = AdmissionPolicy.Refusal(Hello(id: "id-c"), null, Known());
+        var refusal = AdmissionPolicy.Evaluate(CreateHello(id: "id-c"), null, CreateRegistration());
         Assert.Equal(HelloRefusal.NameTaken, refusal?.Reason);
         Assert.Contains("10.0.0.5:4711", refusal!.Text, StringComparison.Ordinal);
         Assert.Contains("--name", refusal.Text, StringComparison.Ordinal);
@@ -44,16 +44,16 @@ public sealed class AdmissionPolicyTests
     [InlineData("id-b", " b")]
     [InlineData("id-b", "b\u001b[2J")]
     [InlineData("id\n", "b")]
-    public void Names_and_ids_that_nobody_could_type_are_refused(string id, string name) =>
-        Assert.Equal(HelloRefusal.Invalid, AdmissionPolicy.Refusal(Hello(id, name), null, null)?.Reason);
+    public void Rejects_empty_or_malformed_names_and_ids(string id, string name) =>
+        Assert.Equal(HelloRefusal.Invalid, AdmissionPolicy.Evaluate(CreateHello(id, name), null, null)?.Reason);
 
     [Fact]
-    public void Names_and_labels_have_a_limit_and_a_process_has_an_incarnation()
+    public void Rejects_a_zero_incarnation_and_oversized_names_and_labels()
     {
-        Assert.Equal(HelloRefusal.Invalid, AdmissionPolicy.Refusal(Hello(incarnation: 0), null, null)?.Reason);
-        Assert.Equal(HelloRefusal.Invalid, AdmissionPolicy.Refusal(Hello(name: new string('b', 129)), null, null)?.Reason);
-        var labelled = Hello();
-        labelled.Labels.Add("rack", new string('a', 256));
-        Assert.Equal(HelloRefusal.Invalid, AdmissionPolicy.Refusal(labelled, null, null)?.Reason);
+        Assert.Equal(HelloRefusal.Invalid, AdmissionPolicy.Evaluate(CreateHello(incarnation: 0), null, null)?.Reason);
+        Assert.Equal(HelloRefusal.Invalid, AdmissionPolicy.Evaluate(CreateHello(name: new string('b', 129)), null, null)?.Reason);
+        var labeled = CreateHello();
+        labeled.Labels.Add("rack", new string('a', 256));
+        Assert.Equal(HelloRefusal.Invalid, AdmissionPolicy.Evaluate(labeled, null, null)?.Reason);
     }
 }

@@ -2,154 +2,156 @@ using ClusterMonitor.Seed.Membership;
 
 namespace ClusterMonitor.Seed.Tests.Membership;
 
-/// <summary>The persistent actor on a journal of its own; a restart is the next actor on the same journal.</summary>
+/// <summary>
+/// Tests the persistent actor against a real journal. A restart is simulated by starting a new actor on the same journal.
+/// </summary>
 public sealed class MembershipActorTests : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("membership-").FullName;
-    private readonly List<MembershipLife> _lives = [];
+    private readonly string _directory = Directory.CreateTempSubdirectory("membership-").FullName;
+    private readonly List<MembershipHarness> _harnesses = [];
 
     public void Dispose()
     {
-        _lives.ForEach(l => l.Dispose());
-        Directory.Delete(_folder, recursive: true);
+        _harnesses.ForEach(h => h.Dispose());
+        Directory.Delete(_directory, recursive: true);
     }
 
-    private MembershipLife Start(int snapshotEvery = 1_000, long overdueMs = 600)
+    private MembershipHarness Start(int snapshotEvery = 1_000, long overdueMs = 600)
     {
-        var life = new MembershipLife(_folder, snapshotEvery, overdueMs: overdueMs);
-        _lives.Add(life);
-        return life;
+        var harness = new MembershipHarness(_directory, snapshotEvery, overdueMs: overdueMs);
+        _harnesses.Add(harness);
+        return harness;
     }
 
     [Fact]
-    public void A_new_agent_is_admitted_made_known_and_shown()
+    public void Admits_a_new_agent_and_publishes_it_to_the_registry_and_the_fleet()
     {
-        var life = Start();
-        Assert.Empty(life.Nodes.ExpectMsg<NodesKnown>().Nodes);
-        var admitted = Assert.IsType<AgentAdmitted>(life.Claim(MembershipLife.Hello()));
+        var harness = Start();
+        Assert.Empty(harness.Nodes.ExpectMsg<NodesKnown>().Nodes);
+        var admitted = Assert.IsType<AgentAdmitted>(harness.Admit(MembershipHarness.CreateHello()));
         Assert.Equal("id-b", admitted.Hello.NodeId);
-        Assert.Equal("id-b", Assert.Single(life.Nodes.ExpectMsg<NodesKnown>().Nodes).NodeId);
-        Assert.Equal("b", life.Until(AvailabilityJoining).Identity?.Name);
-        life.Sample();
-        life.Until(AvailabilityUp);
+        Assert.Equal("id-b", Assert.Single(harness.Nodes.ExpectMsg<NodesKnown>().Nodes).NodeId);
+        Assert.Equal("b", harness.WaitForState(AvailabilityJoining).Identity?.Name);
+        harness.SendSample();
+        harness.WaitForState(AvailabilityUp);
     }
 
     [Fact]
-    public void Samples_of_a_process_that_never_said_hello_here_make_the_registry_claim_again()
+    public void Requests_admission_again_for_samples_from_an_unknown_incarnation()
     {
-        var life = Start();
-        life.Claim(MembershipLife.Hello());
-        life.Sample(incarnation: 2);
-        Assert.Equal(new ResendClaim("id-b", 2), life.Nodes.FishForMessage<ResendClaim>(_ => true, TimeSpan.FromSeconds(10)));
+        var harness = Start();
+        harness.Admit(MembershipHarness.CreateHello());
+        harness.SendSample(incarnation: 2);
+        Assert.Equal(new ResendAdmission("id-b", 2), harness.Nodes.FishForMessage<ResendAdmission>(_ => true, TimeSpan.FromSeconds(10)));
     }
 
     [Fact]
-    public void A_second_node_of_the_name_is_refused_and_the_refusal_is_an_event()
+    public void Rejects_a_duplicate_name_and_records_the_refusal()
     {
-        var life = Start(overdueMs: 60_000);
-        life.Claim(MembershipLife.Hello());
-        life.Sample();
-        var other = MembershipLife.Hello("id-c");
+        var harness = Start(overdueMs: 60_000);
+        harness.Admit(MembershipHarness.CreateHello());
+        harness.SendSample();
+        var other = MembershipHarness.CreateHello("id-c");
         other.Address = "akka.ssl.tcp://clustermonitor@10.0.0.9:4100";
-        var refused = Assert.IsType<AgentRefused>(life.Claim(other));
+        var refused = Assert.IsType<AgentRefused>(harness.Admit(other));
         Assert.Equal(HelloRefusal.NameTaken, refused.Refusal.Reason);
-        life.Membership.Tell(new EventsQuery { ToMs = long.MaxValue }, life.TestActor);
-        Assert.Single(life.ExpectMsg<EventsAnswer>().Refusals);
+        harness.Membership.Tell(new EventsQuery { ToMs = long.MaxValue }, harness.TestActor);
+        Assert.Single(harness.ExpectMsg<EventsAnswer>().Refusals);
     }
 
     [Fact]
-    public void A_silent_member_is_suspect_unreachable_taken_out_and_down_and_its_tail_sealed()
+    public void Silent_node_becomes_suspect_unreachable_and_down_and_its_member_is_downed()
     {
-        var life = Start();
-        life.Claim(MembershipLife.Hello());
-        life.Membership.Tell(new MemberStatusChanged(MembershipLife.AtB, MemberStatus.Up, IsSeed: false), life.TestActor);
-        life.Sample();
-        life.Until(AvailabilityUp);
-        life.Until(AvailabilitySuspect);
-        life.Until(AvailabilityUnreachable);
-        life.AwaitAssert(() => Assert.Contains(MembershipLife.AtB, life.Downs), TimeSpan.FromSeconds(10));
-        life.Membership.Tell(new MemberStatusChanged(MembershipLife.AtB, MemberStatus.Removed, IsSeed: false), life.TestActor);
-        life.Until(AvailabilityDown);
-        Assert.Equal(new AgentGone("id-b", 1), life.Nodes.FishForMessage<AgentGone>(_ => true));
+        var harness = Start();
+        harness.Admit(MembershipHarness.CreateHello());
+        harness.Membership.Tell(new MemberStatusChanged(MembershipHarness.AddressB, MemberStatus.Up, IsSeed: false), harness.TestActor);
+        harness.SendSample();
+        harness.WaitForState(AvailabilityUp);
+        harness.WaitForState(AvailabilitySuspect);
+        harness.WaitForState(AvailabilityUnreachable);
+        harness.AwaitAssert(() => Assert.Contains(MembershipHarness.AddressB, harness.DownedAddresses), TimeSpan.FromSeconds(10));
+        harness.Membership.Tell(new MemberStatusChanged(MembershipHarness.AddressB, MemberStatus.Removed, IsSeed: false), harness.TestActor);
+        harness.WaitForState(AvailabilityDown);
+        Assert.Equal(new AgentGone("id-b", 1), harness.Nodes.FishForMessage<AgentGone>(_ => true));
         Assert.Equal(
             [AvailabilityDown, AvailabilityUnreachable, AvailabilitySuspect, AvailabilityUp],
-            life.Ledger().Transitions.Select(t => t.To).Take(4));
+            harness.GetAvailability().Transitions.Select(t => t.To).Take(4));
     }
 
     [Theory]
     [InlineData(1_000)]
     [InlineData(3)]
-    public void A_restarted_seed_knows_its_nodes_and_the_time_between_is_unknown(int snapshotEvery)
+    public void Recovers_nodes_after_a_restart_and_records_the_gap_as_unknown(int snapshotEvery)
     {
-        // On a busy machine this may take a while, and nobody is to fall under suspicion.
-        const long Patient = 60_000;
-        var first = Start(snapshotEvery, Patient);
-        first.BringUp();
-        first.End();
+        // A long timeout prevents the node from becoming suspect when the test host is slow.
+        const long LongTimeoutMs = 60_000;
+        var first = Start(snapshotEvery, LongTimeoutMs);
+        first.ConnectNode();
+        first.Stop();
 
-        var second = Start(snapshotEvery, Patient);
+        var second = Start(snapshotEvery, LongTimeoutMs);
         Assert.Equal("id-b", Assert.Single(second.Nodes.ExpectMsg<NodesKnown>().Nodes).NodeId);
-        Assert.Equal("b", second.Until(AvailabilityUnknown).Identity?.Name);
-        second.BringUp();
+        Assert.Equal("b", second.WaitForState(AvailabilityUnknown).Identity?.Name);
+        second.ConnectNode();
         Assert.Equal(
-            [AvailabilityUp, AvailabilityUnknown, AvailabilityUp, AvailabilityJoining], second.Ledger().Transitions.Select(t => t.To));
+            [AvailabilityUp, AvailabilityUnknown, AvailabilityUp, AvailabilityJoining], second.GetAvailability().Transitions.Select(t => t.To));
     }
 
     [Fact]
-    public void A_maintenance_outlives_the_seed()
+    public void Recovers_maintenance_after_a_restart()
     {
         var first = Start();
-        first.Claim(MembershipLife.Hello());
+        first.Admit(MembershipHarness.CreateHello());
         first.Membership.Tell(new SetMaintenance { Node = "id-b", ForMs = 3_600_000, Why = "disk", Who = "ops" }, first.TestActor);
         Assert.Contains("b is expected off until", first.ExpectMsg<OperatorDone>().Text, StringComparison.Ordinal);
-        first.Membership.Tell(new LinkStateChanged(MembershipLife.AtB, Open: false, "closed", Left: true), first.TestActor);
-        first.Until(AvailabilityExpectedOff);
-        first.End();
+        first.Membership.Tell(new LinkStateChanged(MembershipHarness.AddressB, IsOpen: false, "closed", IsGraceful: true), first.TestActor);
+        first.WaitForState(AvailabilityExpectedOff);
+        first.Stop();
 
         var second = Start();
-        second.Until(AvailabilityExpectedOff);
-        Assert.Equal("disk", Assert.Single(second.Ledger().Maintenance).Why);
+        second.WaitForState(AvailabilityExpectedOff);
+        Assert.Equal("disk", Assert.Single(second.GetAvailability().Maintenance).Why);
     }
 
     [Fact]
-    public void A_connected_node_is_not_forgotten_and_one_that_left_is()
+    public void Forgets_a_node_only_after_it_has_disconnected()
     {
-        var life = Start(overdueMs: 60_000);
-        life.Claim(MembershipLife.Hello());
-        life.Sample();
-        life.Membership.Tell(new ForgetNode { Node = "id-b" }, life.TestActor);
-        Assert.Contains("stop its agent", life.ExpectMsg<QueryRefused>().Text, StringComparison.Ordinal);
+        var harness = Start(overdueMs: 60_000);
+        harness.Admit(MembershipHarness.CreateHello());
+        harness.SendSample();
+        harness.Membership.Tell(new ForgetNode { Node = "id-b" }, harness.TestActor);
+        Assert.Contains("stop its agent", harness.ExpectMsg<QueryRefused>().Text, StringComparison.Ordinal);
 
-        life.Membership.Tell(new LinkStateChanged(MembershipLife.AtB, Open: false, "closed", Left: true), life.TestActor);
-        life.Membership.Tell(new ForgetNode { Node = "id-b" }, life.TestActor);
-        life.ExpectMsg<OperatorDone>();
-        life.Fleet.FishForMessage<NodeRemoved>(_ => true);
-        life.Nodes.FishForMessage<NodeRemoved>(_ => true);
-        life.End();
+        harness.Membership.Tell(new LinkStateChanged(MembershipHarness.AddressB, IsOpen: false, "closed", IsGraceful: true), harness.TestActor);
+        harness.Membership.Tell(new ForgetNode { Node = "id-b" }, harness.TestActor);
+        harness.ExpectMsg<OperatorDone>();
+        harness.Fleet.FishForMessage<NodeRemoved>(_ => true);
+        harness.Nodes.FishForMessage<NodeRemoved>(_ => true);
+        harness.Stop();
         Assert.Empty(Start().Nodes.ExpectMsg<NodesKnown>().Nodes);
     }
 
     [Fact]
-    public void A_skew_of_the_clocks_is_shown_at_once()
+    public void Publishes_clock_skew_immediately()
     {
-        var life = Start();
-        life.BringUp();
-        life.Sample(skew: 3_000);
-        Assert.Equal(3_000, life.Fleet.FishForMessage<NodeStatusChanged>(s => s.Standing?.ClockSkewMs != 0).Standing!.ClockSkewMs);
+        var harness = Start();
+        harness.ConnectNode();
+        harness.SendSample(skewMs: 3_000);
+        Assert.Equal(3_000, harness.Fleet.FishForMessage<NodeStatusChanged>(s => s.Status?.ClockSkewMs != 0).Status!.ClockSkewMs);
     }
 
     [Fact]
-    public async Task A_journal_that_can_not_be_used_is_said_and_questions_are_refused()
+    public async Task Raises_a_warning_and_refuses_queries_when_the_journal_is_corrupt()
     {
-        Directory.CreateDirectory(_folder);
-        await File.WriteAllTextAsync(Path.Combine(_folder, "journal.db"), string.Concat(Enumerable.Repeat("this is no database\n", 500)));
-        var life = Start();
+        Directory.CreateDirectory(_directory);
+        await File.WriteAllTextAsync(Path.Combine(_directory, "journal.db"), string.Concat(Enumerable.Repeat("this is no database\n", 500)));
+        var harness = Start();
 
-        // Akka may try for half a minute before it gives up.
-        var why = await life.Outcome.Task.WaitAsync(TimeSpan.FromSeconds(60));
-        Assert.NotEmpty(why!);
-        Assert.Contains(why!, life.Fleet.FishForMessage<WarningRaised>(_ => true).Text, StringComparison.Ordinal);
-        life.Membership.Tell(new EventsQuery { ToMs = 5 }, life.TestActor);
-        life.ExpectMsg<QueryRefused>();
+        // Akka.NET can retry for up to 30 seconds before it reports the failure.
+        var error = await harness.StartupResult.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        Assert.NotEmpty(error!);
+        Assert.Contains(error!, harness.Fleet.FishForMessage<WarningRaised>(_ => true).Text, StringComparison.Ordinal);
+        harness.Membership.Tell(new EventsQuery { ToMs = 5 }, harness.TestActor);
+        harness.ExpectMsg<QueryRefused>();
     }
 }

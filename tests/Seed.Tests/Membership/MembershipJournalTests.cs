@@ -2,131 +2,131 @@ using ClusterMonitor.Seed.Membership;
 
 namespace ClusterMonitor.Seed.Tests.Membership;
 
-/// <summary>Availability while its journal fails: a trigger in the database plays the full disk.</summary>
+/// <summary>Tests availability tracking while journal writes fail. A database trigger simulates a full disk.</summary>
 public sealed class MembershipJournalTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("membership-journal-").FullName;
-    private readonly List<MembershipLife> _lives = [];
+    private readonly string _directory = Directory.CreateTempSubdirectory("membership-journal-").FullName;
+    private readonly List<MembershipHarness> _harnesses = [];
 
     public void Dispose()
     {
-        _lives.ForEach(l => l.Dispose());
-        Directory.Delete(_folder, recursive: true);
+        _harnesses.ForEach(h => h.Dispose());
+        Directory.Delete(_directory, recursive: true);
     }
 
     [Fact]
-    public void While_nothing_can_be_written_it_judges_on_and_later_everything_stands_in_the_ledger()
+    public void Keeps_tracking_while_the_disk_is_full_and_persists_all_transitions_afterward()
     {
-        var life = Start();
-        life.BringUp();
-        Assert.True(IsReady(life));
+        var harness = Start();
+        harness.ConnectNode();
+        Assert.True(IsReady(harness));
         FillDisk();
-        Said(life, "the disk is full");
-        Assert.False(IsReady(life));
+        ExpectWarning(harness, "the disk is full");
+        Assert.False(IsReady(harness));
 
-        life.Membership.Tell(new LinkStateChanged(MembershipLife.AtB, Open: false, "link closed"), life.TestActor);
-        life.Until(AvailabilitySuspect);
-        life.Membership.Tell(new LinkStateChanged(MembershipLife.AtB, Open: true, ""), life.TestActor);
-        life.Claim(MembershipLife.Hello());
-        life.AwaitAssert(() =>
+        harness.Membership.Tell(new LinkStateChanged(MembershipHarness.AddressB, IsOpen: false, "link closed"), harness.TestActor);
+        harness.WaitForState(AvailabilitySuspect);
+        harness.Membership.Tell(new LinkStateChanged(MembershipHarness.AddressB, IsOpen: true, ""), harness.TestActor);
+        harness.Admit(MembershipHarness.CreateHello());
+        harness.AwaitAssert(() =>
         {
-            life.Sample();
-            Assert.Equal(AvailabilityUp, life.Ledger().Transitions[0].To);
+            harness.SendSample();
+            Assert.Equal(AvailabilityUp, harness.GetAvailability().Transitions[0].To);
         });
-        life.Membership.Tell(new SetMaintenance { Node = "id-b", ForMs = 1_000 }, life.TestActor);
-        Assert.Contains("is not available", life.ExpectMsg<QueryRefused>().Text, StringComparison.Ordinal);
+        harness.Membership.Tell(new SetMaintenance { Node = "id-b", ForMs = 1_000 }, harness.TestActor);
+        Assert.Contains("is not available", harness.ExpectMsg<QueryRefused>().Text, StringComparison.Ordinal);
 
         FreeDisk();
-        Said(life, "");
-        Assert.True(IsReady(life));
-        var shown = life.Ledger().Transitions.Select(t => (t.From, t.To, t.TimeMs, t.Reason)).ToList();
-        life.End();
-        var after = Start();
-        Assert.Equal(shown, after.Ledger().Transitions.TakeLast(shown.Count).Select(t => (t.From, t.To, t.TimeMs, t.Reason)));
-        Assert.DoesNotContain(shown, t => t.To == AvailabilityUnknown);
+        ExpectWarning(harness, "");
+        Assert.True(IsReady(harness));
+        var expected = harness.GetAvailability().Transitions.Select(t => (t.From, t.To, t.TimeMs, t.Reason)).ToList();
+        harness.Stop();
+        var restarted = Start();
+        Assert.Equal(expected, restarted.GetAvailability().Transitions.TakeLast(expected.Count).Select(t => (t.From, t.To, t.TimeMs, t.Reason)));
+        Assert.DoesNotContain(expected, t => t.To == AvailabilityUnknown);
     }
 
     [Fact]
-    public void More_than_is_remembered_is_written_as_the_state_it_led_to()
+    public void Persists_the_full_state_when_pending_events_overflow()
     {
-        var life = Start(mostUnwritten: 20);
-        life.BringUp();
+        var harness = Start(maxPendingEvents: 20);
+        harness.ConnectNode();
         FillDisk();
-        Said(life, "the disk is full");
+        ExpectWarning(harness, "the disk is full");
         for (ulong incarnation = 2; incarnation < 30; incarnation++)
         {
-            life.Claim(MembershipLife.Hello(incarnation: incarnation));
-            life.Sample(incarnation: incarnation);
+            harness.Admit(MembershipHarness.CreateHello(incarnation: incarnation));
+            harness.SendSample(incarnation: incarnation);
         }
 
-        var shown = life.Ledger().Transitions.Select(t => (t.From, t.To, t.TimeMs)).ToList();
+        var expected = harness.GetAvailability().Transitions.Select(t => (t.From, t.To, t.TimeMs)).ToList();
         FreeDisk();
-        Said(life, "");
-        life.End();
-        var after = Start();
-        var written = after.Ledger().Transitions.Skip(1).Select(t => (t.From, t.To, t.TimeMs)).ToList();
-        Assert.Equal(shown, written.TakeLast(shown.Count));
+        ExpectWarning(harness, "");
+        harness.Stop();
+        var restarted = Start();
+        var persisted = restarted.GetAvailability().Transitions.Skip(1).Select(t => (t.From, t.To, t.TimeMs)).ToList();
+        Assert.Equal(expected, persisted.TakeLast(expected.Count));
     }
 
     [Fact]
-    public void A_failure_that_lasts_is_an_error_once_and_nodes_hear_of_it_and_of_its_end()
+    public void Logs_a_persistent_failure_once_and_notifies_nodes_of_failure_and_recovery()
     {
-        var life = Start();
-        var log = life.CreateTestProbe();
-        life.Sys.EventStream.Subscribe(log.Ref, typeof(LogEvent));
-        life.Claim(MembershipLife.Hello());
+        var harness = Start();
+        var log = harness.CreateTestProbe();
+        harness.Sys.EventStream.Subscribe(log.Ref, typeof(LogEvent));
+        harness.Admit(MembershipHarness.CreateHello());
         FillDisk();
-        Assert.False(life.Nodes.FishForMessage<JournalWritable>(_ => true, Patience).Now);
+        Assert.False(harness.Nodes.FishForMessage<JournalWritable>(_ => true, WaitTimeout).IsWritable);
 
-        // It is tried again and again meanwhile.
-        var tries = life.CreateTestProbe();
+        // The journal writer keeps retrying while the disk is full.
+        var identityProbe = harness.CreateTestProbe();
         for (var n = 0; n < 3; n++)
         {
-            life.AwaitAssert(() => Assert.IsType<ActorIdentity>(Writer(life, tries)));
+            harness.AwaitAssert(() => Assert.IsType<ActorIdentity>(IdentifyWriter(harness, identityProbe)));
         }
 
         FreeDisk();
-        Assert.True(life.Nodes.FishForMessage<JournalWritable>(_ => true, Patience).Now);
-        var said = new List<string>();
+        Assert.True(harness.Nodes.FishForMessage<JournalWritable>(_ => true, WaitTimeout).IsWritable);
+        var messages = new List<string>();
         log.FishForMessage<LogEvent>(
             e =>
             {
-                said.Add($"{e.Message}");
-                return said[^1].Contains("written down again", StringComparison.Ordinal);
+                messages.Add($"{e.Message}");
+                return messages[^1].Contains("written down again", StringComparison.Ordinal);
             },
-            Patience);
-        Assert.Single(said, s => s.Contains("not written down", StringComparison.Ordinal));
+            WaitTimeout);
+        Assert.Single(messages, s => s.Contains("not written down", StringComparison.Ordinal));
     }
 
-    private static bool IsReady(MembershipLife life)
+    private static bool IsReady(MembershipHarness harness)
     {
-        life.Membership.Tell(new ReadyQuery(), life.TestActor);
-        return life.ExpectMsg<JournalWritable>().Now;
+        harness.Membership.Tell(new ReadyQuery(), harness.TestActor);
+        return harness.ExpectMsg<JournalWritable>().IsWritable;
     }
 
-    private static object Writer(MembershipLife life, TestProbe probe)
+    private static object IdentifyWriter(MembershipHarness harness, TestProbe probe)
     {
-        life.Sys.ActorSelection("/user/membership/journal").Tell(new Identify(1), probe.Ref);
-        return probe.ExpectMsg<ActorIdentity>(Patience);
+        harness.Sys.ActorSelection("/user/membership/journal").Tell(new Identify(1), probe.Ref);
+        return probe.ExpectMsg<ActorIdentity>(WaitTimeout);
     }
 
-    private static void Said(MembershipLife life, string text) =>
-        life.Fleet.FishForMessage<WarningRaised>(
-            w => text.Length == 0 ? w.Text.Length == 0 : w.Text.Contains(text, StringComparison.Ordinal), Patience);
+    private static void ExpectWarning(MembershipHarness harness, string text) =>
+        harness.Fleet.FishForMessage<WarningRaised>(
+            w => text.Length == 0 ? w.Text.Length == 0 : w.Text.Contains(text, StringComparison.Ordinal), WaitTimeout);
 
-    private MembershipLife Start(int mostUnwritten = 10_000)
+    private MembershipHarness Start(int maxPendingEvents = 10_000)
     {
-        var life = new MembershipLife(_folder, mostUnwritten: mostUnwritten, overdueMs: 60_000);
-        _lives.Add(life);
-        Said(life, "");
-        return life;
+        var harness = new MembershipHarness(_directory, maxPendingEvents: maxPendingEvents, overdueMs: 60_000);
+        _harnesses.Add(harness);
+        ExpectWarning(harness, "");
+        return harness;
     }
 
     private void FillDisk() => Execute("CREATE TRIGGER full BEFORE INSERT ON journal BEGIN SELECT RAISE(ABORT, 'the disk is full'); END");
 
     private void FreeDisk() => Execute("DROP TRIGGER full");
 
-    private void Execute(string sql) => TestJournal.Execute(Path.Combine(_folder, "journal.db"), sql);
+    private void Execute(string sql) => TestJournal.Execute(Path.Combine(_directory, "journal.db"), sql);
 }

@@ -2,30 +2,30 @@ using ClusterMonitor.Seed.Membership;
 
 namespace ClusterMonitor.Seed.Tests.Membership;
 
-/// <summary>One node, its machine, and a clock that moves when it is told to.</summary>
+/// <summary>Drives the state machine of a single node with a virtual clock.</summary>
 internal sealed class NodeScenario
 {
-    public const long Start = 1_700_000_000_000;
-    public const ulong FirstProcess = 11;
+    public const long StartMs = 1_700_000_000_000;
+    public const ulong FirstIncarnation = 11;
 
-    private readonly NodeStateMachine _machine = new("seed-1", AvailabilityTiming.Of(2_700, 20_000));
+    private readonly NodeStateMachine _stateMachine = new("seed-1", AvailabilityTiming.Create(2_700, 20_000));
 
-    public NodeObservations Facts { get; set; } = new() { NodeId = "id-b", Name = "b" };
-    public ClockReading Now { get; private set; } = new(Start, 5_000);
+    public NodeObservations Observations { get; set; } = new() { NodeId = "id-b", Name = "b" };
+    public ClockReading Now { get; private set; } = new(StartMs, 5_000);
     public List<StateChanged> Changes { get; } = [];
 
-    public AvailabilityState State => Facts.State;
+    public AvailabilityState State => Observations.State;
 
     public IEnumerable<AvailabilityState> States => Changes.Select(c => c.To);
 
-    public StateChanged Last => Changes[^1];
+    public StateChanged LastChange => Changes[^1];
 
-    public NodeScenario Do(params NodeInput[] inputs)
+    public NodeScenario Apply(params NodeInput[] inputs)
     {
         foreach (var input in inputs)
         {
-            var step = _machine.NodeTransition(Facts, input, Now);
-            Facts = step.Facts;
+            var step = _stateMachine.Apply(Observations, input, Now);
+            Observations = step.Observations;
             if (step.Change is not null)
             {
                 Changes.Add(step.Change);
@@ -35,43 +35,43 @@ internal sealed class NodeScenario
         return this;
     }
 
-    /// <summary>Lets time pass in ticks of 200 ms, as the supervisor does.</summary>
-    public NodeScenario Wait(long ms, Action<NodeScenario>? eachTick = null)
+    /// <summary>Advances the clock in 200 ms ticks to match the production tick interval.</summary>
+    public NodeScenario Advance(long ms, Action<NodeScenario>? onTick = null)
     {
-        for (var left = ms; left > 0; left -= 200)
+        for (var remainingMs = ms; remainingMs > 0; remainingMs -= 200)
         {
-            Jump(Math.Min(200, left));
-            eachTick?.Invoke(this);
-            Do(NodeInput.Tick.Now);
+            AdvanceWithoutTicks(Math.Min(200, remainingMs));
+            onTick?.Invoke(this);
+            Apply(NodeInput.Tick.Instance);
         }
 
         return this;
     }
 
-    /// <summary>Both clocks go on, and nobody looks.</summary>
-    public NodeScenario Jump(long ms)
+    /// <summary>Advances the wall clock and the monotonic clock without evaluating timeouts.</summary>
+    public NodeScenario AdvanceWithoutTicks(long ms)
     {
         Now = new ClockReading(Now.WallMs + ms, Now.MonoMs + ms);
         return this;
     }
 
-    public NodeScenario StepClock(long ms)
+    public NodeScenario StepWallClock(long ms)
     {
         Now = Now with { WallMs = Now.WallMs + ms };
         return this;
     }
 
-    /// <summary>A node as it mostly is: a sample came just now.</summary>
-    public static NodeScenario Up()
+    /// <summary>Creates a node that is up and has just sent a sample.</summary>
+    public static NodeScenario CreateUp()
     {
         var node = new NodeScenario();
-        node.Do(
+        node.Apply(
             new NodeInput.LinkOpened(),
-            new NodeInput.Hello(FirstProcess),
-            new NodeInput.Sample(FirstProcess));
+            new NodeInput.Hello(FirstIncarnation),
+            new NodeInput.Sample(FirstIncarnation));
         Assert.Equal(AvailabilityUp, node.State);
         return node;
     }
 
-    public NodeInput.Sample Sample() => new(Facts.Incarnation);
+    public NodeInput.Sample CreateSample() => new(Observations.Incarnation);
 }

@@ -4,54 +4,54 @@ namespace ClusterMonitor.Seed.Tests.Membership;
 
 public sealed class PendingEventsTests
 {
-    private static IReadOnlyList<IMessage> Events(params int[] times) => [.. times.Select(t => new SeedWatched { TimeMs = t })];
+    private static IReadOnlyList<IMessage> CreateEvents(params int[] times) => [.. times.Select(t => new SeedWatched { TimeMs = t })];
 
-    private static IEnumerable<long> TimesOf(PendingEvents unwritten) => unwritten.All.Cast<SeedWatched>().Select(e => e.TimeMs);
+    private static IEnumerable<long> GetTimestamps(PendingEvents pending) => pending.All.Cast<SeedWatched>().Select(e => e.TimeMs);
 
     [Fact]
-    public void A_journal_that_wrote_half_of_what_it_was_given_is_given_the_other_half()
+    public void Keeps_only_unwritten_events_after_a_partial_write()
     {
-        var unwritten = new PendingEvents(100);
-        unwritten.Written(40);
-        Assert.Equal(41, unwritten.Add(Events(1, 2), null));
-        Assert.Equal(43, unwritten.Add(Events(3, 4), null));
+        var pending = new PendingEvents(100);
+        pending.MarkCommitted(40);
+        Assert.Equal(41, pending.Add(CreateEvents(1, 2), null));
+        Assert.Equal(43, pending.Add(CreateEvents(3, 4), null));
 
-        // It failed; the next one found these.
-        unwritten.Written(43);
-        Assert.Equal([4], TimesOf(unwritten));
-        Assert.Equal(44, unwritten.FirstSequenceNr);
-        Assert.Equal(45, unwritten.Add(Events(5), null));
+        // Simulates a failed write after which recovery finds events up to sequence number 43.
+        pending.MarkCommitted(43);
+        Assert.Equal([4], GetTimestamps(pending));
+        Assert.Equal(44, pending.FirstSequenceNr);
+        Assert.Equal(45, pending.Add(CreateEvents(5), null));
     }
 
     [Fact]
-    public void What_waits_for_a_commit_is_done_once_and_only_when_all_of_it_is_committed()
+    public void Invokes_the_callback_once_after_all_of_its_events_are_committed()
     {
-        var unwritten = new PendingEvents(100);
-        var done = 0;
-        unwritten.Add(Events(1, 2), () => done++);
-        unwritten.Written(1);
-        Assert.Equal(0, done);
-        unwritten.Written(2);
-        unwritten.Written(2);
-        Assert.Equal(1, done);
-        Assert.True(unwritten.IsEmpty);
+        var pending = new PendingEvents(100);
+        var callbackCount = 0;
+        pending.Add(CreateEvents(1, 2), () => callbackCount++);
+        pending.MarkCommitted(1);
+        Assert.Equal(0, callbackCount);
+        pending.MarkCommitted(2);
+        pending.MarkCommitted(2);
+        Assert.Equal(1, callbackCount);
+        Assert.True(pending.IsEmpty);
     }
 
     [Fact]
-    public void More_than_is_remembered_needs_the_whole_state_and_goes_on_behind_it()
+    public void Discards_events_on_overflow_and_resumes_numbering_after_a_reset()
     {
-        var unwritten = new PendingEvents(3);
-        unwritten.Written(10);
-        unwritten.Add(Events(1, 2, 3), null);
-        Assert.False(unwritten.Overflowed);
-        unwritten.Add(Events(4), null);
-        Assert.True(unwritten.Overflowed);
-        unwritten.Add(Events(5), null);
-        Assert.True(unwritten.IsEmpty);
+        var pending = new PendingEvents(3);
+        pending.MarkCommitted(10);
+        pending.Add(CreateEvents(1, 2, 3), null);
+        Assert.False(pending.HasOverflowed);
+        pending.Add(CreateEvents(4), null);
+        Assert.True(pending.HasOverflowed);
+        pending.Add(CreateEvents(5), null);
+        Assert.True(pending.IsEmpty);
 
-        unwritten.Written(11);
-        unwritten.StartAnew();
-        Assert.Equal(12, unwritten.Add(Events(6), null));
-        Assert.Equal([6], TimesOf(unwritten));
+        pending.MarkCommitted(11);
+        pending.ClearOverflow();
+        Assert.Equal(12, pending.Add(CreateEvents(6), null));
+        Assert.Equal([6], GetTimestamps(pending));
     }
 }

@@ -2,70 +2,69 @@ using Microsoft.Data.Sqlite;
 
 namespace ClusterMonitor.Seed.Tests.Nodes;
 
-/// <summary>A node whose blocks are compacted when a test says so.</summary>
+/// <summary>Base class for tests that trigger compaction of a node's blocks manually.</summary>
 public abstract class ArchiveTestBase : IDisposable
 {
-    protected const long Far = NodeData.T0 + 86_400_000;
+    protected const long NextDayMs = NodeTestData.T0 + 86_400_000;
 
     private protected static readonly ArchiveRetention Retention = new(
         TimeSpan.FromHours(24), TimeSpan.FromDays(30), TimeSpan.FromDays(730));
 
     private SqlHistory? _history;
 
-    private protected NodesBench Bench { get; } = new();
+    private protected NodeRegistryHarness Harness { get; } = new();
 
     protected List<string> Warnings { get; } = [];
 
-    private protected SqlHistory History => _history ??= Bench.OpenHistory(Warnings.Add);
+    private protected SqlHistory History => _history ??= Harness.OpenHistory(Warnings.Add);
 
     public void Dispose()
     {
         SqliteConnection.ClearAllPools();
-        Bench.Dispose();
+        Harness.Dispose();
         GC.SuppressFinalize(this);
     }
 
-    protected async Task<List<string>> Restarted()
+    protected async Task<List<string>> RestartAndQueryAsync()
     {
-        await Bench.Restart();
-        Bench.SayHello();
-        return await Bench.Answers();
+        await Harness.RestartAsync();
+        Harness.ConnectAgent();
+        return await Harness.QueryAllTiersAsync();
     }
 
-    /// <summary>The number of the last block that the node lets go.</summary>
-    protected async Task<long> Allowed(long boundaryMs)
+    /// <summary>Returns the sequence number of the last block that may be compacted.</summary>
+    protected async Task<long> WaitForCompactionLimitAsync(long boundaryMs)
     {
-        var to = 0L;
-        await NodesBench.Eventually(
-            async () => (to = (await Bench.Ask<CompactionLimit>(new GetCompactionLimit("n1", boundaryMs))).ToSequenceNr) > 0);
-        return to;
+        var toSequenceNr = 0L;
+        await NodeRegistryHarness.WaitUntilAsync(
+            async () => (toSequenceNr = (await Harness.AskAsync<CompactionLimit>(new GetCompactionLimit("n1", boundaryMs))).ToSequenceNr) > 0);
+        return toSequenceNr;
     }
 
-    private protected ArchiveChange? Prepare(long to, long boundaryMs, long nowMs = NodeData.T0 + 86_400_000 - 7_200_000)
+    private protected ArchiveChange? PrepareCompaction(long toSequenceNr, long boundaryMs, long nowMs = NodeTestData.T0 + 86_400_000 - 7_200_000)
     {
         using var session = History.Open();
-        var job = new CompactionJob("n1", to, new Dictionary<ulong, MetricSchema> { [NodeData.Schema.Hash] = NodeData.Schema });
-        return new NodeCompaction(session, job, Retention, Warnings.Add).Prepare(boundaryMs, nowMs);
+        var job = new CompactionJob("n1", toSequenceNr, new Dictionary<ulong, MetricSchema> { [NodeTestData.Schema.Hash] = NodeTestData.Schema });
+        return new NodeCompaction(session, job, Retention, Warnings.Add).CreateChange(boundaryMs, nowMs);
     }
 
-    /// <summary>As the archivist does it at that time; gives the number of the last block.</summary>
-    protected long Compact(long boundaryMs, long nowMs = NodeData.T0 + 86_400_000 - 7_200_000)
+    /// <summary>Runs the same steps as the compactor and returns the sequence number of the last compacted block.</summary>
+    protected long Compact(long boundaryMs, long nowMs = NodeTestData.T0 + 86_400_000 - 7_200_000)
     {
-        var to = Allowed(boundaryMs).GetAwaiter().GetResult();
-        var change = Prepare(to, boundaryMs, nowMs);
+        var toSequenceNr = WaitForCompactionLimitAsync(boundaryMs).GetAwaiter().GetResult();
+        var change = PrepareCompaction(toSequenceNr, boundaryMs, nowMs);
         new ArchiveWriter(History.Database).Write(change!);
         return change!.CompactedTo;
     }
 
-    /// <summary>Samples that the minutes count.</summary>
-    protected long Minutes()
+    protected long CountMinuteRollupSamples()
     {
-        using var session = Bench.OpenHistory(Warnings.Add).Open();
-        var column = NodeData.Column("system.cpu.load_average.1m");
+        using var session = Harness.OpenHistory(Warnings.Add).Open();
+        var column = NodeTestData.IndexOf("system.cpu.load_average.1m");
         return session
-            .Rows("n1", ArchiveTier.Minutes, long.MinValue, long.MaxValue)
+            .ReadRows("n1", ArchiveTier.Minutes, long.MinValue, long.MaxValue)
             .SelectMany(r => RollupRow.Parser.ParseFrom(r.Data.Span).Runs)
-            .SelectMany(r => new RollupRunReader(r, NodeData.Schema).Read(column))
+            .SelectMany(r => new RollupRunReader(r, NodeTestData.Schema).Read(column))
             .Sum(r => (long)r.Count);
     }
 }

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Tests.Nodes;
 
-/// <summary>The custom metric <c>orders</c> is a gauge for 10 s, and then a counter that grows by 2 per second.</summary>
+/// <summary>The custom metric <c>orders</c> is a gauge for 10 seconds and then becomes a counter that increases by 2 per second.</summary>
 public sealed class ChangedMetricTypeTests : ArchiveTestBase
 {
     private static readonly MetricDescriptor s_gauge = MetricDescriptor.Of("orders", "", MetricKind.Gauge, 0);
@@ -9,26 +9,26 @@ public sealed class ChangedMetricTypeTests : ArchiveTestBase
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task History_has_the_values_of_the_current_type(bool agentKeepsOldColumn)
+    public async Task History_returns_only_values_of_the_current_metric_type(bool agentKeepsOldColumn)
     {
-        var aggregate = Bench.SayHello();
+        var aggregate = Harness.ConnectAgent();
         Send(1, new MetricSchema([s_gauge]), second => [second * 100]);
         Send(
             2,
             new MetricSchema(agentKeepsOldColumn ? [s_gauge, s_counter] : [s_counter]),
             second => agentKeepsOldColumn ? [MetricValue.Missing, second * 2] : [second * 2]);
 
-        var query = NodeData.Query(NodeData.T0, NodeData.T0 + 20_000, 1_000, NodeData.Selector("orders"));
-        var series = Assert.Single(Assert.IsType<HistoryAnswer>(await Bench.Ask<object>(query)).Series);
+        var query = NodeTestData.CreateQuery(NodeTestData.T0, NodeTestData.T0 + 20_000, 1_000, NodeTestData.CreateSelector("orders"));
+        var series = Assert.Single(Assert.IsType<HistoryAnswer>(await Harness.AskAsync<object>(query)).Series);
         Assert.Equal("/s", series.Unit);
         Assert.Equal(Enumerable.Repeat(2.0, 9), series.Avg);
 
         void Send(int block, MetricSchema schema, Func<int, long[]> values)
         {
-            var samples = Enumerable.Range((block - 1) * 10, 10).Select(s => new Sample(NodeData.T0 + (s * 1000), values(s), []));
-            aggregate.Tell(schema.ToProto(), Bench.Agent.Ref);
-            aggregate.Tell(NodeData.Block(7, block, [.. samples], schema), Bench.Agent.Ref);
-            Bench.AwaitAck(block);
+            var samples = Enumerable.Range((block - 1) * 10, 10).Select(s => new Sample(NodeTestData.T0 + (s * 1000), values(s), []));
+            aggregate.Tell(schema.ToProto(), Harness.Agent.Ref);
+            aggregate.Tell(NodeTestData.CreateBlock(7, block, [.. samples], schema), Harness.Agent.Ref);
+            Harness.WaitForAck(block);
         }
     }
 }

@@ -1,89 +1,89 @@
 namespace ClusterMonitor.Seed.Tests.Nodes;
 
-/// <summary>A node whose journal can't be written; a trigger in the database plays the full disk.</summary>
+/// <summary>Tests a node whose journal is not writable. A database trigger simulates a full disk.</summary>
 public sealed class FullDiskTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
-    private readonly NodesBench _bench = new();
+    private readonly NodeRegistryHarness _harness = new();
 
-    public void Dispose() => _bench.Dispose();
+    public void Dispose() => _harness.Dispose();
 
     [Fact]
-    public async Task What_is_live_is_shown_on_and_the_blocks_stay_with_the_agent_until_they_can_be_kept()
+    public async Task Publishes_live_samples_and_defers_blocks_until_the_journal_is_writable()
     {
-        var aggregate = _bench.SayHello();
-        _bench.Ingest(aggregate, 1);
-        await FillDisk();
-        _bench.SendBlock(aggregate, 2, 10);
+        var aggregate = _harness.ConnectAgent();
+        _harness.Ingest(aggregate, 1);
+        await FillDiskAsync();
+        _harness.SendBlock(aggregate, 2, 10);
 
-        var readOnly = _bench.Agent.FishForMessage<HelloAccepted>(_ => true, Patience);
+        var readOnly = _harness.Agent.FishForMessage<HelloAccepted>(_ => true, WaitTimeout);
         Assert.Equal(0, readOnly.Window);
-        aggregate = _bench.Agent.LastSender;
+        aggregate = _harness.Agent.LastSender;
         for (var n = 20; n < 30; n++)
         {
-            _bench.SendLive(aggregate, n);
-            _bench.SendBlock(aggregate, 2, 10);
-            _bench.Fleet.FishForMessage<NodeSampled>(v => v.Vitals.TimeMs == NodeData.Sample(n).TimeMs, Patience);
-            _bench.Clock.Move(TimeSpan.FromSeconds(1));
+            _harness.SendLiveSamples(aggregate, n);
+            _harness.SendBlock(aggregate, 2, 10);
+            _harness.Fleet.FishForMessage<NodeSampled>(v => v.Vitals.TimeMs == NodeTestData.CreateSample(n).TimeMs, WaitTimeout);
+            _harness.Clock.Advance(TimeSpan.FromSeconds(1));
         }
 
-        // What was written before can still be read, with the live end behind it.
+        // History still returns the stored samples, followed by the live tail.
         Assert.Equal(
-            Enumerable.Range(0, 10).Concat(Enumerable.Range(20, 10)).Select(s => (long)s), (await _bench.History()).Select(p => p.Second));
+            Enumerable.Range(0, 10).Concat(Enumerable.Range(20, 10)).Select(s => (long)s), (await _harness.GetHistoryAsync()).Select(p => p.Second));
 
-        MakeRoom();
-        var writing = _bench.Agent.FishForMessage<HelloAccepted>(_ => true, Patience);
-        Assert.True(writing.Window > 0);
-        aggregate = _bench.Agent.LastSender;
-        _bench.Ingest(aggregate, 3, first: 2);
-        await _bench.ExpectHistory(0, 30);
+        FreeDisk();
+        var writable = _harness.Agent.FishForMessage<HelloAccepted>(_ => true, WaitTimeout);
+        Assert.True(writable.Window > 0);
+        aggregate = _harness.Agent.LastSender;
+        _harness.Ingest(aggregate, 3, first: 2);
+        await _harness.AssertHistoryAsync(0, 30);
     }
 
     [Fact]
-    public async Task An_agent_that_was_given_up_meanwhile_hears_that_its_blocks_are_welcome_again_when_it_is_back()
+    public async Task Reopens_the_window_for_an_agent_that_reconnects_after_the_journal_recovers()
     {
-        var aggregate = _bench.SayHello();
-        await FillDisk();
-        _bench.SendBlock(aggregate, 1, 0);
-        Assert.Equal(0, _bench.Agent.FishForMessage<HelloAccepted>(_ => true, Patience).Window);
-        _bench.Registry.Tell(new AgentGone("n1", 7), _bench.Membership.Ref);
-        MakeRoom();
-        _bench.Fleet.FishForMessage<WarningRaised>(w => w.Text.Length > 0, Patience);
-        _bench.Fleet.FishForMessage<WarningRaised>(w => w.Text.Length == 0, Patience);
+        var aggregate = _harness.ConnectAgent();
+        await FillDiskAsync();
+        _harness.SendBlock(aggregate, 1, 0);
+        Assert.Equal(0, _harness.Agent.FishForMessage<HelloAccepted>(_ => true, WaitTimeout).Window);
+        _harness.Registry.Tell(new AgentGone("n1", 7), _harness.Membership.Ref);
+        FreeDisk();
+        _harness.Fleet.FishForMessage<WarningRaised>(w => w.Text.Length > 0, WaitTimeout);
+        _harness.Fleet.FishForMessage<WarningRaised>(w => w.Text.Length == 0, WaitTimeout);
 
-        _bench.SendLive(aggregate, 10);
-        _bench.Agent.FishForMessage<HelloAccepted>(a => a.Window > 0, Patience);
-        _bench.Ingest(aggregate, 1);
+        _harness.SendLiveSamples(aggregate, 10);
+        _harness.Agent.FishForMessage<HelloAccepted>(a => a.Window > 0, WaitTimeout);
+        _harness.Ingest(aggregate, 1);
     }
 
     [Fact]
-    public async Task What_was_seen_of_an_agent_that_is_cut_off_outlives_the_seed_and_gives_way_to_the_agents_own_blocks()
+    public async Task Live_tail_of_a_disconnected_agent_survives_a_restart_and_is_replaced_by_its_blocks()
     {
-        var aggregate = _bench.SayHello();
-        _bench.SendLive(aggregate, 0, count: 5);
-        _bench.Registry.Tell(new AgentCutOff("n1", 7), _bench.Membership.Ref);
-        await NodesBench.Eventually(async () => (await _bench.Ask<NodeDetail>(new AggregateQuery("n1"))).BlocksStored == 1);
-        await _bench.RestartWithNode();
-        await _bench.ExpectHistory(0, 5);
+        var aggregate = _harness.ConnectAgent();
+        _harness.SendLiveSamples(aggregate, 0, count: 5);
+        _harness.Registry.Tell(new AgentCutOff("n1", 7), _harness.Membership.Ref);
+        await NodeRegistryHarness.WaitUntilAsync(async () => (await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"))).BlocksStored == 1);
+        await _harness.RestartWithNodeAsync();
+        await _harness.AssertHistoryAsync(0, 5);
 
-        aggregate = _bench.SayHello();
-        _bench.Ingest(aggregate, 1);
-        await _bench.ExpectHistory(0, 10);
+        aggregate = _harness.ConnectAgent();
+        _harness.Ingest(aggregate, 1);
+        await _harness.AssertHistoryAsync(0, 10);
     }
 
-    private async Task FillDisk()
+    private async Task FillDiskAsync()
     {
-        _bench.Execute("CREATE TRIGGER full BEFORE INSERT ON journal BEGIN SELECT RAISE(ABORT, 'the disk is full'); END");
-        _bench.Registry.Tell(new JournalWritable(false), _bench.Membership.Ref);
+        _harness.Execute("CREATE TRIGGER full BEFORE INSERT ON journal BEGIN SELECT RAISE(ABORT, 'the disk is full'); END");
+        _harness.Registry.Tell(new JournalWritable(false), _harness.Membership.Ref);
 
-        // The node has heard it when it answers: a question goes the same way.
-        await _bench.Ask<NodeDetail>(new AggregateQuery("n1"));
+        // The query takes the same route, so a response proves that the aggregate has processed the preceding message.
+        await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"));
     }
 
-    private void MakeRoom()
+    private void FreeDisk()
     {
-        _bench.Execute("DROP TRIGGER full");
-        _bench.Registry.Tell(new JournalWritable(true), _bench.Membership.Ref);
+        _harness.Execute("DROP TRIGGER full");
+        _harness.Registry.Tell(new JournalWritable(true), _harness.Membership.Ref);
     }
 }

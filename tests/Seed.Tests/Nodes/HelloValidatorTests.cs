@@ -2,10 +2,10 @@ namespace ClusterMonitor.Seed.Tests.Nodes;
 
 public sealed class HelloValidatorTests
 {
-    private static NodeHello Good() => new() { NodeId = "a-B_9", Name = "web-1", Incarnation = 1, Schema = NodeData.Schema.ToProto() };
+    private static NodeHello CreateValidHello() => new() { NodeId = "a-B_9", Name = "web-1", Incarnation = 1, Schema = NodeTestData.Schema.ToProto() };
 
     [Fact]
-    public void A_plain_hello_is_fine() => Assert.Null(HelloValidator.Problem(Good()));
+    public void Accepts_a_valid_hello() => Assert.Null(HelloValidator.Validate(CreateValidHello()));
 
     [Theory]
     [InlineData("")]
@@ -15,22 +15,22 @@ public sealed class HelloValidatorTests
     [InlineData("ä")]
     [InlineData("a\n")]
     [InlineData("0123456789012345678901234567890123456789012345678901234567890123x")]
-    public void A_node_id_that_is_no_name_of_an_actor_is_refused(string id)
+    public void Rejects_a_node_id_that_is_not_a_safe_actor_name(string id)
     {
-        var hello = Good();
+        var hello = CreateValidHello();
         hello.NodeId = id;
-        Assert.Contains("node id", HelloValidator.Problem(hello));
+        Assert.Contains("node id", HelloValidator.Validate(hello));
     }
 
     [Fact]
-    public void Texts_that_are_too_long_are_refused()
+    public void Rejects_oversized_names_labels_and_metric_names()
     {
-        var name = Good();
-        name.Name = new string('x', 129);
-        var label = Good();
-        label.Labels["k"] = new string('x', 257);
-        var metric = Good();
-        metric.Schema.Descriptors[0].Name = new string('x', 300);
-        Assert.All([name, label, metric], h => Assert.NotNull(HelloValidator.Problem(h)));
+        var longName = CreateValidHello();
+        longName.Name = new string('x', 129);
+        var longLabel = CreateValidHello();
+        longLabel.Labels["k"] = new string('x', 257);
+        var longMetricName = CreateValidHello();
+        longMetricName.Schema.Descriptors[0].Name = new string('x', 300);
+        Assert.All([longName, longLabel, longMetricName], h => Assert.NotNull(HelloValidator.Validate(h)));
     }
 }

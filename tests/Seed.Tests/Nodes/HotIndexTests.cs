@@ -2,7 +2,7 @@ namespace ClusterMonitor.Seed.Tests.Nodes;
 
 public sealed class HotIndexTests
 {
-    private static HotIndex Day(int blocks)
+    private static HotIndex CreateIndex(int blocks)
     {
         var index = new HotIndex();
         for (var i = 0; i < blocks; i++)
@@ -14,69 +14,69 @@ public sealed class HotIndexTests
     }
 
     [Fact]
-    public void A_day_takes_an_entry_a_minute()
+    public void Uses_about_one_entry_per_minute()
     {
-        var index = Day(8640);
+        var index = CreateIndex(8640);
         Assert.InRange(index.Entries.Count, 1430, 1450);
-        Assert.Equal((8640L, 864_000L), (index.Blocks, index.Bytes));
+        Assert.Equal((8640L, 864_000L), (index.BlockCount, index.TotalBytes));
         Assert.Equal((0L, 86_399_000L), (index.FirstMs, index.LastMs));
     }
 
     [Fact]
-    public void A_span_is_found_with_little_around_it()
+    public void Find_returns_a_tight_range_around_the_requested_span()
     {
-        var found = Day(8640).Find(1_000_000, 1_100_000, 8640);
-        Assert.InRange(found[0].Place.From, 95, 101);
-        Assert.InRange(found[^1].Place.To, 110, 116);
+        var found = CreateIndex(8640).Find(1_000_000, 1_100_000, 8640);
+        Assert.InRange(found[0].Range.From, 95, 101);
+        Assert.InRange(found[^1].Range.To, 110, 116);
     }
 
     [Fact]
-    public void Every_block_of_any_span_is_found()
+    public void Find_returns_every_block_that_overlaps_a_random_span()
     {
-        var dice = new Random(11);
+        var random = new Random(11);
         var index = new HotIndex();
         var blocks = new List<(long Nr, long First, long Last)>();
-        var time = 0L;
-        for (var nr = 1L; nr <= 3000; nr++)
+        var timeMs = 0L;
+        for (var sequenceNr = 1L; sequenceNr <= 3000; sequenceNr++)
         {
-            // Backlogs, gaps and clocks that step back.
-            time = dice.Next(20) == 0 ? dice.Next(50_000_000) : time + 10_000;
-            blocks.Add((nr, time, time + 9_000));
-            index.Add(nr, time, time + 9_000, nr, 1);
+            // Random jumps simulate backlogs, gaps, and backward clock steps.
+            timeMs = random.Next(20) == 0 ? random.Next(50_000_000) : timeMs + 10_000;
+            blocks.Add((sequenceNr, timeMs, timeMs + 9_000));
+            index.Add(sequenceNr, timeMs, timeMs + 9_000, sequenceNr, 1);
         }
 
         for (var i = 0; i < 200; i++)
         {
-            long from = dice.Next(50_000_000);
-            var to = from + dice.Next(1, 1_000_000);
-            var found = index.Find(from, to, 3000).ConvertAll(r => r.Place);
+            long from = random.Next(50_000_000);
+            var to = from + random.Next(1, 1_000_000);
+            var found = index.Find(from, to, 3000).ConvertAll(r => r.Range);
             Assert.All(blocks.Where(b => b.Last >= from && b.First < to), b => Assert.Contains(found, r => r.From <= b.Nr && b.Nr <= r.To));
         }
     }
 
     [Fact]
-    public void Only_what_came_before_the_horizon_is_old()
+    public void OlderThan_returns_only_blocks_stored_before_the_cutoff()
     {
-        var index = Day(90);
-        Assert.Equal(0, index.OlderThan(0));
-        Assert.Equal(30, index.OlderThan(300_000));
-        Assert.Equal(0, index.OlderThan(long.MaxValue));
-        index.Forget(30);
+        var index = CreateIndex(90);
+        Assert.Equal(0, index.GetLastSequenceNrBefore(0));
+        Assert.Equal(30, index.GetLastSequenceNrBefore(300_000));
+        Assert.Equal(0, index.GetLastSequenceNrBefore(long.MaxValue));
+        index.TruncateTo(30);
         Assert.Equal(31, index.Entries[0].SequenceNr);
-        Assert.Equal(60, index.Blocks);
+        Assert.Equal(60, index.BlockCount);
     }
 
     [Fact]
-    public void It_stays_small_whatever_clocks_do()
+    public void Entry_count_stays_bounded_when_timestamps_decrease()
     {
         var index = new HotIndex();
-        for (var nr = 1; nr <= 20_000; nr++)
+        for (var sequenceNr = 1; sequenceNr <= 20_000; sequenceNr++)
         {
-            index.Add(nr, (20_000 - nr) * 10_000L, ((20_000 - nr) * 10_000L) + 9_000, nr, 1);
+            index.Add(sequenceNr, (20_000 - sequenceNr) * 10_000L, ((20_000 - sequenceNr) * 10_000L) + 9_000, sequenceNr, 1);
         }
 
         Assert.InRange(index.Entries.Count, 1, 4096);
-        Assert.Equal(20_000, index.Blocks);
-        Assert.Contains(index.Find(0, 9_000, 20_000), r => r.Place.To == 20_000);
+        Assert.Equal(20_000, index.BlockCount);
+        Assert.Contains(index.Find(0, 9_000, 20_000), r => r.Range.To == 20_000);
     }
 }

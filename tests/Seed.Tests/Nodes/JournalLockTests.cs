@@ -2,10 +2,10 @@ using Microsoft.Data.Sqlite;
 
 namespace ClusterMonitor.Seed.Tests.Nodes;
 
-/// <summary>The journal with the seed's own settings while others use its file, and after it has failed.</summary>
+/// <summary>Tests the journal with the production configuration under lock contention and after failures.</summary>
 public sealed class JournalLockTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly DataFolder _folder = new(Directory.CreateTempSubdirectory("journal-lock-").FullName);
 
@@ -16,69 +16,69 @@ public sealed class JournalLockTests : IDisposable
     }
 
     [Fact]
-    public async Task It_is_read_while_another_program_writes()
+    public async Task Recovery_succeeds_while_another_connection_holds_the_write_lock()
     {
         using var system = Start(out var database);
 
-        // The first one has the tables made.
-        Assert.Equal("read", await Recover(system, "a"));
+        // The first recovery creates the tables.
+        Assert.Equal("read", await RecoverAsync(system, "a"));
         using (var writer = database.Open())
         {
             HistoryDatabase.Execute(writer, "BEGIN IMMEDIATE");
-            Assert.Equal("read", await Recover(system, "b"));
+            Assert.Equal("read", await RecoverAsync(system, "b"));
             HistoryDatabase.Execute(writer, "ROLLBACK");
         }
 
-        await system.Terminate().WaitAsync(Patience);
+        await system.Terminate().WaitAsync(WaitTimeout);
     }
 
     [Fact]
-    public async Task All_actors_recover_at_once_after_many_have_failed()
+    public async Task Recovery_succeeds_immediately_after_many_failed_recoveries()
     {
         using var system = Start(out _);
-        Assert.Equal("read", await Recover(system, "first"));
+        Assert.Equal("read", await RecoverAsync(system, "first"));
 
-        TestJournal.Execute(_folder.SeedDatabase, "ALTER TABLE snapshot RENAME TO away");
-        Assert.All(await RecoverMany(), why => Assert.Contains("no such table", why, StringComparison.Ordinal));
+        TestJournal.Execute(_folder.SeedDatabaseFile, "ALTER TABLE snapshot RENAME TO away");
+        Assert.All(await RecoverManyAsync(), error => Assert.Contains("no such table", error, StringComparison.Ordinal));
 
-        TestJournal.Execute(_folder.SeedDatabase, "ALTER TABLE away RENAME TO snapshot");
-        Assert.All(await RecoverMany(), result => Assert.Equal("read", result));
-        await system.Terminate().WaitAsync(Patience);
+        TestJournal.Execute(_folder.SeedDatabaseFile, "ALTER TABLE away RENAME TO snapshot");
+        Assert.All(await RecoverManyAsync(), result => Assert.Equal("read", result));
+        await system.Terminate().WaitAsync(WaitTimeout);
 
-        Task<string[]> RecoverMany() => Task.WhenAll(Enumerable.Range(0, 30).Select(n => Recover(system, $"node-{n}")));
+        Task<string[]> RecoverManyAsync() => Task.WhenAll(Enumerable.Range(0, 30).Select(n => RecoverAsync(system, $"node-{n}")));
     }
 
     private ActorSystem Start(out HistoryDatabase database)
     {
-        _folder.Create(_folder.Seed);
-        database = HistoryDatabase.Sqlite($"Data Source={_folder.SeedDatabase};Pooling=false");
-        database.Claim(_ => { });
+        _folder.Create(_folder.SeedDirectory);
+        database = HistoryDatabase.CreateSqlite($"Data Source={_folder.SeedDatabaseFile};Pooling=false");
+        database.ValidateAndInitialize(_ => { });
         var settings = SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty);
         var config = ConfigurationFactory.ParseString("akka.actor.provider = local").WithFallback(AkkaConfig.ForSeed(settings, _folder));
-        return ActorSystem.Create("journal-lock", MonitorSystem.Setup(config));
+        return ActorSystem.Create("journal-lock", MonitorSystem.CreateSetup(config));
     }
 
-    private static Task<string> Recover(ActorSystem system, string id)
+    private static Task<string> RecoverAsync(ActorSystem system, string id)
     {
-        var told = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        system.ActorOf(Props.Create(() => new Reader(id, told)));
-        return told.Task.WaitAsync(Patience);
+        var completion = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        system.ActorOf(Props.Create(() => new RecoveryProbeActor(id, completion)));
+        return completion.Task.WaitAsync(WaitTimeout);
     }
 
-    private sealed class Reader : ReceivePersistentActor
+    private sealed class RecoveryProbeActor : ReceivePersistentActor
     {
-        private readonly TaskCompletionSource<string> _told;
+        private readonly TaskCompletionSource<string> _completion;
 
-        public Reader(string id, TaskCompletionSource<string> told)
+        public RecoveryProbeActor(string id, TaskCompletionSource<string> completion)
         {
             PersistenceId = id;
-            _told = told;
-            Recover<RecoveryCompleted>(_ => told.TrySetResult("read"));
+            _completion = completion;
+            Recover<RecoveryCompleted>(_ => completion.TrySetResult("read"));
         }
 
         public override string PersistenceId { get; }
 
         protected override void OnRecoveryFailure(Exception reason, object? message = null) =>
-            _told.TrySetResult(DatabaseErrors.Explain(reason));
+            _completion.TrySetResult(DatabaseErrors.Describe(reason));
     }
 }

@@ -3,34 +3,34 @@ namespace ClusterMonitor.Seed.Tests.Nodes;
 public sealed class LiveSampleBufferTests
 {
     [Fact]
-    public void A_burst_passes_and_a_flood_is_held_to_its_rate()
+    public void Allows_a_burst_and_rate_limits_a_flood()
     {
-        var lane = new LiveSampleBuffer();
-        var passed = 0;
+        var buffer = new LiveSampleBuffer();
+        var accepted = 0;
         for (var ms = 0L; ms < 10_000; ms += 10)
         {
-            passed += lane.TryPass(ms) ? 1 : 0;
+            accepted += buffer.TryAcquire(ms) ? 1 : 0;
         }
 
-        Assert.InRange(passed, 45, 51);
+        Assert.InRange(accepted, 45, 51);
     }
 
     [Fact]
-    public void One_a_second_always_passes()
+    public void Always_allows_one_sample_per_second()
     {
-        var lane = new LiveSampleBuffer();
-        Assert.All(Enumerable.Range(0, 1000), s => Assert.True(lane.TryPass(s * 1000L)));
+        var buffer = new LiveSampleBuffer();
+        Assert.All(Enumerable.Range(0, 1000), s => Assert.True(buffer.TryAcquire(s * 1000L)));
     }
 
     [Fact]
-    public void It_says_when_the_next_may_pass()
+    public void Reports_the_time_at_which_the_next_sample_is_allowed()
     {
-        var lane = new LiveSampleBuffer();
-        while (lane.TryPass(5000))
+        var buffer = new LiveSampleBuffer();
+        while (buffer.TryAcquire(5000))
         {
         }
 
-        Assert.False(lane.TryPass(lane.NextMs - 1));
-        Assert.True(lane.TryPass(lane.NextMs));
+        Assert.False(buffer.TryAcquire(buffer.NextPermitMs - 1));
+        Assert.True(buffer.TryAcquire(buffer.NextPermitMs));
     }
 }

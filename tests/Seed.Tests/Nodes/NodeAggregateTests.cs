@@ -5,290 +5,290 @@ namespace ClusterMonitor.Seed.Tests.Nodes;
 
 public sealed class NodeAggregateTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
-    private readonly NodesBench _bench = new();
+    private readonly NodeRegistryHarness _harness = new();
 
-    public void Dispose() => _bench.Dispose();
+    public void Dispose() => _harness.Dispose();
 
     [Fact]
-    public void A_hello_is_judged_by_membership_and_answered_by_the_aggregate()
+    public void Aggregate_accepts_a_hello_after_membership_admits_it()
     {
-        var aggregate = _bench.SayHello();
+        var aggregate = _harness.ConnectAgent();
 
-        var answer = _bench.Accepted;
+        var response = _harness.LastHelloResponse;
         Assert.Equal("n1", aggregate.Path.Name);
-        Assert.Equal((NodesBench.SeedIncarnation, "seed-1", 32), (answer.SeedIncarnation, answer.SeedName, answer.Window));
+        Assert.Equal((NodeRegistryHarness.SeedIncarnation, "seed-1", 32), (response.SeedIncarnation, response.SeedName, response.Window));
     }
 
     [Fact]
-    public void A_hello_that_is_repeated_before_it_is_answered_is_judged_once_and_one_of_a_new_process_at_once()
+    public void Deduplicates_pending_hellos_per_incarnation()
     {
         for (var n = 0; n < 3; n++)
         {
-            _bench.Registry.Tell(NodesBench.Hello(), _bench.Agent.Ref);
+            _harness.Registry.Tell(NodeRegistryHarness.CreateHello(), _harness.Agent.Ref);
         }
 
-        _bench.Registry.Tell(NodesBench.Hello(incarnation: 8), _bench.Agent.Ref);
-        Assert.Equal(7UL, _bench.Membership.ExpectMsg<AdmitAgent>(Patience).Hello.Incarnation);
-        Assert.Equal(8UL, _bench.Membership.ExpectMsg<AdmitAgent>(Patience).Hello.Incarnation);
+        _harness.Registry.Tell(NodeRegistryHarness.CreateHello(incarnation: 8), _harness.Agent.Ref);
+        Assert.Equal(7UL, _harness.Membership.ExpectMsg<AdmitAgent>(WaitTimeout).Hello.Incarnation);
+        Assert.Equal(8UL, _harness.Membership.ExpectMsg<AdmitAgent>(WaitTimeout).Hello.Incarnation);
 
-        // Answered: the next one is news.
-        _bench.Registry.Tell(new AgentAdmitted(NodesBench.Hello(incarnation: 8), _bench.Agent.Ref), _bench.Membership.Ref);
-        _bench.Agent.FishForMessage<HelloAccepted>(_ => true, Patience);
-        _bench.Registry.Tell(NodesBench.Hello(incarnation: 8), _bench.Agent.Ref);
-        Assert.Equal(8UL, _bench.Membership.ExpectMsg<AdmitAgent>(Patience).Hello.Incarnation);
+        // Once the pending hello is answered, the next hello is forwarded again.
+        _harness.Registry.Tell(new AgentAdmitted(NodeRegistryHarness.CreateHello(incarnation: 8), _harness.Agent.Ref), _harness.Membership.Ref);
+        _harness.Agent.FishForMessage<HelloAccepted>(_ => true, WaitTimeout);
+        _harness.Registry.Tell(NodeRegistryHarness.CreateHello(incarnation: 8), _harness.Agent.Ref);
+        Assert.Equal(8UL, _harness.Membership.ExpectMsg<AdmitAgent>(WaitTimeout).Hello.Incarnation);
     }
 
     [Fact]
-    public void A_refused_agent_is_told_why()
+    public void Forwards_the_refusal_reason_to_the_agent()
     {
-        _bench.Registry.Tell(NodesBench.Hello(), _bench.Agent.Ref);
-        var claim = _bench.Membership.FishForMessage<AdmitAgent>(_ => true, Patience);
-        _bench.Registry.Tell(
-            new AgentRefused(new HelloRefused { Reason = HelloRefusal.NameTaken, Text = "taken" }, claim.Agent), _bench.Membership.Ref);
+        _harness.Registry.Tell(NodeRegistryHarness.CreateHello(), _harness.Agent.Ref);
+        var admission = _harness.Membership.FishForMessage<AdmitAgent>(_ => true, WaitTimeout);
+        _harness.Registry.Tell(
+            new AgentRefused(new HelloRefused { Reason = HelloRefusal.NameTaken, Text = "taken" }, admission.Agent), _harness.Membership.Ref);
 
-        Assert.Equal("taken", _bench.Agent.ExpectMsg<HelloRefused>(Patience).Text);
+        Assert.Equal("taken", _harness.Agent.ExpectMsg<HelloRefused>(WaitTimeout).Text);
     }
 
     [Fact]
-    public void A_hostile_node_id_never_becomes_an_actor()
+    public void Rejects_a_node_id_that_contains_path_segments()
     {
-        _bench.Registry.Tell(NodesBench.Hello(id: "../membership"), _bench.Agent.Ref);
-        Assert.Equal(HelloRefusal.Invalid, _bench.Agent.ExpectMsg<HelloRefused>(Patience).Reason);
+        _harness.Registry.Tell(NodeRegistryHarness.CreateHello(id: "../membership"), _harness.Agent.Ref);
+        Assert.Equal(HelloRefusal.Invalid, _harness.Agent.ExpectMsg<HelloRefused>(WaitTimeout).Reason);
     }
 
     [Fact]
-    public void A_live_sample_shows_as_vitals_and_counts_as_evidence()
+    public void Publishes_a_live_sample_to_the_fleet_and_to_membership()
     {
-        var aggregate = _bench.SayHello();
-        _bench.Clock.Move(TimeSpan.FromMilliseconds(10_050));
-        _bench.SendLive(aggregate, 10, sentMs: NodeData.T0 + 10_350);
+        var aggregate = _harness.ConnectAgent();
+        _harness.Clock.Advance(TimeSpan.FromMilliseconds(10_050));
+        _harness.SendLiveSamples(aggregate, 10, sentMs: NodeTestData.T0 + 10_350);
 
-        var vitals = _bench.Fleet.FishForMessage<NodeSampled>(_ => true, Patience).Vitals;
-        var seen = _bench.Membership.FishForMessage<NodeSampled>(_ => true, Patience);
+        var vitals = _harness.Fleet.FishForMessage<NodeSampled>(_ => true, WaitTimeout).Vitals;
+        var sampled = _harness.Membership.FishForMessage<NodeSampled>(_ => true, WaitTimeout);
 
         Assert.Equal(0.12, vitals.Cpu, 5);
         Assert.Equal(50, vitals.TakenToSeedMs);
-        Assert.Equal(("n1", 7ul, NodeData.T0 + 10_050, 300L), (seen.NodeId, seen.Incarnation, seen.AtMs, seen.SkewMs));
+        Assert.Equal(("n1", 7ul, NodeTestData.T0 + 10_050, 300L), (sampled.NodeId, sampled.Incarnation, sampled.ReceivedAtMs, sampled.SkewMs));
     }
 
     [Fact]
-    public void Samples_of_an_unknown_incarnation_are_answered_with_a_wish_for_a_hello()
+    public void Requests_a_hello_once_for_samples_from_an_unknown_incarnation()
     {
-        var aggregate = _bench.SayHello();
-        _bench.SendLive(aggregate, 1, count: 2, incarnation: 8);
+        var aggregate = _harness.ConnectAgent();
+        _harness.SendLiveSamples(aggregate, 1, count: 2, incarnation: 8);
 
-        Assert.Equal(NodesBench.SeedIncarnation, _bench.Agent.ExpectMsg<HelloWanted>(Patience).SeedIncarnation);
-        _bench.Agent.ExpectNoMsg(TimeSpan.FromMilliseconds(100));
+        Assert.Equal(NodeRegistryHarness.SeedIncarnation, _harness.Agent.ExpectMsg<HelloWanted>(WaitTimeout).SeedIncarnation);
+        _harness.Agent.ExpectNoMsg(TimeSpan.FromMilliseconds(100));
     }
 
     [Fact]
-    public async Task Blocks_are_acked_once_committed_and_each_sample_is_there_once()
+    public async Task Acknowledges_blocks_in_order_and_stores_duplicates_once()
     {
-        var aggregate = _bench.SayHello();
+        var aggregate = _harness.ConnectAgent();
         for (var n = 1; n <= 20; n++)
         {
-            _bench.SendBlock(aggregate, n, (n - 1) * 10);
-            _bench.SendBlock(aggregate, n, (n - 1) * 10);
+            _harness.SendBlock(aggregate, n, (n - 1) * 10);
+            _harness.SendBlock(aggregate, n, (n - 1) * 10);
         }
 
-        var acks = _bench.AwaitAck(20);
+        var acks = _harness.WaitForAck(20);
         Assert.Equal(acks.Order(), acks);
-        await _bench.ExpectHistory(0, 200);
+        await _harness.AssertHistoryAsync(0, 200);
     }
 
     [Fact]
-    public async Task A_block_out_of_order_is_not_stored_and_the_agent_is_told_where_to_go_on()
+    public async Task Discards_an_out_of_order_block_and_acknowledges_the_last_stored_sequence()
     {
-        var aggregate = _bench.SayHello();
-        _bench.Ingest(aggregate, 1);
-        _bench.SendBlock(aggregate, 3, 20);
+        var aggregate = _harness.ConnectAgent();
+        _harness.Ingest(aggregate, 1);
+        _harness.SendBlock(aggregate, 3, 20);
 
-        Assert.Equal(1, _bench.Agent.ExpectMsg<BlockAcked>(Patience).Sequence);
-        Assert.Equal(10, (await _bench.History()).Count);
+        Assert.Equal(1, _harness.Agent.ExpectMsg<BlockAcked>(WaitTimeout).Sequence);
+        Assert.Equal(10, (await _harness.GetHistoryAsync()).Count);
     }
 
     [Fact]
-    public async Task A_damaged_block_is_passed_over_and_the_next_is_kept()
+    public async Task Skips_a_corrupt_block_and_stores_the_next_one()
     {
-        var aggregate = _bench.SayHello();
-        var damaged = NodeData.Block(7, 1, NodeData.Samples(0, 10));
-        damaged.Block = ByteString.CopyFrom(1, 2, 3, 4, 5, 6, 7, 8);
-        aggregate.Tell(damaged, _bench.Agent.Ref);
-        _bench.SendBlock(aggregate, 2, 10);
+        var aggregate = _harness.ConnectAgent();
+        var corrupt = NodeTestData.CreateBlock(7, 1, NodeTestData.CreateSamples(0, 10));
+        corrupt.Block = ByteString.CopyFrom(1, 2, 3, 4, 5, 6, 7, 8);
+        aggregate.Tell(corrupt, _harness.Agent.Ref);
+        _harness.SendBlock(aggregate, 2, 10);
 
-        _bench.AwaitAck(2);
-        Assert.Equal(10, (await _bench.History()).Count);
+        _harness.WaitForAck(2);
+        Assert.Equal(10, (await _harness.GetHistoryAsync()).Count);
     }
 
     [Fact]
-    public async Task A_restarted_seed_knows_marks_and_history()
+    public async Task Recovers_watermarks_and_history_after_a_restart()
     {
-        var aggregate = _bench.SayHello();
-        _bench.Ingest(aggregate, 5);
-        await _bench.RestartWithNode();
+        var aggregate = _harness.ConnectAgent();
+        _harness.Ingest(aggregate, 5);
+        await _harness.RestartWithNodeAsync();
 
-        Assert.Equal(50, (await _bench.History()).Count);
-        aggregate = _bench.SayHello();
-        Assert.Equal((7UL, 5L), (_bench.Accepted.Acked[^1].Incarnation, _bench.Accepted.Acked[^1].Sequence));
-        _bench.Ingest(aggregate, 6, first: 5);
-        await _bench.ExpectHistory(0, 60);
+        Assert.Equal(50, (await _harness.GetHistoryAsync()).Count);
+        aggregate = _harness.ConnectAgent();
+        Assert.Equal((7UL, 5L), (_harness.LastHelloResponse.Acked[^1].Incarnation, _harness.LastHelloResponse.Acked[^1].Sequence));
+        _harness.Ingest(aggregate, 6, first: 5);
+        await _harness.AssertHistoryAsync(0, 60);
     }
 
     [Fact]
-    public async Task After_a_restart_the_last_minute_of_cpu_can_be_read()
+    public async Task Reads_the_CPU_trail_from_history_after_a_restart()
     {
-        _bench.Ingest(_bench.SayHello(), 1);
-        _bench.Clock.Move(TimeSpan.FromSeconds(12));
-        await _bench.RestartWithNode();
+        _harness.Ingest(_harness.ConnectAgent(), 1);
+        _harness.Clock.Advance(TimeSpan.FromSeconds(12));
+        await _harness.RestartWithNodeAsync();
 
-        _bench.Fleet.FishForMessage<HistoryReadable>(r => r.NodeId == "n1", Patience);
-        var history = new NodeHistory(_bench.Registry, _bench.OpenHistory(_ => { }), _ => { });
-        var trails = await new TrailReader(history).Read(["n1"], _bench.Clock.GetUtcNow().ToUnixTimeMilliseconds());
+        _harness.Fleet.FishForMessage<HistoryReadable>(r => r.NodeId == "n1", WaitTimeout);
+        var history = new NodeHistory(_harness.Registry, _harness.OpenHistory(_ => { }), _ => { });
+        var trails = await new TrailReader(history).ReadAsync(["n1"], _harness.Clock.GetUtcNow().ToUnixTimeMilliseconds());
 
-        // 2 % + n % at second n.
+        // CPU usage at second n is (2 + n)%.
         var trail = Assert.Single(trails).Value;
-        Assert.Equal(NodeData.T0 + 9_000, trail.LastSecond * 1000);
+        Assert.Equal(NodeTestData.T0 + 9_000, trail.LastSecond * 1000);
         Assert.Equal([255, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22], trail.ToArray()[^11..]);
     }
 
     [Fact]
-    public async Task The_tail_of_a_dead_agent_becomes_history()
+    public async Task Persists_the_live_tail_when_the_agent_is_gone()
     {
-        var aggregate = _bench.SayHello();
-        _bench.Ingest(aggregate, 1);
-        _bench.SendLive(aggregate, 10, count: 7);
-        _bench.Registry.Tell(new AgentGone("n1", 7), _bench.Membership.Ref);
-        await Stored(2);
-        await _bench.RestartWithNode();
+        var aggregate = _harness.ConnectAgent();
+        _harness.Ingest(aggregate, 1);
+        _harness.SendLiveSamples(aggregate, 10, count: 7);
+        _harness.Registry.Tell(new AgentGone("n1", 7), _harness.Membership.Ref);
+        await WaitForStoredBlocksAsync(2);
+        await _harness.RestartWithNodeAsync();
 
-        await _bench.ExpectHistory(0, 17);
+        await _harness.AssertHistoryAsync(0, 17);
     }
 
     [Fact]
-    public async Task An_agent_that_comes_back_with_its_outbox_is_not_counted_twice()
+    public async Task Does_not_duplicate_sealed_samples_when_the_agent_resends_its_outbox()
     {
-        var aggregate = _bench.SayHello();
-        _bench.SendLive(aggregate, 0, count: 7);
-        _bench.Registry.Tell(new AgentGone("n1", 7), _bench.Membership.Ref);
-        await Stored(1);
-        aggregate = _bench.SayHello();
-        _bench.Ingest(aggregate, 2);
+        var aggregate = _harness.ConnectAgent();
+        _harness.SendLiveSamples(aggregate, 0, count: 7);
+        _harness.Registry.Tell(new AgentGone("n1", 7), _harness.Membership.Ref);
+        await WaitForStoredBlocksAsync(1);
+        aggregate = _harness.ConnectAgent();
+        _harness.Ingest(aggregate, 2);
 
-        await _bench.ExpectHistory(0, 20);
-        Assert.Equal(3, (await _bench.Ask<NodeDetail>(new AggregateQuery("n1"))).BlocksStored);
+        await _harness.AssertHistoryAsync(0, 20);
+        Assert.Equal(3, (await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"))).BlocksStored);
     }
 
     [Fact]
-    public async Task A_flood_of_live_samples_is_shed_but_the_newest_gets_through()
+    public async Task Sheds_excess_live_samples_but_publishes_the_latest()
     {
-        var aggregate = _bench.SayHello();
-        _bench.SendLive(aggregate, 0, count: 200);
+        var aggregate = _harness.ConnectAgent();
+        _harness.SendLiveSamples(aggregate, 0, count: 200);
 
-        // The seed's clock stands still until all have been looked at, so after the burst only the held one comes, when its timer says so:
-        // by the machine's clock, which on a slow one says so more than once.
-        await _bench.Ask<NodeDetail>(new AggregateQuery("n1"));
-        _bench.Clock.Move(TimeSpan.FromSeconds(1));
-        var shown = 1;
-        while (_bench.Fleet.FishForMessage<NodeSampled>(_ => true, Patience).Vitals.TimeMs != NodeData.T0 + 199_000)
+        // The test clock is frozen until all samples are processed, so after the burst only the buffered sample is published. Its timer
+        // uses real time and can fire more than once on a slow host.
+        await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"));
+        _harness.Clock.Advance(TimeSpan.FromSeconds(1));
+        var publishedCount = 1;
+        while (_harness.Fleet.FishForMessage<NodeSampled>(_ => true, WaitTimeout).Vitals.TimeMs != NodeTestData.T0 + 199_000)
         {
-            shown++;
+            publishedCount++;
         }
 
-        var detail = await _bench.Ask<NodeDetail>(new AggregateQuery("n1"));
-        Assert.InRange(shown, LiveSampleBuffer.Burst + 1, 100);
-        Assert.Equal(200 - shown, detail.SeedShedSamples);
+        var detail = await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"));
+        Assert.InRange(publishedCount, LiveSampleBuffer.BurstSize + 1, 100);
+        Assert.Equal(200 - publishedCount, detail.SeedShedSamples);
     }
 
     [Fact]
-    public async Task Detail_has_current_values_and_rates_of_all_metrics()
+    public async Task Detail_includes_current_values_and_rates_of_all_metrics()
     {
-        var aggregate = _bench.SayHello();
-        _bench.SendLive(aggregate, 10, count: 2);
-        _bench.Fleet.FishForMessage<NodeSampled>(v => v.Vitals.TimeMs == NodeData.T0 + 11_000, Patience);
+        var aggregate = _harness.ConnectAgent();
+        _harness.SendLiveSamples(aggregate, 10, count: 2);
+        _harness.Fleet.FishForMessage<NodeSampled>(v => v.Vitals.TimeMs == NodeTestData.T0 + 11_000, WaitTimeout);
 
-        var detail = await _bench.Ask<NodeDetail>(new AggregateQuery("n1"));
+        var detail = await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"));
 
-        Assert.Equal(NodeData.Schema.Count, detail.Metrics.Count);
-        Assert.Equal(1.23, detail.Current[NodeData.Column("system.cpu.load_average.1m")]);
-        Assert.Equal(1000, detail.Current[NodeData.Column("system.network.io", ("device", "eth0"), ("direction", "receive"))]);
+        Assert.Equal(NodeTestData.Schema.Count, detail.Metrics.Count);
+        Assert.Equal(1.23, detail.Current[NodeTestData.IndexOf("system.cpu.load_average.1m")]);
+        Assert.Equal(1000, detail.Current[NodeTestData.IndexOf("system.network.io", ("device", "eth0"), ("direction", "receive"))]);
     }
 
     [Fact]
-    public async Task What_cant_be_answered_is_refused_in_words()
+    public async Task Rejects_queries_for_an_unknown_node_or_an_invalid_range()
     {
-        Assert.Equal(QueryRefusal.UnknownNode, (await _bench.Ask<QueryRefused>(new AggregateQuery("nobody"))).Reason);
-        Assert.Equal(QueryRefusal.UnknownNode, (await _bench.Ask<QueryRefused>(new HistoryQuery { Node = "nobody" })).Reason);
-        _bench.SayHello();
-        Assert.Equal(QueryRefusal.BadRange, (await _bench.Ask<QueryRefused>(new HistoryQuery { Node = "n1" })).Reason);
+        Assert.Equal(QueryRefusal.UnknownNode, (await _harness.AskAsync<QueryRefused>(new AggregateQuery("nobody"))).Reason);
+        Assert.Equal(QueryRefusal.UnknownNode, (await _harness.AskAsync<QueryRefused>(new HistoryQuery { Node = "nobody" })).Reason);
+        _harness.ConnectAgent();
+        Assert.Equal(QueryRefusal.BadRange, (await _harness.AskAsync<QueryRefused>(new HistoryQuery { Node = "n1" })).Reason);
     }
 
     [Fact]
-    public async Task History_older_than_it_is_kept_is_deleted_behind_a_snapshot()
+    public async Task Deletes_expired_history_after_a_snapshot()
     {
-        _bench.Settings = _bench.Settings with { SnapshotEvery = 50, KeepRaw = TimeSpan.FromMinutes(5) };
-        await _bench.Restart();
-        var aggregate = _bench.SayHello();
+        _harness.Settings = _harness.Settings with { BlocksPerSnapshot = 50, RawRetention = TimeSpan.FromMinutes(5) };
+        await _harness.RestartAsync();
+        var aggregate = _harness.ConnectAgent();
         for (var n = 1; n <= 120; n++)
         {
-            _bench.Ingest(aggregate, n, first: n);
-            _bench.Clock.Move(TimeSpan.FromSeconds(10));
+            _harness.Ingest(aggregate, n, first: n);
+            _harness.Clock.Advance(TimeSpan.FromSeconds(10));
         }
 
-        // 20 minutes went by, five are kept behind the last state that was saved; what was kept is whole.
-        await NodesBench.Eventually(() => _bench.Number("SELECT COUNT(*) FROM journal WHERE deleted = 0") < 70);
-        var seconds = (await _bench.History()).Select(p => p.Second).ToList();
+        // After 20 minutes, only the five minutes before the latest snapshot and everything after it remain, without gaps.
+        await NodeRegistryHarness.WaitUntilAsync(() => _harness.QueryScalar("SELECT COUNT(*) FROM journal WHERE deleted = 0") < 70);
+        var seconds = (await _harness.GetHistoryAsync()).Select(p => p.Second).ToList();
         Assert.Equal(1199, seconds[^1]);
         Assert.InRange(seconds.Count, 300, 700);
         Assert.Equal(Enumerable.Range((int)seconds[0], seconds.Count).Select(s => (long)s), seconds);
-        await NodesBench.Eventually(() => _bench.Number("SELECT COUNT(*) FROM snapshot") == 1);
+        await NodeRegistryHarness.WaitUntilAsync(() => _harness.QueryScalar("SELECT COUNT(*) FROM snapshot") == 1);
 
-        await _bench.RestartWithNode();
-        Assert.Equal(seconds, (await _bench.History()).Select(p => p.Second));
+        await _harness.RestartWithNodeAsync();
+        Assert.Equal(seconds, (await _harness.GetHistoryAsync()).Select(p => p.Second));
     }
 
     [Fact]
-    public async Task A_removed_node_leaves_nothing_behind()
+    public async Task Removing_a_node_stops_its_aggregate_and_deletes_its_journal()
     {
-        var aggregate = _bench.SayHello();
-        _bench.Ingest(aggregate, 1);
-        var end = _bench.Kit.CreateTestProbe();
-        end.Watch(aggregate);
-        _bench.Registry.Tell(new NodeRemoved("n1"), _bench.Membership.Ref);
-        end.ExpectTerminated(aggregate, Patience);
+        var aggregate = _harness.ConnectAgent();
+        _harness.Ingest(aggregate, 1);
+        var watcher = _harness.Kit.CreateTestProbe();
+        watcher.Watch(aggregate);
+        _harness.Registry.Tell(new NodeRemoved("n1"), _harness.Membership.Ref);
+        watcher.ExpectTerminated(aggregate, WaitTimeout);
 
-        Assert.Equal(0, _bench.Number("SELECT COUNT(*) FROM journal WHERE deleted = 0"));
-        Assert.Equal(QueryRefusal.UnknownNode, (await _bench.Ask<QueryRefused>(new AggregateQuery("n1"))).Reason);
+        Assert.Equal(0, _harness.QueryScalar("SELECT COUNT(*) FROM journal WHERE deleted = 0"));
+        Assert.Equal(QueryRefusal.UnknownNode, (await _harness.AskAsync<QueryRefused>(new AggregateQuery("n1"))).Reason);
     }
 
     [Fact]
-    public async Task A_journal_that_fails_takes_nothing_from_what_is_live_and_is_opened_again_until_it_is_healed()
+    public async Task Keeps_publishing_live_samples_and_recovers_after_a_journal_write_failure()
     {
-        var aggregate = _bench.SayHello();
-        _bench.Ingest(aggregate, 1);
+        var aggregate = _harness.ConnectAgent();
+        _harness.Ingest(aggregate, 1);
 
-        // Another program takes the number that the next block would have.
-        _bench.Execute(
+        // Simulates another writer that takes the sequence number of the next block.
+        _harness.Execute(
             "INSERT INTO journal(created, deleted, persistence_id, sequence_number, message, manifest, identifier, writer_uuid) SELECT "
                 + "created, deleted, persistence_id, 3, message, manifest, identifier, 'other' FROM journal WHERE persistence_id = "
                 + "'node-n1' AND sequence_number = 2");
-        _bench.SendBlock(aggregate, 2, 10);
+        _harness.SendBlock(aggregate, 2, 10);
 
-        var warning = _bench.Fleet.FishForMessage<WarningRaised>(_ => true, Patience);
+        var warning = _harness.Fleet.FishForMessage<WarningRaised>(_ => true, WaitTimeout);
         Assert.StartsWith("web-1 is not kept: ", warning.Text);
 
-        // The agent is told to keep its blocks, and then to send them again; nothing acked is lost.
-        _bench.Agent.FishForMessage<HelloAccepted>(a => a.Window == 0, Patience);
-        _bench.SendLive(aggregate, 20);
-        _bench.Fleet.FishForMessage<NodeSampled>(v => v.Vitals.TimeMs == NodeData.Sample(20).TimeMs, Patience);
-        Assert.Equal(1, _bench.Agent.FishForMessage<HelloAccepted>(a => a.Window > 0, Patience).Acked[^1].Sequence);
-        Assert.Equal(aggregate, _bench.Agent.LastSender);
-        _bench.Ingest(aggregate, 2, first: 2);
-        _bench.Fleet.FishForMessage<WarningRaised>(w => w.Text.Length == 0, Patience);
-        await _bench.ExpectHistory(0, 21);
+        // The window closes and then reopens, so the agent buffers and resends its blocks. No acknowledged block is lost.
+        _harness.Agent.FishForMessage<HelloAccepted>(a => a.Window == 0, WaitTimeout);
+        _harness.SendLiveSamples(aggregate, 20);
+        _harness.Fleet.FishForMessage<NodeSampled>(v => v.Vitals.TimeMs == NodeTestData.CreateSample(20).TimeMs, WaitTimeout);
+        Assert.Equal(1, _harness.Agent.FishForMessage<HelloAccepted>(a => a.Window > 0, WaitTimeout).Acked[^1].Sequence);
+        Assert.Equal(aggregate, _harness.Agent.LastSender);
+        _harness.Ingest(aggregate, 2, first: 2);
+        _harness.Fleet.FishForMessage<WarningRaised>(w => w.Text.Length == 0, WaitTimeout);
+        await _harness.AssertHistoryAsync(0, 21);
     }
 
-    private Task Stored(long blocks) =>
-        NodesBench.Eventually(async () => (await _bench.Ask<NodeDetail>(new AggregateQuery("n1"))).BlocksStored == blocks);
+    private Task WaitForStoredBlocksAsync(long blocks) =>
+        NodeRegistryHarness.WaitUntilAsync(async () => (await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"))).BlocksStored == blocks);
 }

@@ -6,72 +6,72 @@ using FsCheck.Fluent;
 namespace ClusterMonitor.Seed.Tests.Nodes;
 
 /// <summary>
-/// An agent's outbox and a seed's state of that node, with nothing but messages between them, which are lost, repeated and reordered,
-/// while the seed starts anew at any moment. No actors, no clock.
+/// Simulates block delivery from an agent's outbox to a seed without actors or a clock. Messages can be lost, duplicated, or reordered, and
+/// the seed can restart at any point.
 /// </summary>
 public sealed class OutboxToSeedTests
 {
-    /// <summary>Each number is a step, and what it is about.</summary>
-    private static readonly Arbitrary<int[]> Histories = Arb.From(
+    /// <summary>The last digit of each number selects an action, and the remaining digits are its argument.</summary>
+    private static readonly Arbitrary<int[]> StepSequences = Arb.From(
         Gen.Choose(0, 99_999).ListOf(150).Select(steps => steps.ToArray()),
         steps => new[] { steps[..(steps.Length / 2)], steps[(steps.Length / 2)..] }.Where(half => half.Length < steps.Length));
 
     [Fact]
-    public void Whatever_the_wire_does_each_block_is_stored_once_and_in_order_and_none_that_was_acked_is_missing() =>
-        Prop.ForAll(Histories, history =>
+    public void Stores_every_block_once_and_in_order_over_an_unreliable_link() =>
+        Prop.ForAll(StepSequences, steps =>
         {
-            var link = new Link(new OutboxLimits(SamplesPerBlock: 2));
-            link.Play(history);
+            var link = new SimulatedLink(new OutboxLimits(SamplesPerBlock: 2));
+            link.Run(steps);
             link.Drain();
-            Assert.Equal(Enumerable.Range(1, link.Taken).Select(n => (long)n), link.Stored.SelectMany(Numbers));
+            Assert.Equal(Enumerable.Range(1, link.SampleCount).Select(n => (long)n), link.Stored.SelectMany(GetValues));
         }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(200));
 
     [Fact]
-    public void With_a_full_outbox_what_is_not_stored_was_counted() =>
-        Prop.ForAll(Histories, history =>
+    public void Counts_every_sample_that_a_full_outbox_drops() =>
+        Prop.ForAll(StepSequences, steps =>
         {
-            var link = new Link(new OutboxLimits(SamplesPerBlock: 2, MaxBytes: 1500, ThinBlocks: 3, ThinFactor: 2));
-            link.Play(history);
+            var link = new SimulatedLink(new OutboxLimits(SamplesPerBlock: 2, MaxBytes: 1500, DownsampleBlockCount: 3, DownsampleFactor: 2));
+            link.Run(steps);
             link.Drain();
             var counters = link.Outbox.Counters;
             var times = link.Stored.SelectMany(b => SampleBlock.Open(b.Block.Memory).ReadSamples()).Select(s => s.TimeMs).ToList();
             Assert.Equal(times.Distinct().Order(), times);
 
-            // What was shed may have been stored without its ack having come back.
-            Assert.InRange(times.Count, link.Taken - counters.ThinnedSamples - counters.ShedSamples, link.Taken);
+            // A block counted as shed may still have been stored if its acknowledgment was lost.
+            Assert.InRange(times.Count, link.SampleCount - counters.DownsampledSamples - counters.DroppedSamples, link.SampleCount);
         }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(200));
 
     [Fact]
-    public void A_seed_takes_the_means_of_a_full_outbox_also_from_agents_that_give_the_first_second_of_a_mean()
+    public void Accepts_a_downsampled_block_whose_start_is_the_first_second_of_its_interval()
     {
         var schema = new MetricSchema([MetricDescriptor.Of("number", "1", MetricKind.Gauge, 0)]);
-        var outbox = new Outbox(new OutboxLimits(MaxBytes: 12_000, ThinBlocks: 6));
+        var outbox = new Outbox(new OutboxLimits(MaxBytes: 12_000, DownsampleBlockCount: 6));
         for (var s = 1; s <= 2000; s++)
         {
             outbox.Add(schema, new Sample(s * 1000L, [s], []));
         }
 
-        var means = outbox.Save().Blocks.First(b => b.Thinned);
+        var downsampled = outbox.CreateSnapshot().Blocks.First(b => b.IsDownsampled);
         var offered = new BlockOffered
         {
-            FirstMs = means.FirstMs,
-            LastMs = means.LastMs,
-            Samples = means.Samples,
+            FirstMs = downsampled.FirstMs,
+            LastMs = downsampled.LastMs,
+            Samples = downsampled.Samples,
             SchemaHash = schema.Hash,
-            Block = ByteString.CopyFrom(means.Bytes),
+            Block = ByteString.CopyFrom(downsampled.Bytes),
         };
-        Assert.Null(BlockValidator.Problem(offered, schema));
+        Assert.Null(BlockValidator.Validate(offered, schema));
         offered.FirstMs -= 9000;
-        Assert.Null(BlockValidator.Problem(offered, schema));
+        Assert.Null(BlockValidator.Validate(offered, schema));
         offered.FirstMs -= 1000;
-        Assert.NotNull(BlockValidator.Problem(offered, schema));
+        Assert.NotNull(BlockValidator.Validate(offered, schema));
     }
 
-    private static IEnumerable<long> Numbers(BlockOffered block) =>
+    private static IEnumerable<long> GetValues(BlockOffered block) =>
         SampleBlock.Open(block.Block.Memory).ReadSamples().Select(s => s.Values[0]);
 
-    /// <summary>Both ends, what is on its way, and the seed's journal.</summary>
-    private sealed class Link(OutboxLimits limits)
+    /// <summary>Models both endpoints, the messages in flight, and the seed's journal.</summary>
+    private sealed class SimulatedLink(OutboxLimits limits)
     {
         private const int Window = 4;
         private const ulong Incarnation = 7;
@@ -82,100 +82,100 @@ public sealed class OutboxToSeedTests
         private readonly List<object> _toSeed = [];
         private readonly List<BlockAcked> _toAgent = [];
 
-        /// <summary>Handed to the journal and not committed yet, in order.</summary>
-        private readonly Queue<object> _writing = new();
+        /// <summary>The journal writes that are not yet committed, in submission order.</summary>
+        private readonly Queue<object> _pendingWrites = new();
         private NodeState _seed = new(Window, new SchemaPool());
 
         public Outbox Outbox { get; } = new(limits);
 
-        public int Taken { get; private set; }
+        public int SampleCount { get; private set; }
 
         public List<BlockOffered> Stored { get; } = [];
 
-        private OutboxCursor Lane => Outbox.To("seed");
+        private OutboxCursor Cursor => Outbox.GetOrCreateCursor("seed");
 
-        public void Play(IEnumerable<int> history)
+        public void Run(IEnumerable<int> steps)
         {
-            Greet();
-            foreach (var step in history)
+            Handshake();
+            foreach (var step in steps)
             {
-                var what = step / 10;
+                var argument = step / 10;
                 switch (step % 10)
                 {
                     case 0 or 1 or 2:
-                        Sample();
+                        AddSample();
                         break;
                     case 3:
                         Send();
                         break;
                     case 4 or 5 when _toSeed.Count > 0:
-                        Take(Pick(_toSeed, what));
+                        Receive(PickMessage(_toSeed, argument));
                         break;
-                    case 6 when _writing.Count > 0:
+                    case 6 when _pendingWrites.Count > 0:
                         Commit();
                         break;
                     case 7 when _toAgent.Count > 0:
-                        Lane.Acked(Pick(_toAgent, what).Sequence);
+                        Cursor.Acknowledge(PickMessage(_toAgent, argument).Sequence);
                         break;
-                    case 8 when what % 4 == 0:
+                    case 8 when argument % 4 == 0:
                         Restart();
                         break;
-                    case 8 or 9 when what % 5 == 0:
-                        Greet();
+                    case 8 or 9 when argument % 5 == 0:
+                        Handshake();
                         break;
                 }
             }
         }
 
-        /// <summary>From now on the wire holds, and everything arrives.</summary>
+        /// <summary>Delivers all remaining blocks without message loss.</summary>
         public void Drain()
         {
             Outbox.Flush();
             for (var rounds = 0; Outbox.Counters.Blocks > 0; rounds++)
             {
                 Assert.True(rounds < 1000, $"{Outbox.Counters.Blocks} blocks never arrive");
-                Greet();
+                Handshake();
                 Send();
-                _toSeed.ForEach(Take);
+                _toSeed.ForEach(Receive);
                 _toSeed.Clear();
-                while (_writing.Count > 0)
+                while (_pendingWrites.Count > 0)
                 {
                     Commit();
                 }
 
-                _toAgent.ForEach(acked => Lane.Acked(acked.Sequence));
+                _toAgent.ForEach(acked => Cursor.Acknowledge(acked.Sequence));
                 _toAgent.Clear();
             }
         }
 
-        private void Sample() => Outbox.Add(Schema, new Sample(++Taken * 1000L, [Taken], []));
+        private void AddSample() => Outbox.Add(Schema, new Sample(++SampleCount * 1000L, [SampleCount], []));
 
         private void Send()
         {
-            while (Lane.TryNext(out var item))
+            while (Cursor.TryGetNext(out var item))
             {
                 _toSeed.Add(item.ToMessage(Profile));
             }
         }
 
-        private void Greet()
+        private void Handshake()
         {
             if (Outbox.Counters.OldestSequence > 1)
             {
-                _seed.Marks.Abandon(Incarnation, Outbox.Counters.OldestSequence - 1);
+                _seed.Watermarks.Abandon(Incarnation, Outbox.Counters.OldestSequence - 1);
             }
 
-            Lane.BeginSession(_seed.Marks.Acked(Incarnation), Window);
+            Cursor.BeginSession(_seed.Watermarks.GetAckedSequence(Incarnation), Window);
         }
 
-        private void Take(object message)
+        private void Receive(object message)
         {
             switch (message)
             {
-                case BlockOffered block when _seed.Marks.Offer(Incarnation, block.Sequence) is var verdict and not BlockDecision.InFlight:
-                    if (verdict == BlockDecision.Store)
+                case BlockOffered block when _seed.Watermarks.Offer(Incarnation, block.Sequence) is var decision and not BlockDecision.InFlight:
+                    if (decision == BlockDecision.Store)
                     {
-                        _writing.Enqueue(block);
+                        _pendingWrites.Enqueue(block);
                     }
                     else
                     {
@@ -183,8 +183,8 @@ public sealed class OutboxToSeedTests
                     }
 
                     break;
-                case BlocksAbandoned gone when _seed.Marks.Skip(Incarnation, gone.AfterSequence, gone.UpToSequence):
-                    _writing.Enqueue(gone);
+                case BlocksAbandoned abandoned when _seed.Watermarks.TrySkip(Incarnation, abandoned.AfterSequence, abandoned.UpToSequence):
+                    _pendingWrites.Enqueue(abandoned);
                     break;
                 case BlocksAbandoned:
                     Ack();
@@ -194,25 +194,25 @@ public sealed class OutboxToSeedTests
 
         private void Commit()
         {
-            switch (_writing.Dequeue())
+            switch (_pendingWrites.Dequeue())
             {
                 case BlockOffered block:
                     Stored.Add(block);
                     _seed.Apply(new BlockStored { Offered = block }, Stored.Count);
                     break;
-                case BlocksAbandoned gone:
-                    // Takes its turn among the blocks, and is not written.
-                    _seed.Marks.Abandon(Incarnation, gone.UpToSequence);
+                case BlocksAbandoned abandoned:
+                    // This message is ordered with the blocks but is not persisted.
+                    _seed.Watermarks.Abandon(Incarnation, abandoned.UpToSequence);
                     break;
             }
 
             Ack();
         }
 
-        /// <summary>Killed and started again: it knows what its journal says, and nothing else.</summary>
+        /// <summary>Simulates a seed crash, after which only the committed journal entries remain.</summary>
         private void Restart()
         {
-            _writing.Clear();
+            _pendingWrites.Clear();
             _seed = new NodeState(Window, new SchemaPool());
             for (var i = 0; i < Stored.Count; i++)
             {
@@ -220,21 +220,23 @@ public sealed class OutboxToSeedTests
             }
         }
 
-        private void Ack() => _toAgent.Add(new BlockAcked { Incarnation = Incarnation, Sequence = _seed.Marks.Acked(Incarnation) });
+        private void Ack() => _toAgent.Add(new BlockAcked { Incarnation = Incarnation, Sequence = _seed.Watermarks.GetAckedSequence(Incarnation) });
 
-        /// <summary>Any of them, which may come again later, or is lost, or arrives.</summary>
-        private static T Pick<T>(List<T> wire, int what)
+        /// <summary>
+        /// Picks an arbitrary message to deliver. It may stay in the list as a duplicate, and another message may be dropped.
+        /// </summary>
+        private static T PickMessage<T>(List<T> inFlight, int argument)
         {
-            var at = what % wire.Count;
-            var message = wire[at];
-            if (what / 100 % 3 > 0)
+            var index = argument % inFlight.Count;
+            var message = inFlight[index];
+            if (argument / 100 % 3 > 0)
             {
-                wire.RemoveAt(at);
+                inFlight.RemoveAt(index);
             }
 
-            if (wire.Count > 0 && what / 1000 % 7 == 0)
+            if (inFlight.Count > 0 && argument / 1000 % 7 == 0)
             {
-                wire.RemoveAt(what % wire.Count);
+                inFlight.RemoveAt(argument % inFlight.Count);
             }
 
             return message;

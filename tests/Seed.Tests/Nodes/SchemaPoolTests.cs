@@ -3,19 +3,19 @@ namespace ClusterMonitor.Seed.Tests.Nodes;
 public sealed class SchemaPoolTests
 {
     [Fact]
-    public void Equal_schemas_of_many_nodes_are_kept_once()
+    public void Returns_the_same_instance_for_equal_schemas()
     {
         var pool = new SchemaPool();
-        var first = pool.Read(NodeData.Schema.ToProto());
-        Assert.Same(first, pool.Read(NodeData.Schema.ToProto()));
-        Assert.NotSame(first, pool.Read(new MetricSchema(NodeData.Schema.Descriptors.Reverse()).ToProto()));
+        var first = pool.GetOrAdd(NodeTestData.Schema.ToProto());
+        Assert.Same(first, pool.GetOrAdd(NodeTestData.Schema.ToProto()));
+        Assert.NotSame(first, pool.GetOrAdd(new MetricSchema(NodeTestData.Schema.Descriptors.Reverse()).ToProto()));
     }
 
     [Fact]
-    public void A_schema_with_a_false_hash_is_malformed()
+    public void Throws_when_the_schema_hash_does_not_match()
     {
-        var proto = NodeData.Schema.ToProto();
+        var proto = NodeTestData.Schema.ToProto();
         proto.Hash++;
-        Assert.Throws<InvalidDataException>(() => new SchemaPool().Read(proto));
+        Assert.Throws<InvalidDataException>(() => new SchemaPool().GetOrAdd(proto));
     }
 }

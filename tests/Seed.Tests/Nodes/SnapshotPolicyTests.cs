@@ -2,55 +2,55 @@ namespace ClusterMonitor.Seed.Tests.Nodes;
 
 public sealed class SnapshotPolicyTests
 {
-    private readonly SnapshotPolicy _plan = new(every: 3);
+    private readonly SnapshotPolicy _policy = new(blocksPerSnapshot: 3);
 
-    private void Store(int blocks, long firstMs = 1000)
+    private void StoreBlocks(int blocks, long firstMs = 1000)
     {
         for (var i = 0; i < blocks; i++)
         {
-            _plan.NewestNr++;
-            _plan.Stored(firstMs);
+            _policy.LastSequenceNr++;
+            _policy.OnBlockStored(firstMs);
         }
     }
 
     [Fact]
-    public void A_snapshot_is_due_after_so_many_blocks_and_not_while_one_is_saved()
+    public void Snapshot_is_due_after_the_configured_block_count_unless_one_is_in_progress()
     {
-        Store(2);
-        Assert.False(_plan.IsDue);
-        Store(1);
-        Assert.True(_plan.IsDue);
-        _plan.Saving();
-        Store(3);
-        Assert.False(_plan.IsDue);
-        _plan.Saved(3);
-        Assert.True(_plan.IsDue);
+        StoreBlocks(2);
+        Assert.False(_policy.IsDue);
+        StoreBlocks(1);
+        Assert.True(_policy.IsDue);
+        _policy.OnSnapshotStarted();
+        StoreBlocks(3);
+        Assert.False(_policy.IsDue);
+        _policy.OnSnapshotSaved(3);
+        Assert.True(_policy.IsDue);
     }
 
     [Fact]
-    public void What_the_archive_wants_is_saved_at_once_and_also_when_an_older_snapshot_is_under_way()
+    public void Snapshot_requested_for_compaction_is_due_as_soon_as_an_older_snapshot_completes()
     {
-        Store(3);
-        _plan.Saving();
-        Store(1);
-        _plan.Want(2000);
-        _plan.Saved(3);
-        Assert.False(_plan.HasAllWanted);
-        Assert.True(_plan.IsDue);
-        _plan.Saving();
-        _plan.Saved(4);
-        Assert.True(_plan.HasAllWanted);
+        StoreBlocks(3);
+        _policy.OnSnapshotStarted();
+        StoreBlocks(1);
+        _policy.RequestCompaction(2000);
+        _policy.OnSnapshotSaved(3);
+        Assert.False(_policy.CoversRequestedBlocks);
+        Assert.True(_policy.IsDue);
+        _policy.OnSnapshotStarted();
+        _policy.OnSnapshotSaved(4);
+        Assert.True(_policy.CoversRequestedBlocks);
     }
 
     [Fact]
-    public void A_late_block_makes_an_archived_time_wanted_again()
+    public void Late_block_marks_an_archived_range_as_not_archived()
     {
-        _plan.Want(2000);
-        _plan.Archived(2000);
-        Assert.True(_plan.IsArchived(2000));
-        Store(1, firstMs: 5000);
-        Assert.True(_plan.IsArchived(2000));
-        Store(1, firstMs: 1999);
-        Assert.False(_plan.IsArchived(2000));
+        _policy.RequestCompaction(2000);
+        _policy.OnArchived(2000);
+        Assert.True(_policy.IsArchived(2000));
+        StoreBlocks(1, firstMs: 5000);
+        Assert.True(_policy.IsArchived(2000));
+        StoreBlocks(1, firstMs: 1999);
+        Assert.False(_policy.IsArchived(2000));
     }
 }

@@ -2,62 +2,62 @@ namespace ClusterMonitor.Seed.Tests.Nodes;
 
 public sealed class VitalsReaderTests
 {
-    private readonly VitalsReader _reader = VitalsReader.Of(NodeData.Schema);
+    private readonly VitalsReader _reader = VitalsReader.ForSchema(NodeTestData.Schema);
 
     [Fact]
-    public void Cpu_is_all_states_but_idle_and_iowait_of_the_whole_machine() =>
-        Assert.Equal(0.12, _reader.Read(NodeData.Sample(10), null).Cpu, 5);
+    public void Cpu_is_the_host_wide_sum_of_all_states_except_idle_and_iowait() =>
+        Assert.Equal(0.12, _reader.Read(NodeTestData.CreateSample(10), null).Cpu, 5);
 
     [Fact]
-    public void Shares_that_were_rounded_one_by_one_make_no_more_than_the_whole()
+    public void Cpu_is_clamped_to_one_when_rounded_shares_exceed_it()
     {
-        Assert.Equal(1f, _reader.Read(NodeData.Sample(0).With(0, 9801), null).Cpu);
-        Assert.Equal(0.9999f, _reader.Read(NodeData.Sample(0).With(0, 9799), null).Cpu);
+        Assert.Equal(1f, _reader.Read(NodeTestData.CreateSample(0).With(0, 9801), null).Cpu);
+        Assert.Equal(0.9999f, _reader.Read(NodeTestData.CreateSample(0).With(0, 9799), null).Cpu);
     }
 
     [Fact]
-    public void Disk_is_the_fullest_local_mount() => Assert.Equal(0.77, _reader.Read(NodeData.Sample(10), null).Disk, 5);
+    public void Disk_is_the_highest_utilization_of_any_local_mount() => Assert.Equal(0.77, _reader.Read(NodeTestData.CreateSample(10), null).Disk, 5);
 
     [Fact]
-    public void What_the_machine_does_not_have_is_not_a_number()
+    public void Missing_metrics_are_NaN()
     {
-        var vitals = _reader.Read(NodeData.Sample(10), NodeData.Sample(9));
+        var vitals = _reader.Read(NodeTestData.CreateSample(10), NodeTestData.CreateSample(9));
         Assert.True(float.IsNaN(vitals.Swap));
         Assert.True(double.IsNaN(vitals.ReadBytesPerS));
     }
 
     [Fact]
-    public void Network_is_the_rate_of_all_devices_but_the_loopback()
+    public void Network_rate_sums_all_devices_except_loopback()
     {
-        var vitals = _reader.Read(NodeData.Sample(10), NodeData.Sample(8));
+        var vitals = _reader.Read(NodeTestData.CreateSample(10), NodeTestData.CreateSample(8));
         Assert.Equal(1500, vitals.RxBytesPerS);
         Assert.Equal(250, vitals.TxBytesPerS);
     }
 
     [Fact]
-    public void A_reset_counter_gives_no_spike()
+    public void Counter_reset_does_not_produce_a_spike()
     {
-        var reset = NodeData.Sample(10).With(NodeData.Column("system.network.io", ("device", "eth1"), ("direction", "receive")), 3);
-        var vitals = _reader.Read(reset, NodeData.Sample(9));
+        var reset = NodeTestData.CreateSample(10).With(NodeTestData.IndexOf("system.network.io", ("device", "eth1"), ("direction", "receive")), 3);
+        var vitals = _reader.Read(reset, NodeTestData.CreateSample(9));
         Assert.True(double.IsNaN(vitals.RxBytesPerS));
         Assert.Equal(250, vitals.TxBytesPerS);
-        Assert.Equal(1500, _reader.Read(NodeData.Sample(11), NodeData.Sample(10)).RxBytesPerS);
+        Assert.Equal(1500, _reader.Read(NodeTestData.CreateSample(11), NodeTestData.CreateSample(10)).RxBytesPerS);
     }
 
     [Fact]
-    public void A_device_that_was_not_measured_is_left_out()
+    public void Skips_a_device_with_a_missing_value()
     {
-        var column = NodeData.Column("system.network.io", ("device", "eth1"), ("direction", "receive"));
-        var gone = NodeData.Sample(10).With(column, MetricValue.Missing);
-        Assert.Equal(1000, _reader.Read(gone, NodeData.Sample(9)).RxBytesPerS);
+        var column = NodeTestData.IndexOf("system.network.io", ("device", "eth1"), ("direction", "receive"));
+        var missing = NodeTestData.CreateSample(10).With(column, MetricValue.Missing);
+        Assert.Equal(1000, _reader.Read(missing, NodeTestData.CreateSample(9)).RxBytesPerS);
     }
 
     [Fact]
-    public void The_first_sample_and_one_after_more_than_ten_seconds_have_no_rates()
+    public void Rates_are_NaN_without_a_previous_sample_in_the_last_ten_seconds()
     {
-        Assert.True(double.IsNaN(_reader.Read(NodeData.Sample(10), null).RxBytesPerS));
-        Assert.Equal(1500, _reader.Read(NodeData.Sample(20), NodeData.Sample(10)).RxBytesPerS);
-        Assert.True(double.IsNaN(_reader.Read(NodeData.Sample(21), NodeData.Sample(10)).RxBytesPerS));
-        Assert.True(double.IsNaN(_reader.Read(NodeData.Sample(9), NodeData.Sample(10)).RxBytesPerS));
+        Assert.True(double.IsNaN(_reader.Read(NodeTestData.CreateSample(10), null).RxBytesPerS));
+        Assert.Equal(1500, _reader.Read(NodeTestData.CreateSample(20), NodeTestData.CreateSample(10)).RxBytesPerS);
+        Assert.True(double.IsNaN(_reader.Read(NodeTestData.CreateSample(21), NodeTestData.CreateSample(10)).RxBytesPerS));
+        Assert.True(double.IsNaN(_reader.Read(NodeTestData.CreateSample(9), NodeTestData.CreateSample(10)).RxBytesPerS));
     }
 }

@@ -8,13 +8,13 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
 {
     private static readonly MetricSchema s_schema = new(
     [
-        Gauge("system.cpu.utilization", "1", -4, ("state", "user")),
-        Gauge("system.cpu.utilization", "1", -4, ("cpu", "0"), ("state", "user")),
-        Gauge("system.cpu.utilization", "1", -4, ("cpu", "1"), ("state", "irq")),
-        Gauge("system.memory.usage", "By", 0, ("state", "used")),
+        CreateGauge("system.cpu.utilization", "1", -4, ("state", "user")),
+        CreateGauge("system.cpu.utilization", "1", -4, ("cpu", "0"), ("state", "user")),
+        CreateGauge("system.cpu.utilization", "1", -4, ("cpu", "1"), ("state", "irq")),
+        CreateGauge("system.memory.usage", "By", 0, ("state", "used")),
         MetricDescriptor.Of("system.network.packets", "{packet}", MetricKind.Counter, 0, ("device", "eth0"), ("direction", "receive")),
         MetricDescriptor.Of("system.disk.io", "By", MetricKind.Counter, 0, ("device", "sda"), ("direction", "read")),
-        Gauge("hw.temperature", "Cel", -3, ("sensor", "cpu")),
+        CreateGauge("hw.temperature", "Cel", -3, ("sensor", "cpu")),
         MetricDescriptor.Of("actor.remote.io", "By", MetricKind.Counter, 0, ("direction", "receive")),
     ]);
 
@@ -23,7 +23,7 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
 
     public OtlpOutputTests()
     {
-        _folder.Create(_folder.Seed);
+        _folder.Create(_folder.SeedDirectory);
         _source.Tell(new NodeStatusChanged(
             "n-1",
             new NodeIdentity { Name = "web-1", AgentVersion = "1.4.0", Labels = { ["rack"] = "a5" }, BootedMs = 1_000, StartedMs = 5_000 },
@@ -38,13 +38,13 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
     }
 
     [Fact]
-    public void Metrics_have_the_names_of_OpenTelemetry_and_each_core_once()
+    public void Uses_OpenTelemetry_metric_names_and_reports_each_core_once()
     {
-        var sampled = Sampled(60_000, [5_000, 2_500, 100, 4_096, 77, long.MinValue, 45_500, 9]);
-        var request = Assert.Single(OtlpMetrics.Requests(
+        var sampled = CreateSampledEvent(60_000, [5_000, 2_500, 100, 4_096, 77, long.MinValue, 45_500, 9]);
+        var request = Assert.Single(OtlpMetrics.CreateRequests(
             [new OutputSample(new NodeIdentity { Name = "web-1", BootedMs = 1_000, StartedMs = 5_000 }, sampled, null)]));
         var lines = request.ResourceMetrics[0].ScopeMetrics[0].Metrics.SelectMany(m => (m.Sum?.DataPoints ?? m.Gauge.DataPoints)
-            .Select(p => $"{m.Name}{{{string.Join(",", p.Attributes.Select(a => $"{a.Key}={Text(a.Value)}"))}}} {p.AsDouble} {m.Unit} "
+            .Select(p => $"{m.Name}{{{string.Join(",", p.Attributes.Select(a => $"{a.Key}={FormatValue(a.Value)}"))}}} {p.AsDouble} {m.Unit} "
                 + $"{(m.Sum is not { } sum ? "gauge" : sum.IsMonotonic ? "counter" : "sum")} from {p.StartTimeUnixNano / 1_000_000}"));
         Assert.Equal(
             [
@@ -58,7 +58,7 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
             ],
             lines);
 
-        static string Text(AnyValue value) => value.ValueCase == AnyValue.ValueOneofCase.IntValue ? $"{value.IntValue}" : value.StringValue;
+        static string FormatValue(AnyValue value) => value.ValueCase == AnyValue.ValueOneofCase.IntValue ? $"{value.IntValue}" : value.StringValue;
     }
 
     [Theory]
@@ -72,12 +72,12 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
     [InlineData("hw.status", "state", "sum hw.status{hw.state}; gauge hw.status.ratio{hw.state}")]
     [InlineData(
         "hw.physical_disk.endurance_utilization", "state", "gauge hw.physical_disk.endurance_utilization{hw.state,hw.physical_disk.state}")]
-    public void Conventional_and_unreserved_names_are_sent_beside_the_earlier_ones(string name, string attribute, string expected)
+    public void Sends_conventional_and_unreserved_names_alongside_the_legacy_names(string name, string attribute, string expected)
     {
-        var schema = new MetricSchema([Gauge(name, "1", 0, (attribute, "value"))]);
+        var schema = new MetricSchema([CreateGauge(name, "1", 0, (attribute, "value"))]);
         var sampled = new NodeSampled("n-1", 1, schema, new Sample(60_000, [1], []), new NodeVitals());
 
-        var request = Assert.Single(OtlpMetrics.Requests([new OutputSample(new NodeIdentity(), sampled, null)]));
+        var request = Assert.Single(OtlpMetrics.CreateRequests([new OutputSample(new NodeIdentity(), sampled, null)]));
 
         var sent = request.ResourceMetrics[0].ScopeMetrics[0].Metrics
             .Select(m => (Metric: m, Assert.Single(m.Sum?.DataPoints ?? m.Gauge.DataPoints).Attributes))
@@ -88,102 +88,102 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
     }
 
     [Fact]
-    public async Task A_refused_request_is_not_repeated_uncompressed_once_gzip_has_worked()
+    public async Task Does_not_retry_uncompressed_once_gzip_has_succeeded()
     {
-        await using var server = new OtlpDouble((number, _) => (number == 2 ? 500 : 200, []));
-        await RunAsync(server, "", () => server.Seen.Count >= 3);
-        Assert.All(server.Seen, request => Assert.Equal("gzip", request.Encoding));
-        Assert.NotEqual(server.Seen[1].Metrics, server.Seen[2].Metrics);
+        await using var server = new FakeOtlpCollector((number, _) => (number == 2 ? 500 : 200, []));
+        await RunAsync(server, "", () => server.Requests.Count >= 3);
+        Assert.All(server.Requests, request => Assert.Equal("gzip", request.Encoding));
+        Assert.NotEqual(server.Requests[1].Metrics, server.Requests[2].Metrics);
     }
 
     [Fact]
-    public async Task A_header_value_from_the_config_is_redacted_and_dropped_samples_are_stored_while_the_error_lasts()
+    public async Task Redacts_configured_header_values_and_persists_the_dropped_count_during_an_error()
     {
-        await using var server = new OtlpDouble((_, _) => (401, "unknown key plain-api-key"u8.ToArray()));
+        await using var server = new FakeOtlpCollector((_, _) => (401, "unknown key plain-api-key"u8.ToArray()));
         var log = await RunAsync(
-            server, "headers { X-Api-Key = plain-api-key }", () => OutputCheckpoints.In(_folder).Read().Outputs["a"].Dropped > 1);
+            server, "headers { X-Api-Key = plain-api-key }", () => OutputCheckpoints.CreateStore(_folder).Read().Outputs["a"].Dropped > 1);
         Assert.EndsWith("unknown key ***", Assert.Single(log), StringComparison.Ordinal);
     }
 
-    /// <summary>Found with a real receiver, which refuses a point without one.</summary>
+    /// <summary>Real OTLP receivers reject data points that have no value, so zero must be serialized explicitly.</summary>
     [Fact]
-    public void A_value_of_0_is_a_value()
+    public void Serializes_zero_values_explicitly()
     {
-        var sample = new OutputSample(new NodeIdentity(), Sampled(60_000, [0, 0, 0, 0, 0, 0, 0, 0]), null);
-        var sent = ExportMetricsServiceRequest.Parser.ParseFrom(Assert.Single(OtlpMetrics.Requests([sample])).ToByteArray());
+        var sample = new OutputSample(new NodeIdentity(), CreateSampledEvent(60_000, [0, 0, 0, 0, 0, 0, 0, 0]), null);
+        var sent = ExportMetricsServiceRequest.Parser.ParseFrom(Assert.Single(OtlpMetrics.CreateRequests([sample])).ToByteArray());
         var points = sent.ResourceMetrics[0].ScopeMetrics[0].Metrics.SelectMany(m => m.Sum?.DataPoints ?? m.Gauge.DataPoints).ToList();
         Assert.Equal(7, points.Count(p => p.ValueCase == NumberDataPoint.ValueOneofCase.AsDouble));
     }
 
     [Fact]
-    public async Task A_collector_that_is_busy_gets_the_same_round_again_after_the_pause_that_it_asks_for()
+    public async Task Retries_the_same_batch_when_the_collector_returns_503()
     {
-        await using var server = new OtlpDouble((number, http) =>
+        await using var server = new FakeOtlpCollector((number, context) =>
         {
-            http.Response.Headers.RetryAfter = "1";
+            context.Response.Headers.RetryAfter = "1";
             return (number == 1 ? 503 : 200, []);
         });
-        var seen = await RunAsync(server, "headers { Authorization = \"env:TOKEN\" }", () => server.Seen.Count >= 3);
-        Assert.Equal(server.Seen[0].Metrics, server.Seen[1].Metrics);
-        var first = server.Seen[0];
+        var logLines = await RunAsync(server, "headers { Authorization = \"env:TOKEN\" }", () => server.Requests.Count >= 3);
+        Assert.Equal(server.Requests[0].Metrics, server.Requests[1].Metrics);
+        var first = server.Requests[0];
         Assert.Equal(("/v1/metrics", "gzip", "Bearer s3cret"), (first.Path, first.Encoding, first.Authorization));
-        Assert.Contains("answered 503", seen.First(), StringComparison.Ordinal);
-        Assert.Contains("works again", seen.Last(), StringComparison.Ordinal);
+        Assert.Contains("answered 503", logLines.First(), StringComparison.Ordinal);
+        Assert.Contains("works again", logLines.Last(), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_receiver_that_can_not_unpack_gets_it_plain_from_then_on()
+    public async Task Stops_compressing_when_the_collector_does_not_support_gzip()
     {
-        await using var server = new OtlpDouble((_, http) => (http.Request.Headers.ContentEncoding.Count > 0 ? 500 : 200, []));
-        var log = await RunAsync(server, "", () => server.Seen.Count >= 4);
-        Assert.Equal(["gzip", "", "", ""], server.Seen.Take(4).Select(s => s.Encoding));
+        await using var server = new FakeOtlpCollector((_, context) => (context.Request.Headers.ContentEncoding.Count > 0 ? 500 : 200, []));
+        var log = await RunAsync(server, "", () => server.Requests.Count >= 4);
+        Assert.Equal(["gzip", "", "", ""], server.Requests.Take(4).Select(s => s.Encoding));
         Assert.Empty(log);
     }
 
     [Fact]
-    public async Task What_is_refused_for_good_is_not_sent_again_and_operators_read_why()
+    public async Task Drops_a_permanently_rejected_batch_and_logs_the_reason()
     {
         var refusal = new ClusterMonitor.Seed.Outputs.Kinds.Otlp.Status { Message = "no such tenant, Bearer s3cret" }.ToByteArray();
-        await using var server = new OtlpDouble((_, _) => (401, refusal));
-        var log = await RunAsync(server, "headers { Authorization = \"env:TOKEN\" }", () => server.Seen.Count >= 4);
-        var times = server.Seen
+        await using var server = new FakeOtlpCollector((_, _) => (401, refusal));
+        var log = await RunAsync(server, "headers { Authorization = \"env:TOKEN\" }", () => server.Requests.Count >= 4);
+        var times = server.Requests
             .Select(s => s.Metrics.ResourceMetrics[0].ScopeMetrics[0].Metrics[0].Gauge.DataPoints[0].TimeUnixNano)
             .ToList();
-        Assert.Equal(times.Count / 2, times.Distinct().Count()); // packed and plain
+        Assert.Equal(times.Count / 2, times.Distinct().Count()); // Sent with and without gzip.
         Assert.EndsWith("the server answered 401: no such tenant, ***", Assert.Single(log), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_part_that_is_refused_is_counted_in_words()
+    public async Task Logs_the_rejected_data_point_count_of_a_partial_success()
     {
-        var part = new ExportMetricsPartialSuccess { RejectedDataPoints = 3, ErrorMessage = "out of order" };
-        await using var server = new OtlpDouble((_, _) => (200, new ExportMetricsServiceResponse { PartialSuccess = part }.ToByteArray()));
-        var log = await RunAsync(server, "", () => server.Seen.Count >= 2);
+        var partialSuccess = new ExportMetricsPartialSuccess { RejectedDataPoints = 3, ErrorMessage = "out of order" };
+        await using var server = new FakeOtlpCollector((_, _) => (200, new ExportMetricsServiceResponse { PartialSuccess = partialSuccess }.ToByteArray()));
+        var log = await RunAsync(server, "", () => server.Requests.Count >= 2);
         Assert.EndsWith("it refused 3 values: out of order", Assert.Single(log), StringComparison.Ordinal);
     }
 
-    /// <summary>Sends a sample each second until something holds, and gives the lines of the log.</summary>
-    private async Task<IReadOnlyCollection<string>> RunAsync(OtlpDouble server, string more, Func<bool> holds)
+    /// <summary>Runs the output and feeds it samples until the condition is true, then returns the logged messages.</summary>
+    private async Task<IReadOnlyCollection<string>> RunAsync(FakeOtlpCollector server, string extraConfig, Func<bool> stopCondition)
     {
         var log = new ConcurrentQueue<string>();
         var channels = new ChannelDependencies(TimeProvider.System, name => name == "TOKEN" ? "Bearer s3cret" : null);
         var url = await server.StartAsync();
-        var block = HoconReader.Read($"url = \"{url}\", samples = 1s, {more}", "seed.conf");
-        var kind = OtlpOutput.Read(new ReceiverFields("a", block), channels);
-        var ledgers = new OutputEventSources(ActorRefs.Nobody, ActorRefs.Nobody, ActorRefs.Nobody);
-        var needs = new OutputDependencies(_source, ledgers, ActorRefs.Nobody, ActorRefs.Nobody, OutputCheckpoints.In(_folder), channels)
+        var config = HoconReader.Read($"url = \"{url}\", samples = 1s, {extraConfig}", "seed.conf");
+        var kind = OtlpOutput.FromConfig(new ReceiverFields("a", config), channels);
+        var eventSources = new OutputEventSources(ActorRefs.Nobody, ActorRefs.Nobody, ActorRefs.Nobody);
+        var dependencies = new OutputDependencies(_source, eventSources, ActorRefs.Nobody, ActorRefs.Nobody, OutputCheckpoints.CreateStore(_folder), channels)
         {
             Log = (_, text) => log.Enqueue(text),
         };
         using var stop = new CancellationTokenSource();
-        var runner = new OutputRunner(new Output("a", kind), needs);
+        var runner = new OutputRunner(new Output("a", kind), dependencies);
         var running = runner.RunAsync(stop.Token);
         var timeMs = 60_000L;
         await AwaitConditionAsync(
             () =>
             {
-                _source.Tell(Sampled(timeMs += 100, [5_000, 2_500, 100, 4_096, 77, 1, 45_500, 9]), null);
-                return Task.FromResult(holds());
+                _source.Tell(CreateSampledEvent(timeMs += 100, [5_000, 2_500, 100, 4_096, 77, 1, 45_500, 9]), null);
+                return Task.FromResult(stopCondition());
             },
             TimeSpan.FromSeconds(30),
             TimeSpan.FromMilliseconds(20));
@@ -192,9 +192,9 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
         return log;
     }
 
-    private static NodeSampled Sampled(long timeMs, long[] values) =>
+    private static NodeSampled CreateSampledEvent(long timeMs, long[] values) =>
         new("n-1", 1, s_schema, new Sample(timeMs, values, []), new NodeVitals());
 
-    private static MetricDescriptor Gauge(string name, string unit, int scale, params (string Key, string Value)[] attributes) =>
+    private static MetricDescriptor CreateGauge(string name, string unit, int scale, params (string Key, string Value)[] attributes) =>
         MetricDescriptor.Of(name, unit, MetricKind.Gauge, scale, attributes);
 }

@@ -2,16 +2,16 @@ using ClusterMonitor.Seed.Outputs;
 
 namespace ClusterMonitor.Seed.Tests.Outputs;
 
-/// <summary>An output that fails again and again, over ledgers that grow meanwhile.</summary>
+/// <summary>Tests delivery to an output that fails repeatedly while new events are recorded.</summary>
 public sealed class OutputRunnerTests : TestKit, IDisposable
 {
     private static readonly string[] s_nodes = ["n-1", "n-2", "n-3"];
     private readonly DataFolder _folder = new(Directory.CreateTempSubdirectory("output-").FullName);
-    private readonly Ledgers _ledgers = new();
+    private readonly FakeEventStore _eventStore = new();
     private readonly OutputSource _source = new();
     private readonly ConcurrentQueue<string> _log = [];
 
-    public OutputRunnerTests() => _folder.Create(_folder.Seed);
+    public OutputRunnerTests() => _folder.Create(_folder.SeedDirectory);
 
     void IDisposable.Dispose()
     {
@@ -24,120 +24,120 @@ public sealed class OutputRunnerTests : TestKit, IDisposable
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public async Task Every_change_and_alert_arrives_once_and_in_order_however_often_sending_fails(int number)
+    public async Task Delivers_every_event_once_and_in_order_despite_failures_and_restarts(int randomSeed)
     {
-        var dice = new Random(number);
-        var taken = new ConcurrentQueue<OutputEvent>();
+        var random = new Random(randomSeed);
+        var received = new ConcurrentQueue<OutputEvent>();
         var timeMs = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds();
-        for (var start = 0; start < 4; start++)
+        for (var attempt = 0; attempt < 4; attempt++)
         {
-            // The seed itself ends and starts in between.
+            // Each iteration simulates a seed restart.
             using var stop = new CancellationTokenSource();
-            var kind = new Flaky(dice, taken, Step) { SendsAll = start == 3 };
-            var running = Runner(kind).RunAsync(stop.Token);
-            await kind.Done.WaitAsync(TimeSpan.FromSeconds(30));
+            var output = new FlakyOutput(random, received, GenerateEvent) { ShouldDrain = attempt == 3 };
+            var running = CreateRunner(output).RunAsync(stop.Token);
+            await output.Completion.WaitAsync(TimeSpan.FromSeconds(30));
             await stop.CancelAsync();
             await running;
         }
 
-        Assert.Equal(_ledgers.Count, taken.Count);
-        Assert.Equal(taken.Count, taken.Select(e => e.Id).Distinct().Count());
-        foreach (var (subject, wanted) in _ledgers.Texts())
+        Assert.Equal(_eventStore.Count, received.Count);
+        Assert.Equal(received.Count, received.Select(e => e.Id).Distinct().Count());
+        foreach (var (subject, expectedTopics) in _eventStore.GetExpectedTopics())
         {
-            Assert.Equal(wanted, taken.Where(e => e.Subject == subject).Select(e => string.Join('.', e.Topic)));
+            Assert.Equal(expectedTopics, received.Where(e => e.Subject == subject).Select(e => string.Join('.', e.Topic)));
         }
 
-        void Step()
+        void GenerateEvent()
         {
-            // Several changes of a node may share a millisecond.
-            timeMs += dice.Next(3);
-            this.Step(dice, timeMs);
+            // Several state changes of one node can have the same timestamp.
+            timeMs += random.Next(3);
+            this.GenerateEvent(random, timeMs);
         }
     }
 
     [Fact]
-    public async Task Operators_read_why_it_fails_and_no_secret()
+    public async Task Reports_an_output_error_with_secrets_redacted()
     {
         using var stop = new CancellationTokenSource();
         var fleet = CreateTestProbe();
-        var running = Runner(new Broken(), fleet).RunAsync(stop.Token);
+        var running = CreateRunner(new FailingOutput(), fleet).RunAsync(stop.Token);
         var warning = fleet.ExpectMsg<WarningRaised>();
         Assert.Equal("output bus: a bus: *** is wrong\\nhere".Replace("\\n", " ", StringComparison.Ordinal), warning.Text);
         Assert.Equal("bus: a bus: *** is wrong here", Assert.Single(_log));
-        Assert.Equal("a bus: *** is wrong here", OutputCheckpoints.In(_folder).Read().Outputs["bus"].Trouble);
+        Assert.Equal("a bus: *** is wrong here", OutputCheckpoints.CreateStore(_folder).Read().Outputs["bus"].Trouble);
         await stop.CancelAsync();
         await running;
     }
 
-    private OutputRunner Runner(IOutput kind, IActorRef? fleet = null)
+    private OutputRunner CreateRunner(IOutput output, IActorRef? fleet = null)
     {
-        var actor = Sys.ActorOf(Props.Create(() => new LedgerActor(_ledgers)));
-        var needs = new OutputDependencies(
+        var actor = Sys.ActorOf(Props.Create(() => new EventStoreActor(_eventStore)));
+        var dependencies = new OutputDependencies(
             _source,
             new OutputEventSources(actor, actor, actor),
             actor,
             fleet ?? CreateTestProbe(),
-            OutputCheckpoints.In(_folder),
+            OutputCheckpoints.CreateStore(_folder),
             new ChannelDependencies(TimeProvider.System, _ => "s3cret"))
         {
             Log = (_, text) => _log.Enqueue(text),
-            Pause = new ExponentialBackoff(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5)),
+            RetryBackoff = new ExponentialBackoff(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5)),
         };
-        return new OutputRunner(new Output("bus", kind), needs);
+        return new OutputRunner(new Output("bus", output), dependencies);
     }
 
-    private void Step(Random dice, long timeMs)
+    private void GenerateEvent(Random random, long timeMs)
     {
-        if (dice.Next(5) == 0)
+        if (random.Next(5) == 0)
         {
-            _ledgers.StepAlert(dice, timeMs);
+            _eventStore.AddAlertEvent(random, timeMs);
             return;
         }
 
-        var id = s_nodes[dice.Next(s_nodes.Length)];
-        var state = dice.Next(2) == 0 ? AvailabilityUp : AvailabilityDown;
-        _ledgers.Change(id, state, timeMs);
+        var id = s_nodes[random.Next(s_nodes.Length)];
+        var state = random.Next(2) == 0 ? AvailabilityUp : AvailabilityDown;
+        _eventStore.AddStateChange(id, state, timeMs);
         _source.Tell(new NodeStatusChanged(id, null, new NodeStanding { State = state, SinceMs = timeMs }), null);
     }
 
-    /// <summary>What the seed's books have.</summary>
-    private sealed class Ledgers
+    /// <summary>Holds the availability and alert history that the runner queries.</summary>
+    private sealed class FakeEventStore
     {
-        private readonly Lock _gate = new();
+        private readonly Lock _lock = new();
         private readonly List<StateChanged> _changes = [];
         private readonly List<AlertInfo> _alerts = [];
-        private readonly List<string> _steps = [];
+        private readonly List<string> _alertEvents = [];
 
         public int Count
         {
             get
             {
-                lock (_gate)
+                lock (_lock)
                 {
-                    return _changes.Count + _steps.Count;
+                    return _changes.Count + _alertEvents.Count;
                 }
             }
         }
 
-        public void Change(string id, AvailabilityState state, long timeMs)
+        public void AddStateChange(string id, AvailabilityState state, long timeMs)
         {
-            lock (_gate)
+            lock (_lock)
             {
                 _changes.Add(new StateChanged { NodeId = id, Name = id, To = state, TimeMs = timeMs });
             }
         }
 
-        /// <summary>An alert fires, or the last one is over.</summary>
-        public void StepAlert(Random dice, long timeMs)
+        /// <summary>Fires a new alert or resolves the most recent one.</summary>
+        public void AddAlertEvent(Random random, long timeMs)
         {
-            lock (_gate)
+            lock (_lock)
             {
-                if (_alerts is [.., { State: AlertState.Firing } last] && dice.Next(2) == 0)
+                if (_alerts is [.., { State: AlertState.Firing } last] && random.Next(2) == 0)
                 {
-                    var over = last.Clone();
-                    (over.State, over.ResolvedMs) = (AlertState.Resolved, timeMs);
-                    _alerts[^1] = over;
-                    _steps.Add($"{last.Id} resolved");
+                    var resolved = last.Clone();
+                    (resolved.State, resolved.ResolvedMs) = (AlertState.Resolved, timeMs);
+                    _alerts[^1] = resolved;
+                    _alertEvents.Add($"{last.Id} resolved");
                 }
                 else
                 {
@@ -150,104 +150,104 @@ public sealed class OutputRunnerTests : TestKit, IDisposable
                         Node = "n",
                         FiredMs = timeMs,
                     });
-                    _steps.Add($"{_alerts[^1].Id} firing");
+                    _alertEvents.Add($"{_alerts[^1].Id} firing");
                 }
             }
         }
 
-        public Dictionary<string, List<string>> Texts()
+        public Dictionary<string, List<string>> GetExpectedTopics()
         {
-            lock (_gate)
+            lock (_lock)
             {
                 return _changes.Select(c => (Subject: $"node:{c.NodeId}", Text: $"node.{c.To.Word()}.{c.Name}"))
-                    .Concat(_steps.Select(s => s.Split(' ')).Select(s => (Subject: $"alert:{s[0]}", Text: $"alert.{s[1]}.warning.r.n")))
+                    .Concat(_alertEvents.Select(s => s.Split(' ')).Select(s => (Subject: $"alert:{s[0]}", Text: $"alert.{s[1]}.warning.r.n")))
                     .GroupBy(t => t.Subject)
                     .ToDictionary(g => g.Key, g => g.Select(t => t.Text).ToList());
             }
         }
 
-        public IMessage Answer(EventsQuery query)
+        public IMessage Query(EventsQuery query)
         {
-            lock (_gate)
+            lock (_lock)
             {
                 return new EventsAnswer { Transitions = { _changes.Where(c => c.NodeId == query.Node && c.TimeMs >= query.FromMs) } };
             }
         }
 
-        public IMessage Answer(AlertsQuery query)
+        public IMessage Query(AlertsQuery query)
         {
-            lock (_gate)
+            lock (_lock)
             {
                 return new AlertsAnswer { Alerts = { _alerts.Where(a => a.ResolvedMs == 0 || a.ResolvedMs >= query.FromMs) } };
             }
         }
     }
 
-    private sealed class LedgerActor : ReceiveActor
+    private sealed class EventStoreActor : ReceiveActor
     {
-        public LedgerActor(Ledgers ledgers)
+        public EventStoreActor(FakeEventStore eventStore)
         {
-            Receive<EventsQuery>(q => Sender.Tell(ledgers.Answer(q)));
-            Receive<AlertsQuery>(q => Sender.Tell(ledgers.Answer(q)));
+            Receive<EventsQuery>(q => Sender.Tell(eventStore.Query(q)));
+            Receive<AlertsQuery>(q => Sender.Tell(eventStore.Query(q)));
         }
     }
 
-    /// <summary>Confirms some events and then fails. In between more happens.</summary>
-    private sealed class Flaky(Random dice, ConcurrentQueue<OutputEvent> taken, Action happen) : IOutput
+    /// <summary>An output that fails at random while confirming events and generates new events between batches.</summary>
+    private sealed class FlakyOutput(Random random, ConcurrentQueue<OutputEvent> received, Action generateEvent) : IOutput
     {
-        private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private int _left = 60;
+        private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private int _remainingEvents = 60;
 
-        /// <summary>Whether it is done only when nothing is left to send.</summary>
-        public bool SendsAll { get; init; }
+        /// <summary>If true, the output completes only after all pending events are sent.</summary>
+        public bool ShouldDrain { get; init; }
 
-        public Task Done => _done.Task;
-        public string Where => "a bus";
-        public TimeSpan? SampleEvery => null;
+        public Task Completion => _completion.Task;
+        public string Description => "a bus";
+        public TimeSpan? SampleInterval => null;
 
         public async Task RunAsync(OutputRun run, CancellationToken token)
         {
             while (true)
             {
-                var events = await run.Events.NextAsync(token);
+                var events = await run.Events.ReadPendingAsync(token);
                 foreach (var e in events)
                 {
-                    if (dice.Next(4) == 0)
+                    if (random.Next(4) == 0)
                     {
                         throw new OutputException("it ended");
                     }
 
-                    taken.Enqueue(e);
+                    received.Enqueue(e);
                     run.Events.Confirm(e);
-                    run.Save();
+                    run.SaveProgress();
                 }
 
-                run.Works();
-                if (_left == 0 && (events.Count == 0 || !SendsAll))
+                run.ReportSuccess();
+                if (_remainingEvents == 0 && (events.Count == 0 || !ShouldDrain))
                 {
-                    _done.TrySetResult();
+                    _completion.TrySetResult();
                     await new TaskCompletionSource().Task.WaitAsync(token);
                 }
 
-                for (var count = Math.Min(_left, dice.Next(8)); count > 0; count--)
+                for (var count = Math.Min(_remainingEvents, random.Next(8)); count > 0; count--)
                 {
-                    happen();
-                    _left--;
+                    generateEvent();
+                    _remainingEvents--;
                 }
             }
         }
 
-        public Task TryAsync(SecretRedactor vault, CancellationToken token) => Task.CompletedTask;
+        public Task TestAsync(SecretRedactor redactor, CancellationToken token) => Task.CompletedTask;
     }
 
-    private sealed class Broken : IOutput
+    private sealed class FailingOutput : IOutput
     {
-        public string Where => "a bus";
-        public TimeSpan? SampleEvery => null;
+        public string Description => "a bus";
+        public TimeSpan? SampleInterval => null;
 
         public Task RunAsync(OutputRun run, CancellationToken token) =>
-            throw new OutputException($"{run.Vault.Reveal(Secret.TryParse("env:X")!)} is wrong\nhere");
+            throw new OutputException($"{run.Redactor.Resolve(Secret.TryParse("env:X")!)} is wrong\nhere");
 
-        public Task TryAsync(SecretRedactor vault, CancellationToken token) => Task.CompletedTask;
+        public Task TestAsync(SecretRedactor redactor, CancellationToken token) => Task.CompletedTask;
     }
 }

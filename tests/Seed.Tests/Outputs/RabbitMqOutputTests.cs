@@ -5,12 +5,12 @@ namespace ClusterMonitor.Seed.Tests.Outputs;
 
 public sealed class RabbitMqOutputTests : TestKit, IDisposable
 {
-    private static readonly ChannelDependencies s_channels = new(TimeProvider.System, _ => null);
+    private static readonly ChannelDependencies s_channelDependencies = new(TimeProvider.System, _ => null);
 
     private readonly DataFolder _folder = new(Directory.CreateTempSubdirectory("rabbitmq-").FullName);
     private readonly ConcurrentQueue<string> _log = [];
 
-    public RabbitMqOutputTests() => _folder.Create(_folder.Seed);
+    public RabbitMqOutputTests() => _folder.Create(_folder.SeedDirectory);
 
     void IDisposable.Dispose()
     {
@@ -20,9 +20,9 @@ public sealed class RabbitMqOutputTests : TestKit, IDisposable
     }
 
     [Fact]
-    public async Task Questions_are_consumed_from_a_broker_that_refuses_transient_queues()
+    public async Task Consumes_requests_from_a_broker_that_rejects_transient_queues()
     {
-        await using var broker = new AmqpDouble();
+        await using var broker = new FakeAmqpBroker();
 
         await RunAsync(broker, () => broker.Events.Contains("consume") && broker.Events.Contains("publish sample.web-1"));
 
@@ -30,9 +30,9 @@ public sealed class RabbitMqOutputTests : TestKit, IDisposable
     }
 
     [Fact]
-    public async Task A_refused_queue_is_reported_and_does_not_stop_samples()
+    public async Task Logs_a_denied_queue_declaration_and_keeps_publishing_samples()
     {
-        await using var broker = new AmqpDouble { DeniesQueues = true };
+        await using var broker = new FakeAmqpBroker { DeniesQueues = true };
 
         await RunAsync(broker, () => !_log.IsEmpty && broker.Events.Contains("publish sample.web-1"));
 
@@ -40,43 +40,43 @@ public sealed class RabbitMqOutputTests : TestKit, IDisposable
     }
 
     [Fact]
-    public async Task Testing_the_output_fails_when_the_queue_is_refused()
+    public async Task Connection_test_fails_when_the_queue_declaration_is_denied()
     {
-        await using var broker = new AmqpDouble { DeniesQueues = true };
+        await using var broker = new FakeAmqpBroker { DeniesQueues = true };
 
-        var error = await Assert.ThrowsAsync<OutputException>(() => Read(broker).TryAsync(new SecretRedactor(_ => null), CancellationToken.None));
+        var error = await Assert.ThrowsAsync<OutputException>(() => CreateOutput(broker).TestAsync(new SecretRedactor(_ => null), CancellationToken.None));
 
         Assert.Contains("ACCESS_REFUSED", error.Message, StringComparison.Ordinal);
     }
 
-    private static IOutput Read(AmqpDouble broker)
+    private static IOutput CreateOutput(FakeAmqpBroker broker)
     {
-        var block = HoconReader.Read($"server = \"127.0.0.1:{broker.Port}\", tls = off, samples = 1s, questions = on", "seed.conf");
-        return RabbitMqOutput.Read(new ReceiverFields("bus", block), s_channels);
+        var config = HoconReader.Read($"server = \"127.0.0.1:{broker.Port}\", tls = off, samples = 1s, questions = on", "seed.conf");
+        return RabbitMqOutput.FromConfig(new ReceiverFields("bus", config), s_channelDependencies);
     }
 
-    private async Task RunAsync(AmqpDouble broker, Func<bool> until)
+    private async Task RunAsync(FakeAmqpBroker broker, Func<bool> stopCondition)
     {
         var source = new OutputSource();
         var schema = new MetricSchema([MetricDescriptor.Of("system.uptime", "s", MetricKind.Gauge, 0)]);
         source.Tell(new NodeStatusChanged("n-1", new NodeIdentity { Name = "web-1" }, null), null);
         source.Tell(new NodeSampled("n-1", 1, schema, new Sample(60_000, [1], []), new NodeVitals()), null);
-        var ledger = Sys.ActorOf(Props.Create(() => new EmptyLedger()));
-        var needs = new OutputDependencies(
-            source, new OutputEventSources(ledger, ledger, ledger), ActorRefs.Nobody, ActorRefs.Nobody, OutputCheckpoints.In(_folder), s_channels)
+        var eventSource = Sys.ActorOf(Props.Create(() => new EmptyEventSource()));
+        var dependencies = new OutputDependencies(
+            source, new OutputEventSources(eventSource, eventSource, eventSource), ActorRefs.Nobody, ActorRefs.Nobody, OutputCheckpoints.CreateStore(_folder), s_channelDependencies)
         {
             Log = (_, text) => _log.Enqueue(text),
         };
         using var stop = new CancellationTokenSource();
-        var running = new OutputRunner(new Output("bus", Read(broker)), needs).RunAsync(stop.Token);
-        await AwaitConditionAsync(() => Task.FromResult(until()), TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(20));
+        var running = new OutputRunner(new Output("bus", CreateOutput(broker)), dependencies).RunAsync(stop.Token);
+        await AwaitConditionAsync(() => Task.FromResult(stopCondition()), TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(20));
         await stop.CancelAsync();
         await running;
     }
 
-    private sealed class EmptyLedger : ReceiveActor
+    private sealed class EmptyEventSource : ReceiveActor
     {
-        public EmptyLedger()
+        public EmptyEventSource()
         {
             Receive<EventsQuery>(_ => Sender.Tell(new EventsAnswer()));
             Receive<AlertsQuery>(_ => Sender.Tell(new AlertsAnswer()));

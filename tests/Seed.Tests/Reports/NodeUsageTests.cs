@@ -5,43 +5,43 @@ namespace ClusterMonitor.Seed.Tests.Reports;
 
 public sealed class NodeUsageTests
 {
-    private const long Hour = 3_600_000;
+    private const long HourMs = 3_600_000;
 
     [Fact]
-    public void Traffic_is_the_growth_of_the_counter_from_the_last_reading_before() =>
-        Assert.Equal(70, NodeUsage.Growth([At(9, 100), At(10, 130), At(11, 170)], 10 * Hour, 12 * Hour));
+    public void Measures_growth_from_the_last_reading_before_the_period() =>
+        Assert.Equal(70, NodeUsage.CalculateIncrease([CreatePoint(9, 100), CreatePoint(10, 130), CreatePoint(11, 170)], 10 * HourMs, 12 * HourMs));
 
     [Fact]
-    public void A_counter_that_starts_over_has_grown_from_zero_and_not_by_4_GB() =>
-        Assert.Equal(30 + 5, NodeUsage.Growth([At(9, 3_000_000_000), At(10, 3_000_000_030), At(11, 5)], 10 * Hour, 12 * Hour));
+    public void Treats_a_counter_decrease_as_a_reset_instead_of_a_32_bit_wraparound() =>
+        Assert.Equal(30 + 5, NodeUsage.CalculateIncrease([CreatePoint(9, 3_000_000_000), CreatePoint(10, 3_000_000_030), CreatePoint(11, 5)], 10 * HourMs, 12 * HourMs));
 
     [Fact]
-    public void What_was_sent_while_nobody_read_the_counter_counts() =>
-        Assert.Equal(900, NodeUsage.Growth([At(9, 100), At(10, 200), At(40, 1_000)], 10 * Hour, 48 * Hour));
+    public void Includes_growth_during_a_gap_in_readings() =>
+        Assert.Equal(900, NodeUsage.CalculateIncrease([CreatePoint(9, 100), CreatePoint(10, 200), CreatePoint(40, 1_000)], 10 * HourMs, 48 * HourMs));
 
     [Fact]
-    public void A_month_that_begins_at_half_an_hour_takes_half_of_that_hour() =>
-        Assert.Equal(15 + 40, NodeUsage.Growth([At(9, 100), At(10, 130), At(11, 170)], (10 * Hour) + (Hour / 2), 12 * Hour));
+    public void Prorates_the_first_hour_when_the_period_starts_at_a_half_hour() =>
+        Assert.Equal(15 + 40, NodeUsage.CalculateIncrease([CreatePoint(9, 100), CreatePoint(10, 130), CreatePoint(11, 170)], (10 * HourMs) + (HourMs / 2), 12 * HourMs));
 
     [Fact]
-    public void Without_a_reading_before_the_rates_of_the_first_hour_count() =>
-        Assert.Equal(3_600 + 40, NodeUsage.Growth([At(10, 130), At(11, 170)], 10 * Hour, 12 * Hour));
+    public void Uses_the_rate_of_the_first_hour_when_there_is_no_earlier_reading() =>
+        Assert.Equal(3_600 + 40, NodeUsage.CalculateIncrease([CreatePoint(10, 130), CreatePoint(11, 170)], 10 * HourMs, 12 * HourMs));
 
     [Fact]
-    public void What_was_never_read_is_not_known() => Assert.True(double.IsNaN(NodeUsage.Growth([], 0, Hour)));
+    public void Returns_NaN_when_there_are_no_readings() => Assert.True(double.IsNaN(NodeUsage.CalculateIncrease([], 0, HourMs)));
 
-    // 50 GB before a reboot in hour 10, then `after` GB in the rest of that hour and 2 GB in the next.
+    // The node sends 50 GB before a reboot in hour 10, `after` GB in the rest of that hour, and 2 GB in hour 11.
     [Theory]
     [InlineData(700, 1, 1)]
-    [InlineData(3, 4, 4)] // the new reading is above the old one
-    [InlineData(700, 1, 750)] // the hour has two schemas and keeps its highest reading
-    public void Traffic_before_a_reboot_in_the_same_hour_counts(double start, double after, double last)
+    [InlineData(3, 4, 4)] // The new reading exceeds the old one.
+    [InlineData(700, 1, 750)] // With two schemas, the hour keeps its highest reading.
+    public void Includes_traffic_before_a_reboot_in_the_same_hour(double start, double after, double last)
     {
-        HistoryPoint[] hours = [Gigabytes(9, 0, start), Gigabytes(10, 50 + after, last), Gigabytes(11, 2, after + 2)];
-        Assert.Equal(52 + after, NodeUsage.Growth(hours, 10 * Hour, 12 * Hour) / 1e9, 3);
+        HistoryPoint[] hours = [CreateGigabytePoint(9, 0, start), CreateGigabytePoint(10, 50 + after, last), CreateGigabytePoint(11, 2, after + 2)];
+        Assert.Equal(52 + after, NodeUsage.CalculateIncrease(hours, 10 * HourMs, 12 * HourMs) / 1e9, 3);
 
-        static HistoryPoint Gigabytes(int hour, double sent, double last) => At(hour, last * 1e9) with { Mean = sent * 1e9 / 3_600 };
+        static HistoryPoint CreateGigabytePoint(int hour, double sent, double last) => CreatePoint(hour, last * 1e9) with { Mean = sent * 1e9 / 3_600 };
     }
 
-    private static HistoryPoint At(int hour, double last) => new(hour * Hour, 3_600, 1, 1, 1) { Last = last };
+    private static HistoryPoint CreatePoint(int hour, double last) => new(hour * HourMs, 3_600, 1, 1, 1) { Last = last };
 }

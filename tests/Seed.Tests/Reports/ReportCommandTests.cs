@@ -2,15 +2,15 @@ using ClusterMonitor.Seed.Tests.Alerts.Notify;
 
 namespace ClusterMonitor.Seed.Tests.Reports;
 
-public sealed class ReportCommandTests : FolderTest
+public sealed class ReportCommandTests : DataFolderTestBase
 {
     [Fact]
-    public async Task The_settings_of_the_receiver_apply_unless_options_override_them()
+    public async Task Uses_receiver_settings_unless_options_override_them()
     {
         await using var smtp = new ScriptedServer(AcceptMailAsync);
-        Folder.Create(Folder.Seed);
+        Folder.Create(Folder.SeedDirectory);
         await File.WriteAllTextAsync(
-            Folder.Rules,
+            Folder.RulesFile,
             $$"""
             receivers.boss {
               type = email, server = "127.0.0.1:{{smtp.Port}}", tls = none, from = "monitor@example.org", to = ["boss@example.org"]
@@ -20,13 +20,13 @@ public sealed class ReportCommandTests : FolderTest
         var settings = SettingsLoader.Load(new Dictionary<string, string> { ["MONITOR_SEED_PORT"] = "0" }, HoconObject.Empty);
         var seed = await SeedHost.StartAsync(
             new SeedOptions(settings, Folder, "seed-1", TimeProvider.System, new Random(1)),
-            ProgramLog.ToStandardError(Quiet.Context(), settings));
-        using var running = SeedLock.TryTake(Folder, out _)!;
-        running.Tell(seed.Address);
+            ProgramLog.ToStandardError(TestCli.CreateContext(), settings));
+        using var seedLock = SeedLock.TryAcquire(Folder, out _)!;
+        seedLock.WriteAddress(seed.Address);
 
         string[] command = ["report", "--data", Folder.Path, "--to", "boss", "--csv", "outages"];
-        var byDefault = await Quiet.SeedAsync(command);
-        var overridden = await Quiet.SeedAsync([.. command, "--zone", "Asia/Tokyo", "--decimal-comma", "false"]);
+        var byDefault = await TestCli.RunSeedAsync(command);
+        var overridden = await TestCli.RunSeedAsync([.. command, "--zone", "Asia/Tokyo", "--decimal-comma", "false"]);
         await seed.StopAsync();
 
         Assert.True(byDefault.Code == 0, byDefault.Error);
@@ -34,19 +34,19 @@ public sealed class ReportCommandTests : FolderTest
         Assert.Contains("\uFEFFname,kind,from (Asia/Tokyo),", overridden.Output, StringComparison.Ordinal);
     }
 
-    private static async Task AcceptMailAsync(ScriptedServer.Talk talk)
+    private static async Task AcceptMailAsync(ScriptedServer.ScriptedConnection connection)
     {
-        await talk.SayAsync("220 ready\r\n");
+        await connection.SendAsync("220 ready\r\n");
         var isData = false;
-        while (await talk.HearAsync() is var line and not "QUIT")
+        while (await connection.ReceiveAsync() is var line and not "QUIT")
         {
             if (!isData || line == ".")
             {
                 isData = line == "DATA";
-                await talk.SayAsync(isData ? "354 continue\r\n" : "250 ok\r\n");
+                await connection.SendAsync(isData ? "354 continue\r\n" : "250 ok\r\n");
             }
         }
 
-        await talk.SayAsync("221 bye\r\n");
+        await connection.SendAsync("221 bye\r\n");
     }
 }

@@ -9,10 +9,10 @@ public sealed class ReportPlannerTests
     private const string Monthly = "report { every = month }, zone = Europe/Berlin";
 
     private readonly List<string> _keys = [];
-    private AlertsState _book = new();
+    private AlertsState _state = new();
 
     [Fact]
-    public void A_receiver_gets_each_month_once_when_it_is_over_in_its_time_zone()
+    public void Plans_each_monthly_report_once_at_month_end_in_the_receiver_time_zone()
     {
         Assert.Empty(Plan(Monthly, "2026-11-10T12:00Z"));
         Assert.Empty(Plan(Monthly, "2026-11-30T22:59Z"));
@@ -24,7 +24,7 @@ public sealed class ReportPlannerTests
     }
 
     [Fact]
-    public void What_fell_due_while_the_seed_was_off_is_sent_when_it_is_back_but_no_more_than_two()
+    public void Plans_at_most_two_missed_reports_after_seed_downtime()
     {
         Plan(Monthly, "2026-06-10T12:00Z");
         Restart();
@@ -33,7 +33,7 @@ public sealed class ReportPlannerTests
     }
 
     [Fact]
-    public void Another_time_zone_repeats_no_report()
+    public void Changing_the_time_zone_does_not_repeat_a_report()
     {
         Plan(Monthly, "2026-11-10T12:00Z");
         Assert.Equal(["2026-11"], Plan(Monthly, "2026-12-02T12:00Z"));
@@ -42,7 +42,7 @@ public sealed class ReportPlannerTests
     }
 
     [Fact]
-    public void A_clock_that_was_wrong_for_a_while_stops_no_reports()
+    public void Resumes_reports_after_a_future_clock_is_corrected()
     {
         Plan(Monthly, "2036-05-10T12:00Z");
         Assert.Empty(Plan(Monthly, "2026-11-10T12:00Z"));
@@ -50,7 +50,7 @@ public sealed class ReportPlannerTests
     }
 
     [Fact]
-    public void A_report_that_a_clock_jump_sent_early_is_sent_again_with_another_key()
+    public void Resends_a_report_with_a_new_key_when_a_clock_jump_sent_it_early()
     {
         Plan(Monthly, "2026-11-10T12:00Z");
         Assert.Equal(["2026-11"], Plan(Monthly, "2026-12-02T12:00Z"));
@@ -60,7 +60,7 @@ public sealed class ReportPlannerTests
     }
 
     [Fact]
-    public void A_report_waits_for_the_end_of_quiet_hours()
+    public void Defers_a_report_until_quiet_hours_end()
     {
         const string quiet = Monthly + """, quiet { from = "22:00", to = "07:00" }""";
         Plan(quiet, "2026-11-10T12:00Z");
@@ -68,23 +68,23 @@ public sealed class ReportPlannerTests
         Assert.Equal(["2026-11"], Plan(quiet, "2026-12-01T06:00Z"));
     }
 
-    private List<string> Plan(string keys, string at)
+    private List<string> Plan(string receiverConfig, string time)
     {
-        var rules = AlertScenario.Read($"receivers.boss {{ {keys} }}");
-        var life = new AlertLifecycle(_book);
-        var now = new ClockReading(DateTimeOffset.Parse(at, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds(), 1);
-        ReportPlanner.Plan(_book, life, rules, now);
-        var planned = life.Take().OfType<PagePlanned>().ToList();
+        var rules = AlertScenario.ParseRules($"receivers.boss {{ {receiverConfig} }}");
+        var lifecycle = new AlertLifecycle(_state);
+        var now = new ClockReading(DateTimeOffset.Parse(time, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds(), 1);
+        ReportPlanner.Plan(_state, lifecycle, rules, now);
+        var planned = lifecycle.DrainEvents().OfType<PagePlanned>().ToList();
         Assert.Equal(planned.Count, planned.DistinctBy(p => p.Key).Count());
-        Assert.All(planned, p => Assert.Contains(p.Key, _book.Pages));
+        Assert.All(planned, p => Assert.Contains(p.Key, _state.PendingNotifications));
         _keys.AddRange(planned.Select(p => p.Key));
         return planned.ConvertAll(p => p.Report.Period);
     }
 
     private void Restart()
     {
-        var saved = _book.ToSnapshot(default);
-        _book = new AlertsState();
-        _book.Load(saved, default);
+        var snapshot = _state.ToSnapshot(default);
+        _state = new AlertsState();
+        _state.Load(snapshot, default);
     }
 }

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Tests.Reports;
 
 public sealed class UptimeCalculatorTests
 {
-    private const long Minute = 60_000;
+    private const long MinuteMs = 60_000;
     private static readonly AvailabilityState[] States =
     [
         AvailabilityJoining, AvailabilityUp, AvailabilitySuspect, AvailabilityUnreachable, AvailabilityDown, AvailabilityLeft,
@@ -13,46 +13,46 @@ public sealed class UptimeCalculatorTests
     ];
 
     [Fact]
-    public void Sums_and_days_are_those_of_a_look_at_each_minute_and_of_the_ledger()
+    public void Totals_match_a_per_minute_calculation_and_the_availability_history()
     {
         for (var seed = 0; seed < 300; seed++)
         {
-            var dice = new Random(seed);
-            var ledger = new AvailabilityHistory();
-            for (long at = dice.Next(0, 3_000); at < 10_000; at += dice.Next(1, 900))
+            var random = new Random(seed);
+            var history = new AvailabilityHistory();
+            for (long atMinute = random.Next(0, 3_000); atMinute < 10_000; atMinute += random.Next(1, 900))
             {
-                ledger.Add(new StateChanged { TimeMs = at * Minute, From = ledger.State, To = States[dice.Next(States.Length)] });
+                history.Add(new StateChanged { TimeMs = atMinute * MinuteMs, From = history.State, To = States[random.Next(States.Length)] });
             }
 
-            var (from, to) = (dice.Next(0, 4_000), dice.Next(5_000, 12_000));
-            var days = Enumerable.Range(0, 1 + ((to - from) / 1440)).Select(d => (from + (d * 1440)) * Minute).Append(to * Minute).ToList();
-            var time = new UptimeCalculator(new StateTimeline("id", "n", [.. ledger.KnownSpans(0, from * Minute, to * Minute)]), days);
+            var (from, to) = (random.Next(0, 4_000), random.Next(5_000, 12_000));
+            var days = Enumerable.Range(0, 1 + ((to - from) / 1440)).Select(d => (from + (d * 1440)) * MinuteMs).Append(to * MinuteMs).ToList();
+            var calculator = new UptimeCalculator(new StateTimeline("id", "n", [.. history.GetReportIntervals(0, from * MinuteMs, to * MinuteMs)]), days);
 
-            var first = ledger.Transitions.FirstOrDefault(t => t.To != AvailabilityJoining)?.TimeMs ?? long.MaxValue;
-            var (up, down, upOfDay, downOfDay) = (0, 0, new int[days.Count], new int[days.Count]);
+            var first = history.Transitions.FirstOrDefault(t => t.To != AvailabilityJoining)?.TimeMs ?? long.MaxValue;
+            var (up, down, upByDay, downByDay) = (0, 0, new int[days.Count], new int[days.Count]);
             for (var minute = Math.Max(from, 0); minute < to; minute++)
             {
-                var state = minute * Minute < first ? AvailabilityLeft : ledger.At(minute * Minute)!.To;
+                var state = minute * MinuteMs < first ? AvailabilityLeft : history.GetTransitionAt(minute * MinuteMs)!.To;
                 var isUp = state is AvailabilityUp or AvailabilitySuspect;
                 var isDown = state is AvailabilityJoining or AvailabilityUnreachable or AvailabilityDown;
                 up += isUp ? 1 : 0;
                 down += isDown ? 1 : 0;
-                upOfDay[(minute - from) / 1440] += isUp ? 1 : 0;
-                downOfDay[(minute - from) / 1440] += isDown ? 1 : 0;
+                upByDay[(minute - from) / 1440] += isUp ? 1 : 0;
+                downByDay[(minute - from) / 1440] += isDown ? 1 : 0;
             }
 
-            Assert.Equal((seed, up, down), (seed, time.Thing.UpMs / Minute, time.Thing.DownMs / Minute));
-            var account = ledger.AccountOf((to - from) * Minute, to * Minute);
+            Assert.Equal((seed, up, down), (seed, calculator.Summary.UpMs / MinuteMs, calculator.Summary.DownMs / MinuteMs));
+            var totals = history.GetTotals((to - from) * MinuteMs, to * MinuteMs);
             Assert.Equal(
-                (account.Available, account.Missing, account.Excused),
-                (time.Thing.UpMs, time.Thing.DownMs, time.Thing.OffMs + time.Thing.MaintenanceMs + time.Thing.UnwatchedMs));
+                (totals.Available, totals.Unavailable, totals.Excluded),
+                (calculator.Summary.UpMs, calculator.Summary.DownMs, calculator.Summary.OffMs + calculator.Summary.MaintenanceMs + calculator.Summary.UnwatchedMs));
             Assert.Equal(
-                ledger.Outages((to - from) * Minute, to * Minute).Select(o => (o.FromMs, o.ToMs)),
-                time.Outages.Select(o => (o.FromMs, o.ToMs)));
+                history.GetOutages((to - from) * MinuteMs, to * MinuteMs).Select(o => (o.FromMs, o.ToMs)),
+                calculator.Outages.Select(o => (o.FromMs, o.ToMs)));
             for (var day = 0; day < days.Count - 1; day++)
             {
-                var counted = upOfDay[day] + downOfDay[day];
-                Assert.Equal(counted == 0 ? float.NaN : (float)upOfDay[day] / counted, time.Thing.Days[day], 5);
+                var counted = upByDay[day] + downByDay[day];
+                Assert.Equal(counted == 0 ? float.NaN : (float)upByDay[day] / counted, calculator.Summary.Days[day], 5);
             }
         }
     }
@@ -61,24 +61,24 @@ public sealed class UptimeCalculatorTests
     [InlineData(AvailabilityUnknown, 2, 1, 32)]
     [InlineData(AvailabilityUnknown, 61, 2, 20)]
     [InlineData(AvailabilityUp, 2, 2, 20)]
-    public void A_restart_of_the_seed_does_not_split_an_outage(AvailabilityState between, int minutes, int outages, int longest)
+    public void Short_seed_downtime_does_not_split_an_outage(AvailabilityState gapState, int minutes, int outages, int longest)
     {
-        var back = (10 + minutes) * Minute;
+        var resumeMs = (10 + minutes) * MinuteMs;
         StateInterval[] spans =
         [
-            new(AvailabilityDown, 0, 10 * Minute, ""), new(between, 10 * Minute, back, ""),
-            new(AvailabilityDown, back, back + (20 * Minute), ""),
+            new(AvailabilityDown, 0, 10 * MinuteMs, ""), new(gapState, 10 * MinuteMs, resumeMs, ""),
+            new(AvailabilityDown, resumeMs, resumeMs + (20 * MinuteMs), ""),
         ];
-        var thing = new UptimeCalculator(new StateTimeline("id", "n", spans), [0, 120 * Minute]).Thing;
-        Assert.Equal((outages, longest * Minute, 30 * Minute), (thing.Outages, thing.LongestMs, thing.DownMs));
+        var result = new UptimeCalculator(new StateTimeline("id", "n", spans), [0, 120 * MinuteMs]).Summary;
+        Assert.Equal((outages, longest * MinuteMs, 30 * MinuteMs), (result.Outages, result.LongestMs, result.DownMs));
     }
 
     [Fact]
-    public void A_time_of_which_the_ledger_was_cut_is_not_watched()
+    public void Counts_time_before_the_retained_history_as_unmonitored()
     {
-        var ledger = new AvailabilityHistory();
-        ledger.Add(new StateChanged { TimeMs = 100 * Minute, From = AvailabilityUp, To = AvailabilityDown });
-        var time = new UptimeCalculator(new StateTimeline("id", "n", [.. ledger.KnownSpans(30 * Minute, 0, 120 * Minute)]), [0, 120 * Minute]);
-        Assert.Equal((70, 20), (time.Thing.UnwatchedMs / Minute, time.Thing.DownMs / Minute));
+        var history = new AvailabilityHistory();
+        history.Add(new StateChanged { TimeMs = 100 * MinuteMs, From = AvailabilityUp, To = AvailabilityDown });
+        var calculator = new UptimeCalculator(new StateTimeline("id", "n", [.. history.GetReportIntervals(30 * MinuteMs, 0, 120 * MinuteMs)]), [0, 120 * MinuteMs]);
+        Assert.Equal((70, 20), (calculator.Summary.UnwatchedMs / MinuteMs, calculator.Summary.DownMs / MinuteMs));
     }
 }

@@ -3,20 +3,20 @@ using ClusterMonitor.Seed.Sharding;
 
 namespace ClusterMonitor.Seed.Tests.Sharding;
 
-/// <summary>When a seed asks an agent to move to the seed of its node actor.</summary>
+/// <summary>Verifies when a seed redirects an agent to the seed that hosts its node actor.</summary>
 public sealed class AgentProxyTests : TestKit
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly HandClock _clock = new(DateTimeOffset.UnixEpoch);
-    private readonly AgentMoves _moves;
+    private readonly ManualTimeProvider _clock = new(DateTimeOffset.UnixEpoch);
+    private readonly AgentMoveRateLimiter _moves;
     private readonly TestProbe _agent;
     private readonly TestProbe _region;
     private readonly IActorRef _proxy;
 
     public AgentProxyTests()
     {
-        (_agent, _region, _moves) = (CreateTestProbe(), CreateTestProbe(), new AgentMoves(_clock));
+        (_agent, _region, _moves) = (CreateTestProbe(), CreateTestProbe(), new AgentMoveRateLimiter(_clock));
         var (singleton, region, moves) = (CreateTestProbe().Ref, _region.Ref, _moves);
         _proxy = Sys.ActorOf(Props.Create(() => new AgentProxy("web", new SeedIdentity("a", "", "", 0, 1), singleton, region, moves)));
         _proxy.Tell(new NodeHello(), _agent);
@@ -24,42 +24,42 @@ public sealed class AgentProxyTests : TestKit
     }
 
     [Fact]
-    public void An_agent_whose_blocks_another_seed_acks_is_asked_to_move_and_asked_again_after_30_blocks()
+    public void Redirects_an_agent_with_a_remote_node_actor_and_repeats_every_30_blocks()
     {
-        var asked = Enumerable.Range(0, 61).Where(_ => MoveAfterAck(new OtherSeed()) == "10.0.0.2:4053");
-        Assert.Equal([0, 30, 60], asked);
+        var moveRequests = Enumerable.Range(0, 61).Where(_ => MoveAfterAck(new RemoteActorRefStub()) == "10.0.0.2:4053");
+        Assert.Equal([0, 30, 60], moveRequests);
     }
 
     [Fact]
-    public void An_agent_whose_node_actor_is_here_stays() => Assert.Null(MoveAfterAck(_region.Ref));
+    public void Does_not_redirect_an_agent_whose_node_actor_is_local() => Assert.Null(MoveAfterAck(_region.Ref));
 
     [Fact]
-    public void An_agent_waits_for_its_turn_when_many_move()
+    public void Rate_limits_redirects()
     {
-        Assert.Equal(15, Enumerable.Range(0, 100).Count(_ => _moves.TryTake()));
-        Assert.Null(MoveAfterAck(new OtherSeed()));
-        _clock.Move(TimeSpan.FromSeconds(1));
-        Assert.Equal("10.0.0.2:4053", MoveAfterAck(new OtherSeed()));
+        Assert.Equal(15, Enumerable.Range(0, 100).Count(_ => _moves.TryAcquire()));
+        Assert.Null(MoveAfterAck(new RemoteActorRefStub()));
+        _clock.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal("10.0.0.2:4053", MoveAfterAck(new RemoteActorRefStub()));
     }
 
-    /// <summary>Where the agent is sent with its next sample; null: nowhere.</summary>
+    /// <summary>Returns the address that the agent is redirected to after its next sample, or null if it is not redirected.</summary>
     private string? MoveAfterAck(IActorRef nodeActor)
     {
         _proxy.Tell(new BlockAcked(), nodeActor);
         _proxy.Tell(new LiveSample(), _agent);
         _proxy.Tell("end");
-        Assert.IsType<LiveSample>(_region.ExpectMsg<ShardingEnvelope>(Patience).Message);
-        _agent.ExpectMsg<BlockAcked>(Patience);
-        if (_agent.ExpectMsg<object>(Patience) is not SeedsKnown known)
+        Assert.IsType<LiveSample>(_region.ExpectMsg<ShardingEnvelope>(WaitTimeout).Message);
+        _agent.ExpectMsg<BlockAcked>(WaitTimeout);
+        if (_agent.ExpectMsg<object>(WaitTimeout) is not SeedsKnown known)
         {
             return null;
         }
 
-        _agent.ExpectMsg("end", Patience);
+        _agent.ExpectMsg("end", WaitTimeout);
         return known.MoveTo;
     }
 
-    private sealed class OtherSeed : MinimalActorRef
+    private sealed class RemoteActorRefStub : MinimalActorRef
     {
         public override ActorPath Path { get; } = ActorPath.Parse("akka.ssl.tcp://clustermonitor@10.0.0.2:4053/user/web");
 

@@ -1,71 +1,71 @@
 namespace ClusterMonitor.Seed.Tests.Sharding;
 
-/// <summary>Each call uses a new notifier, as a seed that is restarted by its service does.</summary>
-public sealed class OutageNotifierTests : FolderTest
+/// <summary>Each call uses a new notifier to simulate a seed that is restarted by its service manager.</summary>
+public sealed class OutageNotifierTests : DataFolderTestBase
 {
-    private readonly HandClock _clock = new(DateTimeOffset.UnixEpoch.AddYears(56));
+    private readonly ManualTimeProvider _clock = new(DateTimeOffset.UnixEpoch.AddYears(56));
 
     [Fact]
     public async Task An_outage_is_reported_once_after_the_delay_and_resolved_once()
     {
-        await using var hook = Receiver();
-        await Notifier().ReportAsync();
-        Assert.Empty(hook.Kinds);
+        await using var webhook = CreateReceiver();
+        await CreateNotifier().ReportAsync();
+        Assert.Empty(webhook.Kinds);
 
         for (var i = 0; i < 3; i++)
         {
-            _clock.Move(TimeSpan.FromMinutes(1));
-            await Notifier().ReportAsync();
+            _clock.Advance(TimeSpan.FromMinutes(1));
+            await CreateNotifier().ReportAsync();
         }
 
-        await Notifier().ResolveAsync();
-        await Notifier().ResolveAsync();
-        Assert.Equal(["firing", "resolved"], hook.Kinds);
+        await CreateNotifier().ResolveAsync();
+        await CreateNotifier().ResolveAsync();
+        Assert.Equal(["firing", "resolved"], webhook.Kinds);
     }
 
     [Fact]
-    public async Task A_short_outage_is_forgotten()
+    public async Task Does_not_report_an_outage_shorter_than_the_delay()
     {
-        await using var hook = Receiver();
-        await Notifier().ReportAsync();
-        await Notifier().ResolveAsync();
-        _clock.Move(TimeSpan.FromHours(1));
-        await Notifier().ReportAsync();
-        Assert.Empty(hook.Kinds);
+        await using var webhook = CreateReceiver();
+        await CreateNotifier().ReportAsync();
+        await CreateNotifier().ResolveAsync();
+        _clock.Advance(TimeSpan.FromHours(1));
+        await CreateNotifier().ReportAsync();
+        Assert.Empty(webhook.Kinds);
     }
 
     [Fact]
-    public async Task A_seed_that_exits_notifies_at_once_and_a_failure_is_retried_after_a_pause()
+    public async Task Notifies_immediately_on_exit_and_retries_a_failed_delivery_after_a_delay()
     {
-        await using var hook = Receiver();
-        hook.Status = 503;
-        await Notifier().ReportAsync(isLastCall: true);
-        _clock.Move(TimeSpan.FromSeconds(25));
-        await Notifier().ReportAsync();
-        Assert.Single(hook.Kinds);
+        await using var webhook = CreateReceiver();
+        webhook.Status = 503;
+        await CreateNotifier().ReportAsync(isShuttingDown: true);
+        _clock.Advance(TimeSpan.FromSeconds(25));
+        await CreateNotifier().ReportAsync();
+        Assert.Single(webhook.Kinds);
 
-        _clock.Move(TimeSpan.FromSeconds(10));
-        await Notifier().ReportAsync();
-        Assert.Equal(["firing", "firing"], hook.Kinds);
+        _clock.Advance(TimeSpan.FromSeconds(10));
+        await CreateNotifier().ReportAsync();
+        Assert.Equal(["firing", "firing"], webhook.Kinds);
     }
 
     [Fact]
     public async Task Disabling_the_rule_disables_the_notification()
     {
-        await using var hook = Receiver("rules.seed-database.enabled = off");
-        await Notifier().ReportAsync(isLastCall: true);
-        Assert.Empty(hook.Kinds);
+        await using var webhook = CreateReceiver("rules.seed-database.enabled = off");
+        await CreateNotifier().ReportAsync(isShuttingDown: true);
+        Assert.Empty(webhook.Kinds);
     }
 
-    private WebhookRecorder Receiver(string rules = "")
+    private WebhookRecorder CreateReceiver(string rules = "")
     {
-        var hook = new WebhookRecorder();
-        Folder.Create(Folder.Seed);
-        File.WriteAllText(Folder.Rules, hook.Receiver + rules);
-        return hook;
+        var webhook = new WebhookRecorder();
+        Folder.Create(Folder.SeedDirectory);
+        File.WriteAllText(Folder.RulesFile, webhook.ReceiverConfig + rules);
+        return webhook;
     }
 
-    private OutageNotifier Notifier() => new(
+    private OutageNotifier CreateNotifier() => new(
         new SeedOptions(SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty), Folder, "a", _clock, new Random(1)),
         _ => { });
 }

@@ -7,12 +7,12 @@ public sealed class RequestRouterProxyTests : TestKit
     [Theory]
     [InlineData("", "b")]
     [InlineData("web", "web")]
-    public void A_job_without_a_node_belongs_to_the_seed_that_was_asked(string given, string expected)
+    public void A_job_report_without_a_node_defaults_to_the_receiving_seed(string node, string expected)
     {
         var singleton = CreateTestProbe();
         var target = singleton.Ref;
-        var door = Sys.ActorOf(Props.Create(() => new RequestRouterProxy(target, ActorRefs.Nobody, ActorRefs.Nobody, "b")));
-        door.Tell(new ReportJob { Job = "backup", Node = given }, TestActor);
+        var proxy = Sys.ActorOf(Props.Create(() => new RequestRouterProxy(target, ActorRefs.Nobody, ActorRefs.Nobody, "b")));
+        proxy.Tell(new ReportJob { Job = "backup", Node = node }, TestActor);
         Assert.Equal(expected, singleton.ExpectMsg<ReportJob>(TimeSpan.FromSeconds(30)).Node);
     }
 }

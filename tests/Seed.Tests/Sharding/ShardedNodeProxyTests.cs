@@ -3,55 +3,55 @@ using ClusterMonitor.Seed.Sharding;
 
 namespace ClusterMonitor.Seed.Tests.Sharding;
 
-/// <summary>The registry's orders reach a node actor that is on its way to another seed.</summary>
+/// <summary>Verifies that registry commands reach a node actor while it is moving to another seed.</summary>
 public sealed class ShardedNodeProxyTests : TestKit
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly TestProbe _region;
-    private readonly IActorRef _standIn;
+    private readonly IActorRef _proxy;
 
     public ShardedNodeProxyTests()
         : base(TestConfigs.TestSchedulerConfig)
     {
         _region = CreateTestProbe();
         var (region, nobody) = (_region.Ref, ActorRefs.Nobody);
-        var readers = new SampleReaders(nobody, nobody, nobody, nobody);
-        _standIn = Sys.ActorOf(Props.Create(() => new ShardedNodeProxy("n1", region, readers, new SchemaPool())));
-        _standIn.Tell(new NodeNamed("web"));
-        Assert.Equal("web", Next().Named);
+        var readers = new SampleConsumers(nobody, nobody, nobody, nobody);
+        _proxy = Sys.ActorOf(Props.Create(() => new ShardedNodeProxy("n1", region, readers, new SchemaPool())));
+        _proxy.Tell(new SetNodeName("web"));
+        Assert.Equal("web", ExpectCommand().Named);
     }
 
     [Fact]
-    public void A_name_that_went_to_a_dead_seed_is_sent_again_and_the_last_orders_follow_the_answer()
+    public void Resends_the_name_until_acknowledged_and_then_sends_the_latest_commands()
     {
-        _standIn.Tell(new AgentAdmitted(new NodeHello { Incarnation = 1 }, TestActor));
-        _standIn.Tell(new AgentGone("n1", 1));
-        _standIn.Tell(new AgentAdmitted(new NodeHello { Incarnation = 2 }, TestActor));
-        _standIn.Tell(new AggregateQuery("n1"));
-        Assert.True(Next().Values);
+        _proxy.Tell(new AgentAdmitted(new NodeHello { Incarnation = 1 }, TestActor));
+        _proxy.Tell(new AgentGone("n1", 1));
+        _proxy.Tell(new AgentAdmitted(new NodeHello { Incarnation = 2 }, TestActor));
+        _proxy.Tell(new AggregateQuery("n1"));
+        Assert.True(ExpectCommand().Values);
 
         ((TestScheduler)Sys.Scheduler).Advance(TimeSpan.FromMilliseconds(500));
-        Assert.Equal("web", Next().Named);
+        Assert.Equal("web", ExpectCommand().Named);
 
-        _standIn.Tell(new NodeNews { Here = true }, CreateTestProbe());
-        Assert.Equal(1UL, Next().Gone);
-        Assert.Equal(2UL, Next().Admitted.Hello.Incarnation);
+        _proxy.Tell(new NodeNews { Here = true }, CreateTestProbe());
+        Assert.Equal(1UL, ExpectCommand().Gone);
+        Assert.Equal(2UL, ExpectCommand().Admitted.Hello.Incarnation);
 
         ((TestScheduler)Sys.Scheduler).Advance(TimeSpan.FromMinutes(1));
-        _standIn.Tell(new AgentGone("n1", 2));
-        Assert.Equal(2UL, Next().Gone);
+        _proxy.Tell(new AgentGone("n1", 2));
+        Assert.Equal(2UL, ExpectCommand().Gone);
     }
 
     [Fact]
-    public void It_ends_with_the_node_actor()
+    public void Stops_when_the_node_actor_stops()
     {
         var node = CreateTestProbe();
-        Watch(_standIn);
-        _standIn.Tell(new NodeNews { Here = true }, node);
+        Watch(_proxy);
+        _proxy.Tell(new NodeNews { Here = true }, node);
         Sys.Stop(node);
-        ExpectTerminated(_standIn, Patience);
+        ExpectTerminated(_proxy, Timeout);
     }
 
-    private NodeOrder Next() => (NodeOrder)_region.ExpectMsg<ShardingEnvelope>(Patience).Message;
+    private NodeOrder ExpectCommand() => (NodeOrder)_region.ExpectMsg<ShardingEnvelope>(Timeout).Message;
 }

@@ -3,86 +3,86 @@ using ClusterMonitor.Seed.Trust;
 
 namespace ClusterMonitor.Seed.Tests.Sharding;
 
-// Seeds that must not start or stay, and the state that a seed reports while the database is unusable.
+// Covers seeds that must not start or keep running, and the state that a seed reports while the database is unusable.
 public sealed partial class ShardedTopologyTests
 {
-    private const string Store = "MONITOR_SEED_STORE";
+    private const string StoreVariable = "MONITOR_SEED_STORE";
 
-    [FactWith(PostgresSchema.Variable)]
-    public async Task Only_the_seeds_of_a_monitor_can_use_its_database()
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task Only_seeds_of_the_same_cluster_can_use_its_database()
     {
         using var server = new PostgresSchema();
-        await (await StartAsync("a", (Store, server.Address))).StopAsync();
-        await RefusedAsync("Seed join", "b", (Store, server.Address));
-        Assert.False(Directory.Exists(FolderOf("b").Ca));
+        await (await StartAsync("a", (StoreVariable, server.Address))).StopAsync();
+        await AssertStartFailsAsync("Seed join", "b", (StoreVariable, server.Address));
+        Assert.False(Directory.Exists(GetDataFolder("b").CaDirectory));
 
-        await SeedTrust.PrepareAsync(FolderOf("c"), "c", TimeProvider.System, _ => { });
-        await RefusedAsync("another monitor", "c", (Store, server.Address));
-        await RefusedAsync("monitor.seed.store is not set", "a");
+        await SeedTrust.PrepareAsync(GetDataFolder("c"), "c", TimeProvider.System, _ => { });
+        await AssertStartFailsAsync("another monitor", "c", (StoreVariable, server.Address));
+        await AssertStartFailsAsync("monitor.seed.store is not set", "a");
 
-        // As an older release left them.
-        server.Run("DELETE FROM history_meta WHERE name IN ('seed_authority', 'seed_issuer'); DROP TABLE seed_revoked, seed_retention");
-        File.Delete(FolderOf("a").StoreMarker);
-        await RefusedAsync("another monitor", "b", (Store, server.Address));
-        await RefusedAsync("another monitor", "c", (Store, server.Address));
-        await (await StartAsync("a", (Store, server.Address))).StopAsync();
+        // Simulate the database and data directory of an older release.
+        server.Execute("DELETE FROM history_meta WHERE name IN ('seed_authority', 'seed_issuer'); DROP TABLE seed_revoked, seed_retention");
+        File.Delete(GetDataFolder("a").StoreMarkerFile);
+        await AssertStartFailsAsync("another monitor", "b", (StoreVariable, server.Address));
+        await AssertStartFailsAsync("another monitor", "c", (StoreVariable, server.Address));
+        await (await StartAsync("a", (StoreVariable, server.Address))).StopAsync();
 
-        // The first seed replaces a stolen CA.
-        Directory.Delete(FolderOf("a").Ca, recursive: true);
-        Directory.GetFiles(FolderOf("a").Seed, "*.pfx").ToList().ForEach(File.Delete);
-        await (await StartAsync("a", (Store, server.Address))).StopAsync();
+        // Simulate the first seed replacing a compromised CA.
+        Directory.Delete(GetDataFolder("a").CaDirectory, recursive: true);
+        Directory.GetFiles(GetDataFolder("a").SeedDirectory, "*.pfx").ToList().ForEach(File.Delete);
+        await (await StartAsync("a", (StoreVariable, server.Address))).StopAsync();
     }
 
     [Fact]
-    public async Task A_folder_that_an_older_release_moved_does_not_start_without_its_store()
+    public async Task A_data_directory_migrated_by_an_older_release_requires_a_configured_store()
     {
-        FolderOf("a").Create(FolderOf("a").Seed);
-        await File.WriteAllTextAsync(FolderOf("a").SeedDatabase + ".moved", "");
-        await RefusedAsync("journal.db.moved", "a");
-        Assert.False(File.Exists(FolderOf("a").SeedDatabase));
+        GetDataFolder("a").Create(GetDataFolder("a").SeedDirectory);
+        await File.WriteAllTextAsync(GetDataFolder("a").SeedDatabaseFile + ".moved", "");
+        await AssertStartFailsAsync("journal.db.moved", "a");
+        Assert.False(File.Exists(GetDataFolder("a").SeedDatabaseFile));
     }
 
-    [FactWith(PostgresSchema.Variable)]
-    public async Task A_move_names_the_standby_seed_which_then_stops_instead_of_notifying_too()
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task Move_lists_the_standby_seed_which_then_shuts_down()
     {
         using var server = new PostgresSchema();
         var a = await StartAsync("a");
         await JoinAsync("b", a);
         var b = await StartAsync("b");
-        await UntilAsync("a knows b", () => Task.FromResult(SeedList.Read(FolderOf("a").Seeds).Seeds.Length == 2));
+        await WaitUntilAsync("a knows b", () => Task.FromResult(SeedList.Read(GetDataFolder("a").SeedListFile).Seeds.Length == 2));
         await a.StopAsync();
 
         var config = Path.Combine(Folder.Path, "a.conf");
         await File.WriteAllTextAsync(config, $"monitor.name = a\nmonitor.seed.store = \"{server.Address}\"");
         Assert.Contains($"b at {b.Address}", await RunAsync(SeedCommand.Build, "a", "move", "--config", config), StringComparison.Ordinal);
-        File.Delete(FolderOf("a").SeedDatabase + ".moved");
-        await RefusedAsync("monitor.seed.store is not set", "a");
+        File.Delete(GetDataFolder("a").SeedDatabaseFile + ".moved");
+        await AssertStartFailsAsync("monitor.seed.store is not set", "a");
 
-        a = await StartAsync("a", (Store, server.Address));
-        await UntilAsync("b stops", () => Task.FromResult(ProgramShutdown.Get(b.System).Reason is SeedRejected));
+        a = await StartAsync("a", (StoreVariable, server.Address));
+        await WaitUntilAsync("b stops", () => Task.FromResult(ProgramShutdown.Get(b.System).Reason is SeedRejected));
         Assert.Null(ProgramShutdown.Get(a.System).Reason);
         await Task.WhenAll(a.StopAsync(), b.StopAsync());
     }
 
-    [FactWith(PostgresSchema.Variable)]
-    public async Task A_revoked_seed_stops_and_cannot_start_again()
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task A_revoked_seed_stops_and_cannot_restart()
     {
         using var server = new PostgresSchema();
-        var a = await StartAsync("a", (Store, server.Address));
+        var a = await StartAsync("a", (StoreVariable, server.Address));
         await JoinAsync("b", a);
         var config = Path.Combine(Folder.Path, "b.conf");
         await File.WriteAllTextAsync(config, "monitor.seed { port = 0, agent = off, web.enabled = off }");
-        var b = SeedCommand.Build(Context(TextWriter.Null)).RunAsync(["--config", config, "--data", FolderOf("b").Path]);
-        await UntilAsync("b runs", () => Task.FromResult(Log().Contains("Listens on", StringComparison.Ordinal)));
+        var b = SeedCommand.Build(CreateContext(TextWriter.Null)).RunAsync(["--config", config, "--data", GetDataFolder("b").Path]);
+        await WaitUntilAsync("b runs", () => Task.FromResult(GetLog().Contains("Listens on", StringComparison.Ordinal)));
 
         Assert.Contains("database password", await RunAsync(SeedCommand.Build, "a", "cert", "revoke", "b"), StringComparison.Ordinal);
 
-        Assert.Equal(ExitCodes.Failed, await b.WaitAsync(Patience));
-        await RefusedAsync("revoked", "b");
-        await UntilAsync("a goes on alone", () => Task.FromResult(Cluster.Get(a.System).State.Members.Count == 1));
+        Assert.Equal(ExitCodes.Failure, await b.WaitAsync(Timeout));
+        await AssertStartFailsAsync("revoked", "b");
+        await WaitUntilAsync("a goes on alone", () => Task.FromResult(Cluster.Get(a.System).State.Members.Count == 1));
         Assert.Null(ProgramShutdown.Get(a.System).Reason);
 
-        // Akka would skip Acquire, which marks seeds as removed, for as long as the lease says that it is held.
+        // Akka skips Acquire while CheckLease returns true, and Acquire must run because it marks seeds as removed.
         var lease = LeaseProvider.Get(a.System).GetLease("test", "monitor-lease", "a");
         Assert.True(await lease.Acquire());
         Assert.False(lease.CheckLease());
@@ -95,95 +95,95 @@ public sealed partial class ShardedTopologyTests
         var a = await StartAsync("a");
         await JoinAsync("b", a);
         await RunAsync(SeedCommand.Build, "a", "cert", "revoke", "b");
-        await UntilAsync("a reads the revocation", () => Task.FromResult(a.Trust.RevokedSeeds().Count > 0));
+        await WaitUntilAsync("a reads the revocation", () => Task.FromResult(a.Trust.GetRevokedSeedCertificates().Count > 0));
         var b = await StartAsync("b");
 
-        var dial = await Assert.ThrowsAsync<LinkException>(() => PeerLinks.Of(a.System).ConnectAsync(b.Address, CancellationToken.None));
+        var error = await Assert.ThrowsAsync<LinkException>(() => PeerLinks.Get(a.System).ConnectAsync(b.Address, CancellationToken.None));
 
-        Assert.Contains("revoked", dial.Message, StringComparison.Ordinal);
+        Assert.Contains("revoked", error.Message, StringComparison.Ordinal);
         await Task.WhenAll(a.StopAsync(), b.StopAsync());
     }
 
-    [FactWith(PostgresSchema.Variable)]
-    public async Task A_joined_seed_uses_the_first_seeds_retention_and_names_its_address()
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task A_joined_seed_uses_the_retention_of_the_first_seed_and_reports_its_address()
     {
         using var server = new PostgresSchema();
-        var a = await StartAsync("a", (Store, server.Address), ("MONITOR_SEED_HISTORY_KEEP_RAW", "7d"));
+        var a = await StartAsync("a", (StoreVariable, server.Address), ("MONITOR_SEED_HISTORY_KEEP_RAW", "7d"));
         await JoinAsync("b", a);
         var b = await StartAsync("b", ("MONITOR_SEED_HISTORY_COMPACT_EVERY", "1s"));
-        await UntilAsync("both log the retention", () => Task.FromResult(Log().Split("keep-raw 7").Length == 3));
-        await UntilAsync("the status has both seeds and the size of the history", async () =>
-            await AskAsync(b, "b", "status") is { } status
+        await WaitUntilAsync("both log the retention", () => Task.FromResult(GetLog().Split("keep-raw 7").Length == 3));
+        await WaitUntilAsync("the status has both seeds and the size of the history", async () =>
+            await QueryAsync(b, "b", "status") is { } status
             && status.Contains($"{b.Address} up seed", StringComparison.Ordinal)
             && status.Contains("\nhistory ", StringComparison.Ordinal));
 
         await JoinAsync("c", a);
-        Assert.Equal(ExitCodes.Failed, await SeedCommand.Build(Context(TextWriter.Null)).RunAsync(
-            ["token", "create", "--data", FolderOf("c").Path]));
-        Assert.Contains($"first seed, a at {a.Address}", Log(), StringComparison.Ordinal);
+        Assert.Equal(ExitCodes.Failure, await SeedCommand.Build(CreateContext(TextWriter.Null)).RunAsync(
+            ["token", "create", "--data", GetDataFolder("c").Path]));
+        Assert.Contains($"first seed, a at {a.Address}", GetLog(), StringComparison.Ordinal);
         await Task.WhenAll(a.StopAsync(), b.StopAsync());
     }
 
-    [FactWith(PostgresSchema.Variable)]
-    public async Task A_seed_that_cannot_load_its_journals_refuses_requests_and_notifies()
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task A_seed_that_cannot_load_its_journals_rejects_requests_and_sends_a_notification()
     {
         using var server = new PostgresSchema();
-        await using var hook = new WebhookRecorder();
-        await (await StartAsync("a", (Store, server.Address))).StopAsync();
-        await File.WriteAllTextAsync(FolderOf("a").Rules, hook.Receiver + "rules.seed-database.for = 0s");
-        server.Run("ALTER TABLE snapshot RENAME COLUMN snapshot TO broken");
+        await using var webhook = new WebhookRecorder();
+        await (await StartAsync("a", (StoreVariable, server.Address))).StopAsync();
+        await File.WriteAllTextAsync(GetDataFolder("a").RulesFile, webhook.ReceiverConfig + "rules.seed-database.for = 0s");
+        server.Execute("ALTER TABLE snapshot RENAME COLUMN snapshot TO broken");
 
-        var a = await StartAsync("a", (Store, server.Address));
-        var refused = await a.Door.Ask<QueryRefused>(new FleetPull(), Patience);
-        Assert.Equal(QueryRefusal.Unavailable, refused.Reason);
-        Assert.False((await a.Door.Ask<JournalWritable>(new ReadyQuery(), Patience)).Now);
-        await UntilAsync("the receiver is notified", () => Task.FromResult(hook.Kinds.Contains("firing")));
+        var a = await StartAsync("a", (StoreVariable, server.Address));
+        var rejection = await a.RequestRouter.Ask<QueryRefused>(new FleetPull(), Timeout);
+        Assert.Equal(QueryRefusal.Unavailable, rejection.Reason);
+        Assert.False((await a.RequestRouter.Ask<JournalWritable>(new ReadyQuery(), Timeout)).IsWritable);
+        await WaitUntilAsync("the receiver is notified", () => Task.FromResult(webhook.Kinds.Contains("firing")));
         await a.StopAsync();
     }
 
-    [FactWith(PostgresSchema.Variable)]
-    public async Task A_database_that_refuses_writes_fires_an_alert_and_ends_readiness()
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task A_database_that_rejects_writes_fires_an_alert_and_fails_readiness()
     {
         using var server = new PostgresSchema();
-        await using var hook = new WebhookRecorder();
-        FolderOf("a").Create(FolderOf("a").Seed);
-        await File.WriteAllTextAsync(FolderOf("a").Rules, hook.Receiver + "rules.seed-database.for = 0s");
-        var a = await StartAsync("a", (Store, server.Address));
-        await UntilAsync("it is ready", IsReadyAsync);
+        await using var webhook = new WebhookRecorder();
+        GetDataFolder("a").Create(GetDataFolder("a").SeedDirectory);
+        await File.WriteAllTextAsync(GetDataFolder("a").RulesFile, webhook.ReceiverConfig + "rules.seed-database.for = 0s");
+        var a = await StartAsync("a", (StoreVariable, server.Address));
+        await WaitUntilAsync("it is ready", IsReadyAsync);
 
-        server.Run("ALTER TABLE journal ADD CONSTRAINT refuse CHECK (FALSE) NOT VALID");
+        server.Execute("ALTER TABLE journal ADD CONSTRAINT refuse CHECK (FALSE) NOT VALID");
 
-        await UntilAsync("the receiver is notified", () => Task.FromResult(hook.Kinds.Contains("firing")));
-        await UntilAsync("it is not ready", async () => !await IsReadyAsync());
-        server.Run("ALTER TABLE journal DROP CONSTRAINT refuse");
+        await WaitUntilAsync("the receiver is notified", () => Task.FromResult(webhook.Kinds.Contains("firing")));
+        await WaitUntilAsync("it is not ready", async () => !await IsReadyAsync());
+        server.Execute("ALTER TABLE journal DROP CONSTRAINT refuse");
         await a.StopAsync();
 
-        async Task<bool> IsReadyAsync() => (await a.Door.Ask<JournalWritable>(new ReadyQuery(), Patience)).Now;
+        async Task<bool> IsReadyAsync() => (await a.RequestRouter.Ask<JournalWritable>(new ReadyQuery(), Timeout)).IsWritable;
     }
 
     [Fact]
-    public async Task An_unusable_database_is_blamed_on_the_file_that_names_it()
+    public async Task An_unusable_database_error_includes_the_file_that_configures_it()
     {
-        var folder = FolderOf("b");
-        folder.Create(folder.Seed);
-        await File.WriteAllTextAsync(folder.JoinedSeed, $"monitor.seed.store postgres:///monitor?host={Folder.Path}&user=monitor\n");
+        var folder = GetDataFolder("b");
+        folder.Create(folder.SeedDirectory);
+        await File.WriteAllTextAsync(folder.JoinedSeedFile, $"monitor.seed.store postgres:///monitor?host={Folder.Path}&user=monitor\n");
         var error = await Assert.ThrowsAsync<UserError>(() => StartAsync("b"));
-        Assert.Contains(folder.JoinedSeed, error.Message, StringComparison.Ordinal);
-        Assert.Equal(ExitCodes.Failed, error.ExitCode);
+        Assert.Contains(folder.JoinedSeedFile, error.Message, StringComparison.Ordinal);
+        Assert.Equal(ExitCodes.Failure, error.ExitCode);
     }
 
-    private async Task RefusedAsync(string reason, string name, params (string Key, string Value)[] environment)
+    private async Task AssertStartFailsAsync(string reason, string name, params (string Key, string Value)[] environment)
     {
-        var refused = await Assert.ThrowsAsync<UserError>(() => StartAsync(name, environment).WaitAsync(Patience));
-        Assert.Contains(reason, refused.Message, StringComparison.Ordinal);
-        Assert.Equal(ExitCodes.Usage, refused.ExitCode);
+        var rejection = await Assert.ThrowsAsync<UserError>(() => StartAsync(name, environment).WaitAsync(Timeout));
+        Assert.Contains(reason, rejection.Message, StringComparison.Ordinal);
+        Assert.Equal(ExitCodes.Usage, rejection.ExitCode);
     }
 
     private async Task JoinAsync(string name, SeedHost first)
     {
-        var line = (await RunAsync(SeedCommand.Build, "a", "token", "create", "--role", "seed")).Split(' ', '\n');
+        var joinArguments = (await RunAsync(SeedCommand.Build, "a", "token", "create", "--role", "seed")).Split(' ', '\n');
         await RunAsync(
-            SeedCommand.Build, name, "join", first.Address.ToString(), "--token", line[Array.IndexOf(line, "--token") + 1], "--name", name,
+            SeedCommand.Build, name, "join", first.Address.ToString(), "--token", joinArguments[Array.IndexOf(joinArguments, "--token") + 1], "--name", name,
             "--host", "127.0.0.1", "--no-run");
     }
 }

@@ -7,20 +7,20 @@ public sealed class SharedRetentionTests
 {
     private static readonly ArchiveRetention s_defaults = new(Days(1), Days(30), Days(730));
 
-    [FactWith(PostgresSchema.Variable)]
-    public void The_longest_configured_period_applies_and_the_default_only_after_the_first_seed_has_started()
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public void Uses_the_longest_configured_period_and_defaults_only_after_the_first_seed_starts()
     {
         using var schema = new PostgresSchema();
-        var database = HistoryDatabase.Postgres(schema.ConnectionString);
-        schema.Run("CREATE TABLE journal()");
+        var database = HistoryDatabase.CreatePostgres(schema.ConnectionString);
+        schema.Execute("CREATE TABLE journal()");
         var metadata = new StoreMetadata(database);
         metadata.Set(StoreMetadata.MonitorName, "a");
-        new SeedTable(database).Enter(new StoredSeed("b", "b:1", 1));
+        new SeedTable(database).Register(new StoredSeed("b", "b:1", 1));
         var retention = new SharedRetention(database, s_defaults);
 
         retention.Publish("b", new RetentionConfig(null, Days(5), null));
         Assert.Null(retention.Refresh());
-        Assert.True(retention.Current.RawFrom(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()) < 0);
+        Assert.True(retention.Current.GetRawCutoffMs(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()) < 0);
 
         retention.Publish("a", new RetentionConfig(Days(7), Days(3), null));
         metadata.Set(StoreMetadata.Issuer, "a");

@@ -2,43 +2,43 @@ using ClusterMonitor.Seed.Tests.Alerts;
 
 namespace ClusterMonitor.Seed.Tests.Upgrade;
 
-/// <summary>The journal <c>notifications</c>, in which an earlier version kept messages to people, is read once.</summary>
-public sealed class LegacyNotificationsTests : AlertLives
+/// <summary>Verifies that the legacy <c>notifications</c> journal is imported exactly once.</summary>
+public sealed class LegacyNotificationsTests : AlertsActorTestBase
 {
     [Fact]
-    public void Pages_that_waited_in_the_journal_of_an_earlier_version_are_sent_once_under_their_old_keys()
+    public void Pending_legacy_notifications_are_sent_once_with_their_original_keys()
     {
-        // As that version left it: the alerts' book says that the notification was taken, the outbox that it was not delivered.
+        // Recreate the legacy state, in which the notification is accepted in the alert state but undelivered in the outbox.
         string key;
-        using (var before = new AlertsKit(Folder))
+        using (var legacy = new AlertsTestKit(Folder))
         {
-            var notification = before.Fire();
+            var notification = legacy.FireDiskAlert();
             key = notification.Key;
-            before.Deliver(notification);
-            Write(before, new NotificationsSnapshot { Settled = { new PageSettled { Key = "old", Delivered = true } } });
-            Write(before, Queued(key), Queued("done"), new PageSettled { Key = "done", Delivered = true });
+            legacy.ConfirmDelivery(notification);
+            WriteLegacyJournal(legacy, new NotificationsSnapshot { Settled = { new PageSettled { Key = "old", Delivered = true } } });
+            WriteLegacyJournal(legacy, CreateQueuedEvent(key), CreateQueuedEvent("done"), new PageSettled { Key = "done", Delivered = true });
         }
 
-        using (var updated = new AlertsKit(Folder))
+        using (var upgraded = new AlertsTestKit(Folder))
         {
-            var notification = updated.NextPage();
+            var notification = upgraded.ExpectNotification();
             Assert.Equal(
                 (key, "ops", NotificationKind.Firing, "critical: web-1: / is 95 % full", "i1"),
-                (notification.Key, notification.Receiver, notification.Kind, notification.Title, notification.Incident));
+                (notification.Key, notification.Receiver, notification.Kind, notification.Title, notification.GroupId));
             Assert.Equal("a1", Assert.Single(notification.Alerts).Id);
-            updated.Deliver(notification);
+            upgraded.ConfirmDelivery(notification);
         }
 
-        // It is not read again, and what follows has a key of its own.
-        using var next = new AlertsKit(Folder);
-        next.Introduce();
-        next.Sample(0.5);
-        var end = next.NextPage();
-        Assert.Equal(NotificationKind.Resolved, end.Kind);
-        Assert.NotEqual(key, end.Key);
+        // The legacy journal is not imported again, and the next notification gets a new key.
+        using var restarted = new AlertsTestKit(Folder);
+        restarted.RegisterNode();
+        restarted.SendSample(0.5);
+        var resolved = restarted.ExpectNotification();
+        Assert.Equal(NotificationKind.Resolved, resolved.Kind);
+        Assert.NotEqual(key, resolved.Key);
     }
 
-    private static PageQueued Queued(string key) => new()
+    private static PageQueued CreateQueuedEvent(string key) => new()
     {
         Key = key,
         Receiver = "ops",
@@ -50,9 +50,9 @@ public sealed class LegacyNotificationsTests : AlertLives
         Incident = "i1",
     };
 
-    private static void Write(AlertsKit kit, params object[] rows)
+    private static void WriteLegacyJournal(AlertsTestKit kit, params object[] rows)
     {
-        var writer = kit.Sys.ActorOf(Props.Create(() => new Writer()));
+        var writer = kit.Sys.ActorOf(Props.Create(() => new LegacyJournalWriter()));
         foreach (var row in rows)
         {
             Assert.Equal("written", writer.Ask<string>(row, TimeSpan.FromSeconds(30)).Result);
@@ -63,30 +63,30 @@ public sealed class LegacyNotificationsTests : AlertLives
         kit.ExpectTerminated(writer, TimeSpan.FromSeconds(30));
     }
 
-    private sealed class Writer : ReceivePersistentActor
+    private sealed class LegacyJournalWriter : ReceivePersistentActor
     {
-        private IActorRef? _asker;
+        private IActorRef? _replyTo;
 
-        public Writer()
+        public LegacyJournalWriter()
         {
             Recover<SnapshotOffer>(_ => { });
             RecoverAny(_ => { });
             Command<NotificationsSnapshot>(state =>
             {
-                _asker = Sender;
+                _replyTo = Sender;
                 SaveSnapshot(state);
             });
-            Command<SaveSnapshotSuccess>(_ => _asker!.Tell("written"));
-            Command<PageQueued>(Keep);
-            Command<PageSettled>(Keep);
+            Command<SaveSnapshotSuccess>(_ => _replyTo!.Tell("written"));
+            Command<PageQueued>(PersistAndReply);
+            Command<PageSettled>(PersistAndReply);
         }
 
         public override string PersistenceId => "notifications";
 
-        private void Keep<T>(T row)
+        private void PersistAndReply<T>(T row)
         {
-            var asker = Sender;
-            Persist(row, _ => asker.Tell("written"));
+            var replyTo = Sender;
+            Persist(row, _ => replyTo.Tell("written"));
         }
     }
 }

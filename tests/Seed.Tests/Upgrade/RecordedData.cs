@@ -8,8 +8,8 @@ using ClusterMonitor.Seed.Trust;
 namespace ClusterMonitor.Seed.Tests.Upgrade;
 
 /// <summary>
-/// A copy of the data folders that a release left on disk (<c>Fixtures/record-data.py</c> made them), and a clock that goes on from the
-/// moment at which they were left: samples, silence and page are as old as they were then, whenever the test runs.
+/// A copy of the data directories written by an earlier release (created by <c>Fixtures/record-data.py</c>). The clock resumes at the end
+/// of the recording, so samples, silences and notifications have the same age in every test run.
 /// </summary>
 internal sealed class RecordedData : TimeProvider, IDisposable
 {
@@ -19,46 +19,45 @@ internal sealed class RecordedData : TimeProvider, IDisposable
     public RecordedData(string name)
     {
         using (var file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Fixtures", name)))
-        using (var unpacked = new GZipStream(file, CompressionMode.Decompress))
+        using (var decompressed = new GZipStream(file, CompressionMode.Decompress))
         {
-            TarFile.ExtractToDirectory(unpacked, _folder, overwriteFiles: false);
+            TarFile.ExtractToDirectory(decompressed, _folder, overwriteFiles: false);
         }
 
-        Facts = JsonNode.Parse(Expected("recorded.json"))!;
-        _age = System.GetUtcNow() - Facts["ended"]!.GetValue<DateTimeOffset>();
-        RenewWhatEnded();
+        Metadata = JsonNode.Parse(ReadExpected("recorded.json"))!;
+        _age = System.GetUtcNow() - Metadata["ended"]!.GetValue<DateTimeOffset>();
+        RenewExpiringCertificates();
     }
 
-    /// <summary>Of the seed, and of agent db-1 on its machine.</summary>
+    /// <summary>Gets the data directory shared by the seed and the db-1 agent.</summary>
     public DataFolder Seed => new(Path.Combine(_folder, "seed"));
 
-    /// <summary>Of agent web-1, which joined by token.</summary>
-    public DataFolder Web => new(Path.Combine(_folder, "web-1"));
+    /// <summary>Gets the data directory of the web-1 agent, which joined with a token.</summary>
+    public DataFolder WebAgent => new(Path.Combine(_folder, "web-1"));
 
-    /// <summary>When it was recorded, what was asked, what the outboxes hold.</summary>
-    public JsonNode Facts { get; }
+    /// <summary>Gets the recording time, the recorded queries and the contents of the outboxes.</summary>
+    public JsonNode Metadata { get; }
 
     public override DateTimeOffset GetUtcNow() => System.GetUtcNow() - _age;
 
-    /// <summary>What the release itself said.</summary>
-    public string Expected(string file) => File.ReadAllText(Path.Combine(_folder, "expected", file));
+    /// <summary>Returns the output that the recorded release produced.</summary>
+    public string ReadExpected(string file) => File.ReadAllText(Path.Combine(_folder, "expected", file));
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     /// <summary>
-    /// Links go by the machine's clock, and certificates last a year: after that, the recorded authority gives new ones, as it would have
-    /// in time.
+    /// Reissues expiring certificates with the recorded CA. TLS validation uses the system clock, and certificates are valid for one year.
     /// </summary>
-    private void RenewWhatEnded()
+    private void RenewExpiringCertificates()
     {
         LocalCertificates.Prepare(Seed, "seed-1", System, _ => { });
-        var files = Web.JoinedAgentCertificate("web-1");
-        using var held = LocalCertificateFile.TryRead(files)!;
-        if (held.NotAfter.ToUniversalTime() < System.GetUtcNow() + LocalCertificates.RenewBefore)
+        var files = WebAgent.GetJoinedAgentCertificate("web-1");
+        using var current = LocalCertificateFile.TryRead(files)!;
+        if (current.NotAfter.ToUniversalTime() < System.GetUtcNow() + LocalCertificates.RenewalWindow)
         {
-            using var authority = AuthorityFiles.Open(Seed, System, _ => { });
+            using var authority = CertificateAuthorityStore.LoadOrCreate(Seed, System, _ => { });
             using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            var nodeId = File.ReadAllText(Path.Combine(Web.Agent("web-1"), "node-id")).Trim();
+            var nodeId = File.ReadAllText(Path.Combine(WebAgent.GetAgentDirectory("web-1"), "node-id")).Trim();
             using var issued = authority.Issue(
                 new PublicKey(key), "web-1", AkkaConfig.AgentRole, CertificateAuthority.LeafLifetime, nodeId);
             LocalCertificateFile.Write(files, issued, new SystemKey(key), authority.Certificate, FileModes.OwnerFile);

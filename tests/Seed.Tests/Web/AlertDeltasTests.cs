@@ -2,49 +2,49 @@ using ClusterMonitor.Seed.Web;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 
-/// <summary>Thousands of silences are sent to a page once, not each second.</summary>
+/// <summary>There can be thousands of silences, so they are sent to a client once instead of every second.</summary>
 public sealed class AlertDeltasTests
 {
     private static readonly SilenceInfo Silence = new() { Id = "s1", Node = "web-*", Labels = { ["rack"] = "a5" } };
 
-    private readonly AlertDeltas _parts = new();
+    private readonly AlertDeltas _deltas = new();
 
-    public AlertDeltasTests() => _parts.Take(Frame(new AlertInfo { Id = "a1" }), 1);
+    public AlertDeltasTests() => _deltas.Apply(CreateFrame(new AlertInfo { Id = "a1" }), 1);
 
     [Fact]
-    public void A_page_gets_only_the_parts_that_changed()
+    public void Sends_only_the_sections_that_changed()
     {
-        Assert.Equal(["alerts", "troubles", "silences"], Members(0));
-        _parts.Take(Frame(), 2);
-        Assert.Empty(Members(1));
-        _parts.Take(Frame(new AlertInfo { Id = "a2" }), 3);
-        Assert.Equal(["alerts", "troubles"], Members(2));
-        var changed = Frame();
+        Assert.Equal(["alerts", "troubles", "silences"], GetPropertyNames(0));
+        _deltas.Apply(CreateFrame(), 2);
+        Assert.Empty(GetPropertyNames(1));
+        _deltas.Apply(CreateFrame(new AlertInfo { Id = "a2" }), 3);
+        Assert.Equal(["alerts", "troubles"], GetPropertyNames(2));
+        var changed = CreateFrame();
         changed.Silences.Add(new SilenceInfo { Id = "s2" });
-        _parts.Take(changed, 4);
-        Assert.Equal(["silences"], Members(3));
-        Assert.Equal(["alerts", "troubles", "silences"], Members(0));
+        _deltas.Apply(changed, 4);
+        Assert.Equal(["silences"], GetPropertyNames(3));
+        Assert.Equal(["alerts", "troubles", "silences"], GetPropertyNames(0));
     }
 
     [Fact]
-    public void While_the_seed_does_not_tell_its_alerts_the_page_says_why()
+    public void Sends_the_error_while_the_seed_rejects_alert_queries()
     {
-        _parts.Take(new QueryRefused { Text = "not read yet" }, 2);
-        Assert.Equal(["error"], Members(1));
-        _parts.Take(Frame(new AlertInfo { Id = "a1" }), 3);
-        Assert.Equal(["alerts", "troubles", "silences"], Members(2));
+        _deltas.Apply(new QueryRefused { Text = "not read yet" }, 2);
+        Assert.Equal(["error"], GetPropertyNames(1));
+        _deltas.Apply(CreateFrame(new AlertInfo { Id = "a1" }), 3);
+        Assert.Equal(["alerts", "troubles", "silences"], GetPropertyNames(2));
     }
 
-    private static AlertsFrame Frame(params AlertInfo[] alerts) =>
+    private static AlertsFrame CreateFrame(params AlertInfo[] alerts) =>
         new() { SeedIncarnation = 1, Full = alerts.Length > 0, Alerts = { alerts }, Silences = { Silence } };
 
-    private string[] Members(long known)
+    private string[] GetPropertyNames(long clientVersion)
     {
         using var buffer = new MemoryStream();
         using (var json = new Utf8JsonWriter(buffer))
         {
             json.WriteStartObject();
-            _parts.Write(json, known);
+            _deltas.Write(json, clientVersion);
             json.WriteEndObject();
         }
 

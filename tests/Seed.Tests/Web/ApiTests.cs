@@ -8,53 +8,54 @@ using Json.Schema;
 namespace ClusterMonitor.Seed.Tests.Web;
 
 /// <summary>
-/// Every address that the OpenAPI document lists, asked by HTTP, over a seed that answers with as much and with as little as it may.
+/// Requests every route in the OpenAPI document over HTTP, against a fake seed that returns both fully populated and minimal items.
 /// </summary>
-public sealed class ApiTests() : WebTestKit(new StandingClock(DateTimeOffset.FromUnixTimeMilliseconds(ApiDoor.Ms)))
+public sealed class ApiTests() : WebTestKit(new FixedTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(FakeApiRouter.NowMs)))
 {
     public override async Task InitializeAsync()
     {
-        var shown = new PublicSettings("Nordhafen", [new("Shop", [new PublicService("Orders", new() { Nodes = "role=web" })])]);
-        await StartAsync(Sys.ActorOf(Props.Create(() => new ApiDoor())), shown, new Uri("http://localhost/monitor"));
+        var statusPage = new StatusPageSettings("Nordhafen", [new("Shop", [new StatusComponent("Orders", new() { Nodes = "role=web" })])]);
+        await StartAsync(Sys.ActorOf(Props.Create(() => new FakeApiRouter())), statusPage, new Uri("http://localhost/monitor"));
         SignIn(isOperator: true);
     }
 
     [Fact]
-    public async Task Every_answer_is_as_the_description_says()
+    public async Task Every_response_matches_its_OpenAPI_schema()
     {
-        var description = await DescribeAsync();
-        var wrong = new List<string>();
-        foreach (var route in RoutesOf(description))
+        var document = await GetOpenApiDocumentAsync();
+        var errors = new List<string>();
+        foreach (var route in GetRoutes(document))
         {
-            using var answer = await SendAsync(route.Method, route.Path, route.Body);
-            var text = await answer.Content.ReadAsStringAsync();
+            using var response = await SendAsync(route.Method, route.Path, route.Body);
+            var text = await response.Content.ReadAsStringAsync();
             var json = JsonDocument.Parse(text).RootElement;
-            var schema = JsonSchema.FromText(route.Answer.GetRawText().Replace(
+            var schema = JsonSchema.FromText(route.ResponseSchema.GetRawText().Replace(
                 "\"properties\":", "\"additionalProperties\":false,\"properties\":", StringComparison.Ordinal));
-            wrong.AddRange((schema.Evaluate(json, new EvaluationOptions { OutputFormat = OutputFormat.List }).Details ?? [])
+            errors.AddRange((schema.Evaluate(json, new EvaluationOptions { OutputFormat = OutputFormat.List }).Details ?? [])
                 .SelectMany(d => d.Errors ?? new Dictionary<string, string>(), (d, e) => $"{route}: {d.InstanceLocation} {e.Value}"));
         }
 
-        Assert.Empty(wrong);
+        Assert.Empty(errors);
     }
 
     /// <summary>
-    /// Scripts read them. A new request is a line in the file, and <c>UPDATE_GOLDEN=1</c> records all answers; a field is never taken away.
+    /// Scripts depend on the recorded fields, so a field must never be removed. To cover a new request, add a line to the golden file and
+    /// run with <c>UPDATE_GOLDEN=1</c>.
     /// </summary>
     [Fact]
-    public async Task Every_recorded_field_is_still_answered_with_its_value()
+    public async Task Responses_contain_every_field_and_value_in_the_golden_file()
     {
-        var file = RecordedAnswers();
-        var (lines, wrong) = (await File.ReadAllLinesAsync(file), new List<string>());
+        var file = GetGoldenFilePath();
+        var (lines, errors) = (await File.ReadAllLinesAsync(file), new List<string>());
         for (var i = 0; i < lines.Length; i += 2)
         {
             var request = lines[i].Split(' ', 3);
-            using var answer = await SendAsync(HttpMethod.Parse(request[0]), request[1], request.ElementAtOrDefault(2));
-            var text = await answer.Content.ReadAsStringAsync();
+            using var response = await SendAsync(HttpMethod.Parse(request[0]), request[1], request.ElementAtOrDefault(2));
+            var text = await response.Content.ReadAsStringAsync();
             var recorded = lines[i + 1].Split(' ', 2);
-            lines[i + 1] = $"{(int)answer.StatusCode} {text}";
-            wrong.AddRange(recorded[0] == lines[i + 1][..3] ? [] : [$"{lines[i]} had status {recorded[0]}, has {lines[i + 1][..3]}"]);
-            wrong.AddRange(Answers.Changed(JsonDocument.Parse(recorded[1]).RootElement, JsonDocument.Parse(text).RootElement, lines[i]));
+            lines[i + 1] = $"{(int)response.StatusCode} {text}";
+            errors.AddRange(recorded[0] == lines[i + 1][..3] ? [] : [$"{lines[i]} had status {recorded[0]}, has {lines[i + 1][..3]}"]);
+            errors.AddRange(JsonCompatibility.FindBreakingChanges(JsonDocument.Parse(recorded[1]).RootElement, JsonDocument.Parse(text).RootElement, lines[i]));
         }
 
         if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") is { Length: > 0 })
@@ -62,7 +63,7 @@ public sealed class ApiTests() : WebTestKit(new StandingClock(DateTimeOffset.Fro
             await File.WriteAllLinesAsync(file, lines);
         }
 
-        Assert.Empty(wrong);
+        Assert.Empty(errors);
     }
 
     [Theory]
@@ -70,52 +71,52 @@ public sealed class ApiTests() : WebTestKit(new StandingClock(DateTimeOffset.Fro
     [InlineData("[]")]
     [InlineData("\"2h\"")]
     [InlineData("""{"for": 2, "why": {}, "text": 5, "title": []}""")]
-    public async Task A_body_that_makes_no_sense_is_refused_in_words(string body)
+    public async Task Returns_400_with_an_error_message_for_an_invalid_body(string body)
     {
-        // To end a silence, or a maintenance that comes back, takes no words.
-        var routes = RoutesOf(await DescribeAsync()).Where(r => r.Body is not null);
+        // Ending a silence or a recurring maintenance window does not require a body.
+        var routes = GetRoutes(await GetOpenApiDocumentAsync()).Where(r => r.Body is not null);
         foreach (var route in routes.Where(r => !(r.Path.Contains("silences", StringComparison.Ordinal)
             || r.Path.Contains("v1/maintenance/", StringComparison.Ordinal))))
         {
-            using var answer = await SendAsync(route.Method, route.Path, body);
-            Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
-            Assert.NotEmpty((await answer.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("error").GetString()!);
+            using var response = await SendAsync(route.Method, route.Path, body);
+            Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
+            Assert.NotEmpty((await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("error").GetString()!);
         }
     }
 
     [Fact]
-    public async Task An_error_of_the_seed_is_answered_in_words_and_logged()
+    public async Task Returns_500_with_an_error_message_and_logs_an_internal_error()
     {
-        using var answer = await Http.GetAsync(At("/api/v1/nodes/nonsense"));
-        Assert.Equal(HttpStatusCode.InternalServerError, answer.StatusCode);
-        Assert.NotEmpty((await answer.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("error").GetString()!);
+        using var response = await Http.GetAsync(GetUrl("/api/v1/nodes/nonsense"));
+        Assert.Equal(HttpStatusCode.InternalServerError, response.StatusCode);
+        Assert.NotEmpty((await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("error").GetString()!);
         Assert.Contains("/api/v1/nodes/nonsense", Assert.Single(Warnings), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_body_that_is_too_long_is_refused_in_words()
+    public async Task Returns_413_with_an_error_message_for_an_oversized_body()
     {
-        using var answer = await Http.PostAsJsonAsync(At("/api/v1/alerts/a1/silence"), new { why = new string('y', 20_000) });
-        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, answer.StatusCode);
-        Assert.NotEmpty((await answer.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("error").GetString()!);
+        using var response = await Http.PostAsJsonAsync(GetUrl("/api/v1/alerts/a1/silence"), new { why = new string('y', 20_000) });
+        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, response.StatusCode);
+        Assert.NotEmpty((await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("error").GetString()!);
         Assert.Empty(Warnings);
     }
 
     [Fact]
-    public async Task The_description_says_where_the_api_is_and_that_it_wants_a_token()
+    public async Task The_OpenAPI_document_declares_the_server_URL_and_bearer_authentication()
     {
-        var description = await DescribeAsync();
-        var at = Assert.Single(description.GetProperty("servers").EnumerateArray()).GetProperty("url").GetString();
-        Assert.Equal(new Uri(Server!.Address, "/monitor").ToString(), at);
-        var scheme = Assert.Single(Assert.Single(description.GetProperty("security").EnumerateArray()).EnumerateObject()).Name;
-        var schemes = description.GetProperty("components").GetProperty("securitySchemes");
+        var document = await GetOpenApiDocumentAsync();
+        var serverUrl = Assert.Single(document.GetProperty("servers").EnumerateArray()).GetProperty("url").GetString();
+        Assert.Equal(new Uri(Server!.Address, "/monitor").ToString(), serverUrl);
+        var scheme = Assert.Single(Assert.Single(document.GetProperty("security").EnumerateArray()).EnumerateObject()).Name;
+        var schemes = document.GetProperty("components").GetProperty("securitySchemes");
         Assert.Equal("bearer", schemes.GetProperty(scheme).GetProperty("scheme").GetString());
     }
 
     [Fact]
-    public async Task Prometheus_reads_one_series_for_each_node_and_service_and_their_states_apart()
+    public async Task Metrics_expose_one_up_series_per_node_and_check_and_separate_state_series()
     {
-        var text = await Http.GetStringAsync(At("/metrics"));
+        var text = await Http.GetStringAsync(GetUrl("/metrics"));
         var lines = text.Split('\n');
         Assert.Equal(
             [
@@ -132,33 +133,33 @@ public sealed class ApiTests() : WebTestKit(new StandingClock(DateTimeOffset.Fro
         Assert.Distinct(lines.Where(l => l.Length > 0).Select(l => l[..l.LastIndexOf(' ')]));
     }
 
-    private Task<JsonElement> DescribeAsync() => Http.GetFromJsonAsync<JsonElement>(At("/api/v1/openapi.json"));
+    private Task<JsonElement> GetOpenApiDocumentAsync() => Http.GetFromJsonAsync<JsonElement>(GetUrl("/api/v1/openapi.json"));
 
     private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, string? body)
     {
         path = path.Replace("{name}", "web-1", StringComparison.Ordinal).Replace("{id}", "1", StringComparison.Ordinal);
-        using var request = new HttpRequestMessage(method, At(path))
+        using var request = new HttpRequestMessage(method, GetUrl(path))
         {
             Content = body is null ? null : new StringContent(body, Encoding.UTF8, "application/json"),
         };
         return await Http.SendAsync(request);
     }
 
-    private static string RecordedAnswers([CallerFilePath] string here = "") =>
-        Path.Combine(Path.GetDirectoryName(here)!, "../../../Seed/Web/api-answers.txt");
+    private static string GetGoldenFilePath([CallerFilePath] string sourcePath = "") =>
+        Path.Combine(Path.GetDirectoryName(sourcePath)!, "../../../Seed/Web/api-answers.txt");
 
-    private static IEnumerable<Route> RoutesOf(JsonElement description) =>
-        from path in description.GetProperty("paths").EnumerateObject()
+    private static IEnumerable<Route> GetRoutes(JsonElement document) =>
+        from path in document.GetProperty("paths").EnumerateObject()
         from operation in path.Value.EnumerateObject()
         select new Route(
             HttpMethod.Parse(operation.Name),
             path.Name + "?metric=system.cpu.utilization",
-            operation.Value.TryGetProperty("requestBody", out var body) ? Json(body).GetProperty("example").GetRawText() : null,
-            Json(operation.Value.GetProperty("responses").GetProperty("200")).GetProperty("schema"));
+            operation.Value.TryGetProperty("requestBody", out var body) ? GetJsonContent(body).GetProperty("example").GetRawText() : null,
+            GetJsonContent(operation.Value.GetProperty("responses").GetProperty("200")).GetProperty("schema"));
 
-    private static JsonElement Json(JsonElement content) => content.GetProperty("content").GetProperty("application/json");
+    private static JsonElement GetJsonContent(JsonElement content) => content.GetProperty("content").GetProperty("application/json");
 
-    private sealed record Route(HttpMethod Method, string Path, string? Body, JsonElement Answer)
+    private sealed record Route(HttpMethod Method, string Path, string? Body, JsonElement ResponseSchema)
     {
         public override string ToString() => $"{Method} {Path}";
     }

@@ -4,23 +4,23 @@ using ClusterMonitor.Seed.Web.Public;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 
-/// <summary>Badges and the embedded status, as other websites load them: over a fleet of two nodes of which one is down.</summary>
+/// <summary>Tests badges and the embeddable status page against two nodes, one of which is down.</summary>
 public sealed class BadgeTests : WebTestKit
 {
     private static readonly XNamespace Svg = "http://www.w3.org/2000/svg";
 
     public override Task InitializeAsync()
     {
-        var settings = new PublicSettings(
+        var settings = new StatusPageSettings(
             "Nordhafen <b>",
-            [new ServiceGroup(
+            [new ComponentGroup(
                 "Shop",
                 [
-                    new PublicService("Website", new() { Nodes = "role=web", Needs = 1 }),
-                    new PublicService("Orders & \"bills\" \u0001数", new() { Node = "secret-db", Needs = 1 }),
-                    new PublicService("Later", new() { Node = "secret-d", Needs = 1 }),
+                    new StatusComponent("Website", new() { Nodes = "role=web", Needs = 1 }),
+                    new StatusComponent("Orders & \"bills\" \u0001数", new() { Node = "secret-db", Needs = 1 }),
+                    new StatusComponent("Later", new() { Node = "secret-d", Needs = 1 }),
                 ])]);
-        return StartAsync(Sys.ActorOf(Props.Create(() => new Door())), settings, new Uri("https://status.example:8443/monitor/"));
+        return StartAsync(Sys.ActorOf(Props.Create(() => new FakeRouter())), settings, new Uri("https://status.example:8443/monitor/"));
     }
 
     [Theory]
@@ -30,21 +30,21 @@ public sealed class BadgeTests : WebTestKit
     [InlineData("?service=Later", "Later", "not watched")]
     [InlineData("?service=Later&availability=7d", "Later", "not watched")]
     [InlineData("?service=Website&availability=30d", "Website", "100% in 30 days")]
-    public async Task A_badge_has_a_name_and_what_is_asked_for(string query, string name, string text)
+    public async Task A_badge_shows_the_name_and_the_requested_status_or_availability(string query, string name, string text)
     {
         await AwaitConditionAsync(
-            async () => (await Http.GetStringAsync(At("monitor/status.svg"))).Contains("1 of 3 down", StringComparison.Ordinal),
+            async () => (await Http.GetStringAsync(GetUrl("monitor/status.svg"))).Contains("1 of 3 down", StringComparison.Ordinal),
             TimeSpan.FromSeconds(30),
             TimeSpan.FromMilliseconds(100));
         foreach (var path in new[] { "monitor/status.svg", "status.svg" })
         {
-            using var answer = await Http.GetAsync(At(path + query));
-            Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-            Assert.Equal("image/svg+xml", answer.Content.Headers.ContentType!.MediaType);
-            Assert.Equal("public, max-age=10", answer.Headers.CacheControl!.ToString());
-            var picture = XDocument.Parse(await answer.Content.ReadAsStringAsync());
-            Assert.Equal([name, text], picture.Descendants(Svg + "text").Select(t => t.Value));
-            Assert.Equal($"{name}: {text}", picture.Root!.Attribute("aria-label")!.Value);
+            using var response = await Http.GetAsync(GetUrl(path + query));
+            Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+            Assert.Equal("image/svg+xml", response.Content.Headers.ContentType!.MediaType);
+            Assert.Equal("public, max-age=10", response.Headers.CacheControl!.ToString());
+            var svg = XDocument.Parse(await response.Content.ReadAsStringAsync());
+            Assert.Equal([name, text], svg.Descendants(Svg + "text").Select(t => t.Value));
+            Assert.Equal($"{name}: {text}", svg.Root!.Attribute("aria-label")!.Value);
         }
     }
 
@@ -52,22 +52,22 @@ public sealed class BadgeTests : WebTestKit
     [InlineData("status.svg?service=secret-db", HttpStatusCode.NotFound, "no service")]
     [InlineData("status.svg?availability=1y", HttpStatusCode.BadRequest, "7d, 30d, 90d")]
     [InlineData("status-embed?theme=%22%3E%3Cb%3E", HttpStatusCode.BadRequest, "light or dark")]
-    public async Task A_wrong_address_is_refused_with_the_remedy(string path, HttpStatusCode status, string remedy)
+    public async Task An_invalid_query_is_rejected_with_a_helpful_error(string path, HttpStatusCode status, string remedy)
     {
-        using var answer = await Http.GetAsync(At(path));
-        Assert.Equal(status, answer.StatusCode);
-        Assert.Contains(remedy, await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        using var response = await Http.GetAsync(GetUrl(path));
+        Assert.Equal(status, response.StatusCode);
+        Assert.Contains(remedy, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Only_the_embedded_status_may_be_framed_and_it_names_no_machine()
+    public async Task Only_the_embedded_status_allows_framing_and_it_exposes_no_node_names()
     {
         await AwaitConditionAsync(
-            async () => (await Http.GetStringAsync(At("status-embed?theme=dark"))).Contains(" is down", StringComparison.Ordinal),
+            async () => (await Http.GetStringAsync(GetUrl("status-embed?theme=dark"))).Contains(" is down", StringComparison.Ordinal),
             TimeSpan.FromSeconds(30),
             TimeSpan.FromMilliseconds(100));
-        using var embedded = await Http.GetAsync(At("status-embed?theme=dark"));
-        using var page = await Http.GetAsync(At("status"));
+        using var embedded = await Http.GetAsync(GetUrl("status-embed?theme=dark"));
+        using var page = await Http.GetAsync(GetUrl("status"));
         Assert.Contains("frame-ancestors *;", embedded.Headers.GetValues("Content-Security-Policy").Single(), StringComparison.Ordinal);
         Assert.Contains("frame-ancestors 'none';", page.Headers.GetValues("Content-Security-Policy").Single(), StringComparison.Ordinal);
         var html = await embedded.Content.ReadAsStringAsync();
@@ -76,12 +76,12 @@ public sealed class BadgeTests : WebTestKit
         Assert.DoesNotContain("secret", html, StringComparison.OrdinalIgnoreCase);
     }
 
-    private sealed class Door : ReceiveActor
+    private sealed class FakeRouter : ReceiveActor
     {
-        public Door()
+        public FakeRouter()
         {
-            var nodes = new[] { Machine("secret-web", "web", AvailabilityUp), Machine("secret-db", "db", AvailabilityDown) };
-            Receive<ServicesQuery>(query => Sender.Tell(Past(query, DateTimeOffset.UtcNow, nodes)));
+            var nodes = new[] { CreateNode("secret-web", "web", AvailabilityUp), CreateNode("secret-db", "db", AvailabilityDown) };
+            Receive<ServicesQuery>(query => Sender.Tell(CreateComponentHistory(query, DateTimeOffset.UtcNow, nodes)));
             Receive<EventsQuery>(_ => Sender.Tell(new EventsAnswer()));
             Receive<MaintenanceQuery>(_ => Sender.Tell(new PlannedMaintenances()));
         }

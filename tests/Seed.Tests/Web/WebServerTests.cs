@@ -6,26 +6,26 @@ using ClusterMonitor.Seed.Web;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 
-/// <summary>The pages of a fleet of one node, on a port of their own.</summary>
+/// <summary>Tests the web server on an ephemeral port with a single node.</summary>
 public sealed class WebServerTests : WebTestKit
 {
-    private const string Node = "web-1.example";
+    private const string NodeName = "web-1.example";
 
-    private readonly IActorRef _door;
+    private readonly IActorRef _router;
 
     public WebServerTests()
     {
         var probe = CreateTestProbe();
         ICanTell membership = probe.Ref;
-        var facts = new SeedIdentity("seed-1", "127.0.0.1:4053", "1.2.3", 5, 99);
-        var fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(facts, membership, TimeProvider.System, null)));
-        var labels = new NodeIdentity { Name = Node, Labels = { ["role"] = "</script><b>\"" } };
-        fleet.Tell(new NodeStatusChanged("id-1", labels, new NodeStanding { State = AvailabilityUp }), ActorRefs.NoSender);
-        var world = new RequestRouterDependencies(probe.Ref, probe.Ref, fleet, facts, "seed-1", TimeProvider.System);
-        _door = Sys.ActorOf(Props.Create(() => new RequestRouter(world)));
+        var seedIdentity = new SeedIdentity("seed-1", "127.0.0.1:4053", "1.2.3", 5, 99);
+        var fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(seedIdentity, membership, TimeProvider.System, null)));
+        var identity = new NodeIdentity { Name = NodeName, Labels = { ["role"] = "</script><b>\"" } };
+        fleet.Tell(new NodeStatusChanged("id-1", identity, new NodeStanding { State = AvailabilityUp }), ActorRefs.NoSender);
+        var dependencies = new RequestRouterDependencies(probe.Ref, probe.Ref, fleet, seedIdentity, "seed-1", TimeProvider.System);
+        _router = Sys.ActorOf(Props.Create(() => new RequestRouter(dependencies)));
     }
 
-    public override Task InitializeAsync() => StartAsync(_door);
+    public override Task InitializeAsync() => StartAsync(_router);
 
     [Theory]
     [InlineData("/")]
@@ -36,59 +36,59 @@ public sealed class WebServerTests : WebTestKit
     [InlineData("/api/v1/nodes")]
     [InlineData("/api/v1/nodes/web-1.example")]
     [InlineData("/api/v1/nodes/look.css")]
-    public async Task Nobody_sees_anything_of_the_fleet_without_an_invitation(string path)
+    public async Task Returns_401_without_cluster_data_for_anonymous_requests(string path)
     {
-        using var answer = await Http.GetAsync(At(path));
-        Assert.Equal(HttpStatusCode.Unauthorized, answer.StatusCode);
-        Assert.Equal("Bearer", Assert.Single(answer.Headers.WwwAuthenticate).Scheme);
-        Assert.DoesNotContain("seed-1", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        using var response = await Http.GetAsync(GetUrl(path));
+        Assert.Equal(HttpStatusCode.Unauthorized, response.StatusCode);
+        Assert.Equal("Bearer", Assert.Single(response.Headers.WwwAuthenticate).Scheme);
+        Assert.DoesNotContain("seed-1", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task The_API_of_a_drained_seed_says_so_instead_of_timing_out()
+    public async Task Returns_503_instead_of_timing_out_when_the_seed_is_drained()
     {
         SignIn();
-        await _door.GracefulStop(TimeSpan.FromSeconds(30));
-        using var response = await Http.GetAsync(At($"/api/v1/nodes/{Node}"));
+        await _router.GracefulStop(TimeSpan.FromSeconds(30));
+        using var response = await Http.GetAsync(GetUrl($"/api/v1/nodes/{NodeName}"));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
         Assert.Contains("drained", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_link_opens_the_pages_to_the_browser_that_used_it()
+    public async Task A_sign_in_link_authenticates_only_the_first_browser_that_submits_it()
     {
-        Invite(Guests);
+        Invite(Users);
 
-        // A messenger that looks at the link first leaves it whole.
-        using var preview = await Http.GetAsync(At("/signin?k=link"));
+        // A link preview in a chat application must not consume the link.
+        using var preview = await Http.GetAsync(GetUrl("/signin?k=link"));
         Assert.Equal(HttpStatusCode.OK, preview.StatusCode);
-        using var signed = await Http.PostAsync(At("/signin"), new FormUrlEncodedContent([new("k", "link")]));
-        Assert.Equal(HttpStatusCode.SeeOther, signed.StatusCode);
+        using var signIn = await Http.PostAsync(GetUrl("/signin"), new FormUrlEncodedContent([new("k", "link")]));
+        Assert.Equal(HttpStatusCode.SeeOther, signIn.StatusCode);
 
-        // Whatever the browser's clock says, it keeps the cookie for a day.
-        var cookie = Assert.Single(signed.Headers.GetValues("Set-Cookie"));
+        // The cookie uses Max-Age so that its one-day lifetime does not depend on the browser clock.
+        var cookie = Assert.Single(signIn.Headers.GetValues("Set-Cookie"));
         Assert.Contains("; httponly", cookie, StringComparison.Ordinal);
         Assert.Contains("; max-age=86", cookie, StringComparison.Ordinal);
         Assert.DoesNotContain("expires", cookie, StringComparison.Ordinal);
-        using var page = await Http.GetAsync(At("/"));
+        using var page = await Http.GetAsync(GetUrl("/"));
         Assert.Equal(HttpStatusCode.OK, page.StatusCode);
-        using var again = await Http.PostAsync(At("/signin"), new FormUrlEncodedContent([new("k", "link")]));
-        Assert.Equal(HttpStatusCode.Forbidden, again.StatusCode);
-        Assert.Contains("signed in already, as viewer", await again.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        using var repeated = await Http.PostAsync(GetUrl("/signin"), new FormUrlEncodedContent([new("k", "link")]));
+        Assert.Equal(HttpStatusCode.Forbidden, repeated.StatusCode);
+        Assert.Contains("signed in already, as viewer", await repeated.Content.ReadAsStringAsync(), StringComparison.Ordinal);
 
-        using var other = new HttpClient();
-        using var late = await other.PostAsync(At("/signin"), new FormUrlEncodedContent([new("k", "link")]));
-        Assert.Equal(HttpStatusCode.Forbidden, late.StatusCode);
-        Assert.Contains("prints another one", await late.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        using var otherClient = new HttpClient();
+        using var reused = await otherClient.PostAsync(GetUrl("/signin"), new FormUrlEncodedContent([new("k", "link")]));
+        Assert.Equal(HttpStatusCode.Forbidden, reused.StatusCode);
+        Assert.Contains("prints another one", await reused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_browser_stays_signed_in_when_a_proxy_adds_a_token_of_its_own()
+    public async Task Cookie_authentication_works_when_a_proxy_adds_its_own_bearer_token()
     {
-        Invite(Guests);
-        using var signed = await Http.PostAsync(At("/signin"), new FormUrlEncodedContent([new("k", "link")]));
+        Invite(Users);
+        using var signIn = await Http.PostAsync(GetUrl("/signin"), new FormUrlEncodedContent([new("k", "link")]));
         Http.DefaultRequestHeaders.Authorization = new("Bearer", "of-the-proxy");
-        using var page = await Http.GetAsync(At("/"));
+        using var page = await Http.GetAsync(GetUrl("/"));
         Assert.Equal(HttpStatusCode.OK, page.StatusCode);
     }
 
@@ -97,44 +97,44 @@ public sealed class WebServerTests : WebTestKit
     [InlineData("Authorization", "BEARER  SECRET")]
     [InlineData("Cookie", "clustermonitor=SECRET")]
     [InlineData("Cookie", "clustermonitor-0123abcd=of-another-seed; strange; other=\"x y\"; clustermonitor-4567=SECRET")]
-    public async Task A_secret_is_known_as_browsers_and_scripts_write_it(string header, string value)
+    public async Task Accepts_common_variants_of_the_Authorization_and_Cookie_headers(string headerLength, string value)
     {
         using var plain = new HttpClient(new HttpClientHandler { UseCookies = false });
         plain.DefaultRequestHeaders.TryAddWithoutValidation(
-            header, value.Replace("SECRET", Token(isOperator: false), StringComparison.Ordinal));
-        using var page = await plain.GetAsync(At("/"));
+            headerLength, value.Replace("SECRET", CreateToken(isOperator: false), StringComparison.Ordinal));
+        using var page = await plain.GetAsync(GetUrl("/"));
         Assert.Equal(HttpStatusCode.OK, page.StatusCode);
     }
 
     [Fact]
-    public async Task A_viewer_may_look_and_an_operator_may_act()
+    public async Task Write_requests_require_the_operator_role()
     {
         SignIn();
-        using var refused = await Http.PostAsJsonAsync(At("/api/v1/alerts/a1/silence"), new { @for = "2h", why = "new disks" });
-        Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
+        using var forbidden = await Http.PostAsJsonAsync(GetUrl("/api/v1/alerts/a1/silence"), new { @for = "2h", why = "new disks" });
+        Assert.Equal(HttpStatusCode.Forbidden, forbidden.StatusCode);
 
         SignIn(isOperator: true);
-        using var unread = await Http.PostAsJsonAsync(At("/api/v1/alerts/a1/silence"), new { @for = "soon" });
-        Assert.Equal(HttpStatusCode.BadRequest, unread.StatusCode);
-        Assert.Contains("30m", await unread.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        using var invalid = await Http.PostAsJsonAsync(GetUrl("/api/v1/alerts/a1/silence"), new { @for = "soon" });
+        Assert.Equal(HttpStatusCode.BadRequest, invalid.StatusCode);
+        Assert.Contains("30m", await invalid.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Another_site_can_neither_act_nor_listen_through_a_browser_that_is_signed_in()
+    public async Task Rejects_cross_origin_posts_and_WebSocket_connections()
     {
         SignIn(isOperator: true);
-        using var request = new HttpRequestMessage(HttpMethod.Post, At("/api/v1/alerts/a1/acknowledge"))
+        using var request = new HttpRequestMessage(HttpMethod.Post, GetUrl("/api/v1/alerts/a1/acknowledge"))
         {
             Content = JsonContent.Create(new { why = "" }),
         };
         request.Headers.Add("Origin", "https://elsewhere.example");
-        using var refused = await Http.SendAsync(request);
-        Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
+        using var forbidden = await Http.SendAsync(request);
+        Assert.Equal(HttpStatusCode.Forbidden, forbidden.StatusCode);
 
         using var socket = new ClientWebSocket();
         socket.Options.SetRequestHeader("Origin", "https://elsewhere.example");
         socket.Options.SetRequestHeader("Authorization", Http.DefaultRequestHeaders.Authorization!.ToString());
-        await Assert.ThrowsAsync<WebSocketException>(() => socket.ConnectAsync(Live(), CancellationToken.None));
+        await Assert.ThrowsAsync<WebSocketException>(() => socket.ConnectAsync(GetLiveUrl(), CancellationToken.None));
     }
 
     [Theory]
@@ -143,13 +143,13 @@ public sealed class WebServerTests : WebTestKit
     [InlineData("/metrics")]
     [InlineData("/api/v1/nodes")]
     [InlineData("/api/v1/openapi.json")]
-    public async Task Head_is_answered_like_get_without_the_body(string path)
+    public async Task HEAD_returns_the_same_status_and_content_type_as_GET_without_a_body(string path)
     {
         SignIn();
-        using var whole = await Http.GetAsync(At(path));
-        using var head = await Http.SendAsync(new HttpRequestMessage(HttpMethod.Head, At(path)));
-        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (whole.StatusCode, head.StatusCode));
-        Assert.Equal(whole.Content.Headers.ContentType, head.Content.Headers.ContentType);
+        using var get = await Http.GetAsync(GetUrl(path));
+        using var head = await Http.SendAsync(new HttpRequestMessage(HttpMethod.Head, GetUrl(path)));
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (get.StatusCode, head.StatusCode));
+        Assert.Equal(get.Content.Headers.ContentType, head.Content.Headers.ContentType);
         Assert.Empty(await head.Content.ReadAsByteArrayAsync());
     }
 
@@ -160,11 +160,11 @@ public sealed class WebServerTests : WebTestKit
     [InlineData("*", HttpStatusCode.NotModified)]
     [InlineData("\"other\"", HttpStatusCode.OK)]
     [InlineData("what is this", HttpStatusCode.OK)]
-    public async Task A_page_that_the_browser_has_is_not_sent_again(string known, HttpStatusCode expected)
+    public async Task Returns_304_only_when_If_None_Match_matches_the_ETag(string ifNoneMatch, HttpStatusCode expected)
     {
-        using var first = await Http.GetAsync(At("/look.css"));
-        using var request = new HttpRequestMessage(HttpMethod.Get, At("/look.css"));
-        request.Headers.TryAddWithoutValidation("If-None-Match", known.Replace("TAG", first.Headers.ETag!.Tag, StringComparison.Ordinal));
+        using var first = await Http.GetAsync(GetUrl("/look.css"));
+        using var request = new HttpRequestMessage(HttpMethod.Get, GetUrl("/look.css"));
+        request.Headers.TryAddWithoutValidation("If-None-Match", ifNoneMatch.Replace("TAG", first.Headers.ETag!.Tag, StringComparison.Ordinal));
         using var second = await Http.SendAsync(request);
         Assert.Equal(expected, second.StatusCode);
         Assert.Equal("Accept-Encoding", second.Headers.Vary.ToString());
@@ -177,81 +177,81 @@ public sealed class WebServerTests : WebTestKit
     [InlineData("gzip;q=0, *", false)]
     [InlineData("gzip;q=0", false)]
     [InlineData("br", false)]
-    public async Task Answers_are_packed_for_those_who_can_unpack_them(string accepted, bool isPacked)
+    public async Task Compresses_responses_only_when_Accept_Encoding_allows_gzip(string acceptEncoding, bool isCompressed)
     {
         using var plain = new HttpClient(new HttpClientHandler { AutomaticDecompression = DecompressionMethods.None });
-        plain.DefaultRequestHeaders.TryAddWithoutValidation("Accept-Encoding", accepted);
-        using var answer = await plain.GetAsync(At("/look.css"));
-        Assert.Equal(isPacked ? ["gzip"] : [], answer.Content.Headers.ContentEncoding);
+        plain.DefaultRequestHeaders.TryAddWithoutValidation("Accept-Encoding", acceptEncoding);
+        using var response = await plain.GetAsync(GetUrl("/look.css"));
+        Assert.Equal(isCompressed ? ["gzip"] : [], response.Content.Headers.ContentEncoding);
     }
 
     [Fact]
-    public async Task A_page_gets_a_new_second_when_it_has_drawn_the_last()
+    public async Task Each_live_request_returns_a_newer_frame()
     {
         using var socket = new ClientWebSocket();
-        socket.Options.SetRequestHeader("Authorization", $"Bearer {Token(isOperator: false)}");
-        await socket.ConnectAsync(Live(), CancellationToken.None);
-        var first = await AskAsync(socket, "fleet");
-        Assert.Equal(Node, first.GetProperty("name")[0].GetString());
+        socket.Options.SetRequestHeader("Authorization", $"Bearer {CreateToken(isOperator: false)}");
+        await socket.ConnectAsync(GetLiveUrl(), CancellationToken.None);
+        var first = await RequestFrameAsync(socket, "fleet");
+        Assert.Equal(NodeName, first.GetProperty("name")[0].GetString());
         Assert.Equal("role=</script><b>\"", first.GetProperty("labels")[0].GetString());
-        var second = await AskAsync(socket, "fleet");
+        var second = await RequestFrameAsync(socket, "fleet");
         Assert.True(second.GetProperty("time").GetInt64() > first.GetProperty("time").GetInt64());
     }
 
     [Fact]
-    public async Task The_501st_live_page_takes_the_place_of_the_one_that_was_silent_for_longest()
+    public async Task The_501st_WebSocket_evicts_the_least_recently_active_connection()
     {
-        var (pages, secret) = (new List<ClientWebSocket>(), Token(isOperator: false));
+        var (sockets, secret) = (new List<ClientWebSocket>(), CreateToken(isOperator: false));
         try
         {
             for (var i = 0; i <= 500; i++)
             {
-                pages.Add(new ClientWebSocket());
-                pages[i].Options.SetRequestHeader("Authorization", $"Bearer {secret}");
-                await pages[i].ConnectAsync(Live(), CancellationToken.None);
+                sockets.Add(new ClientWebSocket());
+                sockets[i].Options.SetRequestHeader("Authorization", $"Bearer {secret}");
+                await sockets[i].ConnectAsync(GetLiveUrl(), CancellationToken.None);
                 if (i == 1)
                 {
-                    // The first page speaks after the second has come.
-                    await AskAsync(pages[0], "time");
+                    // Activity on the first connection makes the second one the least recently active.
+                    await RequestFrameAsync(sockets[0], "time");
                 }
             }
 
-            var answer = await pages[1].ReceiveAsync(new byte[9], CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(1));
-            Assert.Equal((WebSocketMessageType.Close, 1013), (answer.MessageType, (int)pages[1].CloseStatus!));
-            await AskAsync(pages[0], "time");
-            await AskAsync(pages[500], "time");
+            var response = await sockets[1].ReceiveAsync(new byte[9], CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(1));
+            Assert.Equal((WebSocketMessageType.Close, 1013), (response.MessageType, (int)sockets[1].CloseStatus!));
+            await RequestFrameAsync(sockets[0], "time");
+            await RequestFrameAsync(sockets[500], "time");
         }
         finally
         {
-            pages.ForEach(p => p.Dispose());
+            sockets.ForEach(p => p.Dispose());
         }
     }
 
     [Fact]
-    public async Task A_question_that_is_too_long_is_refused_by_its_own_code()
+    public async Task An_oversized_WebSocket_message_closes_with_MessageTooBig()
     {
         using var socket = new ClientWebSocket();
-        socket.Options.SetRequestHeader("Authorization", $"Bearer {Token(isOperator: false)}");
-        await socket.ConnectAsync(Live(), CancellationToken.None);
+        socket.Options.SetRequestHeader("Authorization", $"Bearer {CreateToken(isOperator: false)}");
+        await socket.ConnectAsync(GetLiveUrl(), CancellationToken.None);
         await socket.SendAsync(new byte[2_000], WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None);
         await socket.ReceiveAsync(new byte[9], CancellationToken.None);
         Assert.Equal(WebSocketCloseStatus.MessageTooBig, socket.CloseStatus);
 
         SignIn();
-        using var plain = await Http.GetAsync(At("/live"));
+        using var plain = await Http.GetAsync(GetUrl("/live"));
         Assert.Equal((HttpStatusCode.UpgradeRequired, "websocket"), (plain.StatusCode, plain.Headers.Upgrade.ToString()));
     }
 
     [Fact]
-    public async Task A_page_of_another_version_is_told_to_reload()
+    public async Task A_client_with_a_different_version_is_disconnected_with_a_reload_hint()
     {
         SignIn();
-        Assert.Contains($"data-version=\"{ProgramContext.Version}\"", await Http.GetStringAsync(At("/alerts")), StringComparison.Ordinal);
+        Assert.Contains($"data-version=\"{ProgramContext.Version}\"", await Http.GetStringAsync(GetUrl("/alerts")), StringComparison.Ordinal);
         using var socket = new ClientWebSocket();
         socket.Options.SetRequestHeader("Authorization", Http.DefaultRequestHeaders.Authorization!.ToString());
-        await socket.ConnectAsync(new Uri(Live(), "?version=0.0.1&ask=alerts"), CancellationToken.None);
-        var answer = await socket.ReceiveAsync(new byte[9], CancellationToken.None);
-        Assert.Equal((WebSocketMessageType.Close, WebSocketCloseStatus.PolicyViolation), (answer.MessageType, socket.CloseStatus));
+        await socket.ConnectAsync(new Uri(GetLiveUrl(), "?version=0.0.1&ask=alerts"), CancellationToken.None);
+        var response = await socket.ReceiveAsync(new byte[9], CancellationToken.None);
+        Assert.Equal((WebSocketMessageType.Close, WebSocketCloseStatus.PolicyViolation), (response.MessageType, socket.CloseStatus));
         Assert.Contains("reload", socket.CloseStatusDescription, StringComparison.Ordinal);
     }
 
@@ -259,24 +259,24 @@ public sealed class WebServerTests : WebTestKit
     [InlineData(431, 20_000, 10)]
     [InlineData(414, 10, 5_000)]
     [InlineData(200, 1_000, 3_000)]
-    public async Task Whoever_asks_too_much_gets_a_short_answer(int status, int header, int query)
+    public async Task Enforces_the_header_size_and_URL_length_limits(int status, int headerLength, int queryLength)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, At("/look.css?" + new string('q', query)));
-        request.Headers.Add("X-Long", new string('h', header));
-        using var answer = await Http.SendAsync(request);
-        Assert.Equal(status, (int)answer.StatusCode);
+        using var request = new HttpRequestMessage(HttpMethod.Get, GetUrl("/look.css?" + new string('q', queryLength)));
+        request.Headers.Add("X-Long", new string('h', headerLength));
+        using var response = await Http.SendAsync(request);
+        Assert.Equal(status, (int)response.StatusCode);
     }
 
     [Fact]
-    public async Task Whoever_sends_his_words_one_by_one_is_not_waited_for()
+    public async Task Returns_408_when_the_request_body_stalls()
     {
-        using var slow = new TcpClient();
-        await slow.ConnectAsync(IPAddress.Loopback, Server!.Address.Port);
-        var begun = "POST /signin HTTP/1.1\r\nHost: localhost\r\n"u8
+        using var slowClient = new TcpClient();
+        await slowClient.ConnectAsync(IPAddress.Loopback, Server!.Address.Port);
+        var partialRequest = "POST /signin HTTP/1.1\r\nHost: localhost\r\n"u8
             + "Content-Type: application/x-www-form-urlencoded\r\nContent-Length: 99\r\n\r\nk"u8;
-        await slow.GetStream().WriteAsync(begun.ToArray());
-        using var answer = new StreamReader(slow.GetStream());
-        Assert.Equal("HTTP/1.1 408 Request Timeout", await answer.ReadLineAsync());
+        await slowClient.GetStream().WriteAsync(partialRequest.ToArray());
+        using var response = new StreamReader(slowClient.GetStream());
+        Assert.Equal("HTTP/1.1 408 Request Timeout", await response.ReadLineAsync());
     }
 
     [Theory]
@@ -284,27 +284,27 @@ public sealed class WebServerTests : WebTestKit
     [InlineData(
         "POST /signin HTTP/1.1\r\nHost: localhost\r\n"
             + "Content-Type: application/x-www-form-urlencoded\r\nContent-Length: 9999\r\n\r\nk=")]
-    public async Task Strangers_who_ask_nothing_or_slowly_keep_nobody_out(string begun)
+    public async Task Idle_or_slow_connections_do_not_block_other_clients(string partialRequest)
     {
-        var silent = new List<TcpClient>();
+        var idleClients = new List<TcpClient>();
         try
         {
             for (var i = 0; i < 1_000; i++)
             {
-                silent.Add(new TcpClient());
-                await silent[i].ConnectAsync(IPAddress.Loopback, Server!.Address.Port);
-                await silent[i].GetStream().WriteAsync(Encoding.ASCII.GetBytes(begun));
+                idleClients.Add(new TcpClient());
+                await idleClients[i].ConnectAsync(IPAddress.Loopback, Server!.Address.Port);
+                await idleClients[i].GetStream().WriteAsync(Encoding.ASCII.GetBytes(partialRequest));
             }
 
-            using var answer = await Http.GetAsync(At("/look.css"));
-            Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+            using var response = await Http.GetAsync(GetUrl("/look.css"));
+            Assert.Equal(HttpStatusCode.OK, response.StatusCode);
 
-            // Who was silent for longest made place.
-            Assert.Equal(0, await ReadAsync(silent[0]));
+            // The connection that was idle the longest has been evicted.
+            Assert.Equal(0, await ReadAsync(idleClients[0]));
         }
         finally
         {
-            silent.ForEach(s => s.Dispose());
+            idleClients.ForEach(s => s.Dispose());
         }
 
         static async Task<int> ReadAsync(TcpClient client)
@@ -330,20 +330,20 @@ public sealed class WebServerTests : WebTestKit
     [InlineData("/api/v1/events?since=0000&node=%FF%FE")]
     [InlineData("/api/v1/nodes?at=9999-99-99")]
     [InlineData("//signin?k=%C0%80")]
-    public async Task Strange_addresses_are_refused_in_words(string path)
+    public async Task Returns_4xx_for_malformed_URLs(string path)
     {
         SignIn();
-        using var answer = await Http.GetAsync(new Uri(
+        using var response = await Http.GetAsync(new Uri(
             Server!.Address.GetLeftPart(UriPartial.Authority) + path,
             new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }));
-        Assert.InRange((int)answer.StatusCode, 400, 499);
+        Assert.InRange((int)response.StatusCode, 400, 499);
     }
 
     [Theory]
     [InlineData("10.0.0.9")]
     [InlineData("0.0.0.0")]
     [InlineData("::")]
-    public void Nothing_is_open_beyond_this_machine_without_encryption(string host)
+    public void Binding_to_a_non_loopback_address_requires_a_certificate(string host)
     {
         var settings = SettingsLoader.Load(
             new Dictionary<string, string>(StringComparer.Ordinal) { ["MONITOR_SEED_WEB_HOST"] = host }, Hocon.HoconObject.Empty);
@@ -351,22 +351,22 @@ public sealed class WebServerTests : WebTestKit
         Assert.Contains("monitor.seed.web.certificate", error.Message, StringComparison.Ordinal);
     }
 
-    private Uri Live() => new UriBuilder(At("/live")) { Scheme = "ws" }.Uri;
+    private Uri GetLiveUrl() => new UriBuilder(GetUrl("/live")) { Scheme = "ws" }.Uri;
 
-    private static async Task<JsonElement> AskAsync(ClientWebSocket socket, string question)
+    private static async Task<JsonElement> RequestFrameAsync(ClientWebSocket socket, string request)
     {
-        await socket.SendAsync(Encoding.UTF8.GetBytes(question), WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None);
+        await socket.SendAsync(Encoding.UTF8.GetBytes(request), WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None);
         using var message = new MemoryStream();
         var buffer = new byte[4096];
-        ValueWebSocketReceiveResult part;
+        ValueWebSocketReceiveResult result;
         do
         {
-            part = await socket.ReceiveAsync(buffer.AsMemory(), CancellationToken.None);
-            message.Write(buffer, 0, part.Count);
+            result = await socket.ReceiveAsync(buffer.AsMemory(), CancellationToken.None);
+            message.Write(buffer, 0, result.Count);
         }
-        while (!part.EndOfMessage);
+        while (!result.EndOfMessage);
         message.Position = 0;
-        await using var unpacked = new GZipStream(message, CompressionMode.Decompress);
-        return await JsonSerializer.DeserializeAsync<JsonElement>(unpacked);
+        await using var decompressed = new GZipStream(message, CompressionMode.Decompress);
+        return await JsonSerializer.DeserializeAsync<JsonElement>(decompressed);
     }
 }

@@ -6,7 +6,7 @@ using ClusterMonitor.Seed.Web;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 
-/// <summary>Certificates and proxies: how pages are served beyond the seed's machine.</summary>
+/// <summary>Tests the TLS and reverse proxy settings used to serve the web UI to other hosts.</summary>
 public sealed class WebSettingsTests : WebTestKit
 {
     [Theory]
@@ -14,17 +14,17 @@ public sealed class WebSettingsTests : WebTestKit
     [InlineData(true, "::ffff:10.0.0.2")]
     [InlineData(false, "10.0.0.3")]
     [InlineData(false, "::ffff:10.0.0.3")]
-    public void Only_proxies_that_are_named_are_believed(bool isProxy, string from) =>
-        Assert.Equal(isProxy, new WebSettings(IPAddress.Any, 0, null, [IPAddress.Parse("10.0.0.2")]).IsProxy(IPAddress.Parse(from)));
+    public void Trusts_only_loopback_and_configured_proxies(bool isProxy, string remoteAddress) =>
+        Assert.Equal(isProxy, new WebSettings(IPAddress.Any, 0, null, [IPAddress.Parse("10.0.0.2")]).IsTrustedProxy(IPAddress.Parse(remoteAddress)));
 
     [Fact]
-    public async Task Behind_a_proxy_that_encrypts_the_cookie_is_for_encrypted_pages_alone()
+    public async Task Sets_a_Secure_cookie_behind_a_TLS_terminating_proxy()
     {
         var address = new Uri("https://monitor.example/monitor/");
-        await using var server = await StartAsync(new WebSettings(IPAddress.Loopback, 0, null, []) { Address = address });
-        Invite(Guests);
+        await using var server = await StartAsync(new WebSettings(IPAddress.Loopback, 0, null, []) { PublicUrl = address });
+        Invite(Users);
 
-        // A proxy may pass the path on whole, or without the part that is its own; and the page that asks is the one that it was asked for.
+        // A proxy may forward the path with or without its prefix. The Origin header contains the public address of the proxy.
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(server.Address, "/monitor/signin"))
         {
             Content = new FormUrlEncodedContent([new("k", "link")]),
@@ -32,39 +32,39 @@ public sealed class WebSettingsTests : WebTestKit
         request.Headers.Add("Origin", "https://monitor.example");
         request.Headers.Add("X-Forwarded-Proto", "https");
         request.Headers.Add("X-Forwarded-Host", "monitor.example");
-        using var signed = await Http.SendAsync(request);
-        Assert.Equal(HttpStatusCode.SeeOther, signed.StatusCode);
-        Assert.Contains("secure", Assert.Single(signed.Headers.GetValues("Set-Cookie")), StringComparison.OrdinalIgnoreCase);
-        using var whole = await Http.GetAsync(new Uri(server.Address, "/monitor/look.css"));
-        using var without = await Http.GetAsync(new Uri(server.Address, "/look.css"));
-        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (whole.StatusCode, without.StatusCode));
-        using var slash = await Http.GetAsync(new Uri(server.Address, "/monitor"));
-        Assert.Equal("/monitor/", slash.Headers.Location?.ToString());
+        using var signIn = await Http.SendAsync(request);
+        Assert.Equal(HttpStatusCode.SeeOther, signIn.StatusCode);
+        Assert.Contains("secure", Assert.Single(signIn.Headers.GetValues("Set-Cookie")), StringComparison.OrdinalIgnoreCase);
+        using var withPrefix = await Http.GetAsync(new Uri(server.Address, "/monitor/look.css"));
+        using var withoutPrefix = await Http.GetAsync(new Uri(server.Address, "/look.css"));
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (withPrefix.StatusCode, withoutPrefix.StatusCode));
+        using var redirect = await Http.GetAsync(new Uri(server.Address, "/monitor"));
+        Assert.Equal("/monitor/", redirect.Headers.Location?.ToString());
     }
 
     [Fact]
-    public async Task A_renewed_certificate_is_served_with_those_between_it_and_its_root()
+    public async Task Serves_a_renewed_certificate_with_its_intermediate_chain()
     {
         using var rootKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var middleKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var root = Authority("root", rootKey).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
-        using var middle = Authority("middle", middleKey)
+        using var intermediateKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var root = CreateCaRequest("root", rootKey).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
+        using var intermediate = CreateCaRequest("middle", intermediateKey)
             .Create(root, DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(8), [1])
-            .CopyWithPrivateKey(middleKey);
+            .CopyWithPrivateKey(intermediateKey);
 
-        // As Kubernetes renews a secret: another folder takes the place of the one that a link leads to.
-        var (certificate, key) = (Link("site.pem"), Link("site.key"));
+        // Kubernetes updates a mounted secret by pointing a symbolic link at a new directory.
+        var (certificate, key) = (CreateSymlink("site.pem"), CreateSymlink("site.key"));
         Renew(2);
         await using var server = await StartAsync(new WebSettings(IPAddress.Loopback, 0, (certificate, key), []));
-        Assert.Equal("02", await SerialAsync());
+        Assert.Equal("02", await GetServedSerialAsync());
         Renew(3);
-        Assert.Equal("03", await SerialAsync());
+        Assert.Equal("03", await GetServedSerialAsync());
 
-        // As a client writes a file that is not whole yet.
+        // Simulate a partially written certificate file.
         await File.WriteAllTextAsync(certificate, "-----BEGIN CERT");
-        Assert.Equal("03", await SerialAsync());
+        Assert.Equal("03", await GetServedSerialAsync());
 
-        string Link(string name) => File.CreateSymbolicLink(Path.Combine(Folder.Path, name), Path.Combine("..data", name)).FullName;
+        string CreateSymlink(string name) => File.CreateSymbolicLink(Path.Combine(Folder.Path, name), Path.Combine("..data", name)).FullName;
 
         void Renew(byte serial)
         {
@@ -77,13 +77,13 @@ public sealed class WebSettingsTests : WebTestKit
             var names = new SubjectAlternativeNameBuilder();
             names.AddDnsName("localhost");
             request.CertificateExtensions.Add(names.Build());
-            using var site = request.Create(middle, DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(7), [serial]);
+            using var site = request.Create(intermediate, DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(7), [serial]);
             File.WriteAllText(key, siteKey.ExportPkcs8PrivateKeyPem());
-            File.WriteAllText(certificate, $"{site.ExportCertificatePem()}\n{middle.ExportCertificatePem()}\n");
+            File.WriteAllText(certificate, $"{site.ExportCertificatePem()}\n{intermediate.ExportCertificatePem()}\n");
         }
 
-        // A client that knows the root alone.
-        async Task<string> SerialAsync()
+        // The client trusts only the root CA, so the server must send the intermediate certificate.
+        async Task<string> GetServedSerialAsync()
         {
             var serial = "";
             using var handler = new SocketsHttpHandler
@@ -97,44 +97,44 @@ public sealed class WebSettingsTests : WebTestKit
                         RevocationMode = X509RevocationMode.NoCheck,
                         DisableCertificateDownloads = true,
                     },
-                    RemoteCertificateValidationCallback = (_, shown, _, errors) =>
+                    RemoteCertificateValidationCallback = (_, serverCertificate, _, errors) =>
                     {
-                        serial = shown!.GetSerialNumberString();
+                        serial = serverCertificate!.GetSerialNumberString();
                         return errors == SslPolicyErrors.None;
                     },
                 },
             };
             using var client = new HttpClient(handler);
-            using var answer = await client.GetAsync(new UriBuilder(server.Address) { Host = "localhost", Path = "/look.css" }.Uri);
-            Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+            using var response = await client.GetAsync(new UriBuilder(server.Address) { Host = "localhost", Path = "/look.css" }.Uri);
+            Assert.Equal(HttpStatusCode.OK, response.StatusCode);
             return serial;
         }
     }
 
     [Fact]
-    public async Task Who_leaves_out_https_is_sent_to_the_encrypted_address()
+    public async Task Redirects_plain_HTTP_GET_requests_to_HTTPS_and_rejects_POST()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var site = Authority("localhost", key).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
+        using var site = CreateCaRequest("localhost", key).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
         var (certificate, keyFile) = (Path.Combine(Folder.Path, "site.pem"), Path.Combine(Folder.Path, "site.key"));
         await File.WriteAllTextAsync(certificate, site.ExportCertificatePem());
         await File.WriteAllTextAsync(keyFile, key.ExportPkcs8PrivateKeyPem());
         await using var server = await StartAsync(new WebSettings(IPAddress.Loopback, 0, (certificate, keyFile), []));
-        var plain = new UriBuilder(server.Address) { Scheme = "http", Path = "/node", Query = "name=web-1" }.Uri;
-        using var asked = await Http.GetAsync(plain);
-        Assert.Equal(new UriBuilder(plain) { Scheme = "https" }.Uri, asked.Headers.Location);
-        using var sent = await Http.PostAsync(plain, new StringContent("x"));
-        Assert.Equal(HttpStatusCode.BadRequest, sent.StatusCode);
-        Assert.Contains("https://", await sent.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        var httpUrl = new UriBuilder(server.Address) { Scheme = "http", Path = "/node", Query = "name=web-1" }.Uri;
+        using var getResponse = await Http.GetAsync(httpUrl);
+        Assert.Equal(new UriBuilder(httpUrl) { Scheme = "https" }.Uri, getResponse.Headers.Location);
+        using var postResponse = await Http.PostAsync(httpUrl, new StringContent("x"));
+        Assert.Equal(HttpStatusCode.BadRequest, postResponse.StatusCode);
+        Assert.Contains("https://", await postResponse.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("1.1")]
     [InlineData("2.0")]
-    public async Task Over_own_tls_a_viewer_gets_live_data_by_each_version_of_http(string version)
+    public async Task WebSockets_work_over_TLS_with_HTTP_1_1_and_HTTP_2(string version)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var site = Authority("localhost", key).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
+        using var site = CreateCaRequest("localhost", key).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
         var (certificate, keyFile) = (Path.Combine(Folder.Path, "site.pem"), Path.Combine(Folder.Path, "site.key"));
         await File.WriteAllTextAsync(certificate, site.ExportCertificatePem());
         await File.WriteAllTextAsync(keyFile, key.ExportPkcs8PrivateKeyPem());
@@ -144,7 +144,7 @@ public sealed class WebSettingsTests : WebTestKit
         using var socket = new ClientWebSocket();
         socket.Options.HttpVersion = Version.Parse(version);
         socket.Options.HttpVersionPolicy = HttpVersionPolicy.RequestVersionExact;
-        socket.Options.SetRequestHeader("Authorization", $"Bearer {Token(isOperator: false)}");
+        socket.Options.SetRequestHeader("Authorization", $"Bearer {CreateToken(isOperator: false)}");
         socket.Options.SetRequestHeader("Origin", server.Address.ToString().TrimEnd('/'));
         await socket.ConnectAsync(new UriBuilder(server.Address) { Scheme = "wss", Path = "/live" }.Uri, client, CancellationToken.None);
         await socket.CloseAsync(WebSocketCloseStatus.NormalClosure, null, CancellationToken.None);
@@ -156,7 +156,7 @@ public sealed class WebSettingsTests : WebTestKit
     [InlineData(true, "https://monitor.example", "monitor.example:443", "https")]
     [InlineData(true, "https://monitor.example", "monitor.example", "")]
     [InlineData(true, "http://localhost:4080", "localhost:4080", "")]
-    [InlineData(true, "https://intranet.example:8443", "intranet.example", "https")] // as nginx's $host has it, without the port
+    [InlineData(true, "https://intranet.example:8443", "intranet.example", "https")] // nginx $host omits the port
     [InlineData(true, "https://intranet.example:8443", "127.0.0.1:4080", "")]
     [InlineData(false, "https://monitor.example:8443", "monitor.example", "https")]
     [InlineData(false, "https://intranet.example:9000", "intranet.example", "https")]
@@ -164,62 +164,62 @@ public sealed class WebSettingsTests : WebTestKit
     [InlineData(false, "http://intranet.example", "intranet.example", "")]
     [InlineData(false, "https://monitor.example.evil.example", "monitor.example", "https")]
     [InlineData(false, "null", "monitor.example", "https")]
-    public async Task Only_pages_of_the_seed_itself_make_a_browser_act(bool isOwn, string origin, string host, string scheme)
+    public async Task Accepts_POST_requests_only_from_the_same_origin(bool isSameOrigin, string origin, string host, string scheme)
     {
         var address = new Uri("https://intranet.example:8443/monitor/");
-        await using var server = await StartAsync(new WebSettings(IPAddress.Loopback, 0, null, []) { Address = address });
+        await using var server = await StartAsync(new WebSettings(IPAddress.Loopback, 0, null, []) { PublicUrl = address });
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(server.Address, "/signin"));
         request.Headers.Host = host;
         request.Headers.Add("Origin", origin);
         request.Headers.TryAddWithoutValidation("X-Forwarded-Proto", scheme);
-        using var answer = await Http.SendAsync(request);
+        using var response = await Http.SendAsync(request);
         Assert.Contains(
-            isOwn ? "This link has been used" : "Another page asked for this",
-            await answer.Content.ReadAsStringAsync(),
+            isSameOrigin ? "This link has been used" : "Another page asked for this",
+            await response.Content.ReadAsStringAsync(),
             StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task One_browser_is_signed_in_at_two_seeds_of_a_host()
+    public async Task A_browser_can_be_signed_in_to_two_seeds_on_the_same_host()
     {
         var other = new DataFolder(Path.Combine(Folder.Path, "other"));
-        other.Create(other.Seed);
-        var others = new WebUserStore(other, TimeProvider.System);
+        other.Create(other.SeedDirectory);
+        var otherUsers = new WebUserStore(other, TimeProvider.System);
         var settings = new WebSettings(IPAddress.Loopback, 0, null, []);
         await using var first = await StartAsync(settings);
-        await using var second = await WebServer.StartAsync(settings, ActorRefs.Nobody, others, TimeProvider.System);
-        foreach (var (server, guests) in new[] { (first, Guests), (second, others) })
+        await using var second = await WebServer.StartAsync(settings, ActorRefs.Nobody, otherUsers, TimeProvider.System);
+        foreach (var (server, users) in new[] { (first, Users), (second, otherUsers) })
         {
-            Invite(guests);
-            using var signed = await Http.PostAsync(new Uri(server.Address, "/signin"), new FormUrlEncodedContent([new("k", "link")]));
-            Assert.Equal(HttpStatusCode.SeeOther, signed.StatusCode);
+            Invite(users);
+            using var signIn = await Http.PostAsync(new Uri(server.Address, "/signin"), new FormUrlEncodedContent([new("k", "link")]));
+            Assert.Equal(HttpStatusCode.SeeOther, signIn.StatusCode);
         }
 
-        using var atFirst = await Http.GetAsync(new Uri(first.Address, "/alerts"));
-        using var atSecond = await Http.GetAsync(new Uri(second.Address, "/alerts"));
-        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (atFirst.StatusCode, atSecond.StatusCode));
+        using var firstResponse = await Http.GetAsync(new Uri(first.Address, "/alerts"));
+        using var secondResponse = await Http.GetAsync(new Uri(second.Address, "/alerts"));
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (firstResponse.StatusCode, secondResponse.StatusCode));
     }
 
     [Fact]
-    public async Task Pages_open_as_soon_as_their_port_is_free()
+    public async Task The_web_server_starts_as_soon_as_its_port_is_free()
     {
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();
         var settings = new WebSettings(IPAddress.Loopback, ((IPEndPoint)other.LocalEndpoint).Port, null, []);
         var (warned, opened) = (new TaskCompletionSource<string>(), new TaskCompletionSource<WebServer>());
-        await using var pages = new WebServerStarter(
+        await using var starter = new WebServerStarter(
             () => StartAsync(settings), TimeProvider.System, TimeSpan.FromMilliseconds(20), opened.SetResult, warned.SetResult);
         Assert.Contains("monitor.seed.web.port", await warned.Task, StringComparison.Ordinal);
         Assert.False(opened.Task.IsCompleted);
         other.Stop();
-        using var answer = await Http.GetAsync(new Uri((await opened.Task).Address, "/look.css"));
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+        using var response = await Http.GetAsync(new Uri((await opened.Task).Address, "/look.css"));
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
     }
 
     private Task<WebServer> StartAsync(WebSettings settings) =>
-        WebServer.StartAsync(settings, ActorRefs.Nobody, Guests, TimeProvider.System);
+        WebServer.StartAsync(settings, ActorRefs.Nobody, Users, TimeProvider.System);
 
-    private static CertificateRequest Authority(string name, ECDsa key)
+    private static CertificateRequest CreateCaRequest(string name, ECDsa key)
     {
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(

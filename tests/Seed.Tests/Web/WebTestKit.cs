@@ -5,17 +5,17 @@ using ClusterMonitor.Seed.Web.Public;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 
-/// <summary>Pages on a port and a data folder of their own, and a browser.</summary>
+/// <summary>Base class that provides a web server on an ephemeral port, a temporary data directory and an HTTP client.</summary>
 public abstract class WebTestKit : TestKit, IAsyncLifetime
 {
     private readonly TimeProvider _time;
-    private PublicPage? _page;
+    private StatusPageService? _statusPage;
 
     protected WebTestKit(TimeProvider? time = null)
     {
         _time = time ?? TimeProvider.System;
-        Folder.Create(Folder.Seed);
-        Guests = new WebUserStore(Folder, _time);
+        Folder.Create(Folder.SeedDirectory);
+        Users = new WebUserStore(Folder, _time);
     }
 
     protected HttpClient Http { get; } = new(new HttpClientHandler
@@ -25,65 +25,65 @@ public abstract class WebTestKit : TestKit, IAsyncLifetime
     });
 
     private protected DataFolder Folder { get; } = new(Directory.CreateTempSubdirectory("web-").FullName);
-    private protected WebUserStore Guests { get; }
+    private protected WebUserStore Users { get; }
     private protected WebServer? Server { get; private set; }
     private protected ConcurrentQueue<string> Warnings { get; } = [];
-    private protected ConcurrentQueue<string> WarningsOfPublicPage { get; } = [];
+    private protected ConcurrentQueue<string> StatusPageWarnings { get; } = [];
 
     public virtual Task InitializeAsync() => Task.CompletedTask;
 
     public virtual async Task DisposeAsync()
     {
         await (Server?.DisposeAsync() ?? ValueTask.CompletedTask);
-        await (_page?.DisposeAsync() ?? ValueTask.CompletedTask);
+        await (_statusPage?.DisposeAsync() ?? ValueTask.CompletedTask);
         Http.Dispose();
         Directory.Delete(Folder.Path, recursive: true);
     }
 
-    /// <param name="everybody">What the public page shows; null: there is none.</param>
-    private protected async Task StartAsync(IActorRef door, PublicSettings? everybody = null, Uri? address = null)
+    /// <param name="statusPageSettings">The status page settings, or null to disable the status page.</param>
+    private protected async Task StartAsync(IActorRef router, StatusPageSettings? statusPageSettings = null, Uri? address = null)
     {
-        _page = everybody is null ? null : new PublicPage(everybody, door, Folder, _time, WarningsOfPublicPage.Enqueue);
-        var settings = new WebSettings(IPAddress.Loopback, 0, null, []) { Address = address };
-        Server = await WebServer.StartAsync(settings, door, Guests, _time, _page, Warnings.Enqueue);
+        _statusPage = statusPageSettings is null ? null : new StatusPageService(statusPageSettings, router, Folder, _time, StatusPageWarnings.Enqueue);
+        var settings = new WebSettings(IPAddress.Loopback, 0, null, []) { PublicUrl = address };
+        Server = await WebServer.StartAsync(settings, router, Users, _time, _statusPage, Warnings.Enqueue);
     }
 
-    protected Uri At(string path) => new(Server!.Address, path);
+    protected Uri GetUrl(string path) => new(Server!.Address, path);
 
-    /// <summary>Makes somebody known who may sign in once, by the secret <c>link</c>.</summary>
-    private protected static void Invite(WebUserStore guests) =>
-        guests.Add(new WebUser("ann", false, WebUsers.Hash("link"), "", DateTimeOffset.UtcNow.AddDays(1)));
+    /// <summary>Adds a user who can sign in once with the secret <c>link</c>.</summary>
+    private protected static void Invite(WebUserStore userStore) =>
+        userStore.Add(new WebUser("ann", false, WebUsers.Hash("link"), "", DateTimeOffset.UtcNow.AddDays(1)));
 
-    protected string Token(bool isOperator)
+    protected string CreateToken(bool isOperator)
     {
-        var secret = WebUsers.NewSecret();
-        Guests.Add(new WebUser("ann", isOperator, "", WebUsers.Hash(secret), _time.GetUtcNow().AddDays(1)));
+        var secret = WebUsers.GenerateSecret();
+        Users.Add(new WebUser("ann", isOperator, "", WebUsers.Hash(secret), _time.GetUtcNow().AddDays(1)));
         return secret;
     }
 
     protected void SignIn(bool isOperator = false) =>
-        Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", Token(isOperator));
+        Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", CreateToken(isOperator));
 
-    private protected static FleetFrame Frame(params FleetNode[] nodes) =>
+    private protected static FleetFrame CreateFleetFrame(params FleetNode[] nodes) =>
         new() { SeedIncarnation = 1, Version = 1, Full = true, Nodes = { nodes } };
 
-    /// <summary>The past of services whose nodes and checks have been in their states since a minute before.</summary>
-    private protected static ServicesPast Past(
+    /// <summary>Creates a component history in which every node and check has been in its current state for one minute.</summary>
+    private protected static ServicesPast CreateComponentHistory(
         ServicesQuery query, DateTimeOffset now, IEnumerable<FleetNode> nodes, params ServiceInfo[] checks)
     {
         var nowMs = now.ToUnixTimeMilliseconds();
-        return ServiceUptime.Read(
+        return ComponentUptime.Calculate(
             query,
-            [.. nodes.Select(n => LifeOf(n.NodeId, n.Standing) with { Identity = n.Identity })],
-            [.. checks.Select(c => LifeOf(c.Name, c.Standing))],
+            [.. nodes.Select(n => CreateTimeline(n.NodeId, n.Standing) with { Identity = n.Identity })],
+            [.. checks.Select(c => CreateTimeline(c.Name, c.Standing))],
             nowMs);
 
-        StateTimeline LifeOf(string name, NodeStanding standing) =>
-            new(name, name, [new StateInterval(standing.State, nowMs - 60_000, nowMs, "")]);
+        StateTimeline CreateTimeline(string name, NodeStanding status) =>
+            new(name, name, [new StateInterval(status.State, nowMs - 60_000, nowMs, "")]);
     }
 
-    /// <summary>A node of which the public page may tell neither name nor address nor reason.</summary>
-    private protected static FleetNode Machine(string name, string role, AvailabilityState state) => new()
+    /// <summary>Creates a node whose name, address and status reason must not appear on the status page.</summary>
+    private protected static FleetNode CreateNode(string name, string role, AvailabilityState state) => new()
     {
         NodeId = name,
         Identity = new NodeIdentity { Name = name, Address = "10.9.8.7:1", Labels = { ["role"] = role } },

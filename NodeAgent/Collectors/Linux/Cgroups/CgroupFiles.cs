@@ -1,91 +1,91 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 
 /// <summary>
-/// The files of one cgroup, which stay open. A container that is started again gets a folder of the same name, and files of the old one
-/// can no longer be read.
+/// Holds the open files of a cgroup. A restarted container gets a new directory with the same name, and reads from the old file descriptors
+/// fail.
 /// </summary>
 internal sealed class CgroupFiles : IDisposable
 {
-    private readonly bool _isSecondVersion;
+    private readonly bool _isV2;
     private readonly CgroupFile _cpu;
     private readonly CgroupFile _throttling;
     private readonly CgroupFile _memory;
     private readonly CgroupFile _memoryStat;
-    private readonly CgroupFile _limit;
-    private readonly CgroupFile _kills;
+    private readonly CgroupFile _memoryLimit;
+    private readonly CgroupFile _oomKills;
     private readonly CgroupFile _io;
 
     public CgroupFiles(CgroupTree tree, string path)
     {
-        _isSecondVersion = tree.IsSecondVersion;
-        var cpu = tree.FolderOf(path, "cpu");
-        var memory = tree.FolderOf(path, "memory");
+        _isV2 = tree.IsV2;
+        var cpu = tree.GetDirectory(path, "cpu");
+        var memory = tree.GetDirectory(path, "memory");
         _throttling = new CgroupFile($"{cpu}/cpu.stat");
         _memoryStat = new CgroupFile($"{memory}/memory.stat");
-        (_cpu, _memory, _limit, _kills, _io) = _isSecondVersion
-            ? (_throttling, File("memory.current"), File("memory.max"), File("memory.events"), File("io.stat"))
-            : (new CgroupFile($"{tree.FolderOf(path, "cpuacct")}/cpuacct.usage"),
-                File("memory.usage_in_bytes"),
-                File("memory.limit_in_bytes"),
-                File("memory.oom_control"),
-                new CgroupFile($"{tree.FolderOf(path, "blkio")}/blkio.throttle.io_service_bytes_recursive"));
+        (_cpu, _memory, _memoryLimit, _oomKills, _io) = _isV2
+            ? (_throttling, CreateFile("memory.current"), CreateFile("memory.max"), CreateFile("memory.events"), CreateFile("io.stat"))
+            : (new CgroupFile($"{tree.GetDirectory(path, "cpuacct")}/cpuacct.usage"),
+                CreateFile("memory.usage_in_bytes"),
+                CreateFile("memory.limit_in_bytes"),
+                CreateFile("memory.oom_control"),
+                new CgroupFile($"{tree.GetDirectory(path, "blkio")}/blkio.throttle.io_service_bytes_recursive"));
 
-        CgroupFile File(string name) => new($"{memory}/{name}");
+        CgroupFile CreateFile(string name) => new($"{memory}/{name}");
     }
 
-    /// <summary>CPU time in microseconds; missing: the folder is gone.</summary>
+    /// <summary>Returns the CPU time in microseconds, or <see cref="MetricValue.Missing"/> if the cgroup no longer exists.</summary>
     public long ReadCpu(Span<byte> buffer)
     {
         var text = _cpu.Read(buffer);
         return text.IsEmpty ? MetricValue.Missing
-            : _isSecondVersion ? KernelText.Find(text, "usage_usec "u8)
-            : new KernelText(text).NextNumber() / 1000;
+            : _isV2 ? KernelTextReader.FindNumber(text, "usage_usec "u8)
+            : new KernelTextReader(text).ReadInt64() / 1000;
     }
 
-    /// <param name="buffer">The longest of the files, memory.stat, has about 2 KB.</param>
-    public CgroupUsage Read(Span<byte> buffer, DiskLayers disks)
+    /// <param name="buffer">A scratch buffer. The largest file, memory.stat, is about 2 KB.</param>
+    public CgroupUsage Read(Span<byte> buffer, PhysicalDiskFilter disks)
     {
-        var throttled = _isSecondVersion
-            ? KernelText.Find(_throttling.Read(buffer), "throttled_usec "u8)
-            : KernelText.Find(_throttling.Read(buffer), "throttled_time "u8) is var ns and >= 0 ? ns / 1000 : MetricValue.Missing;
+        var throttled = _isV2
+            ? KernelTextReader.FindNumber(_throttling.Read(buffer), "throttled_usec "u8)
+            : KernelTextReader.FindNumber(_throttling.Read(buffer), "throttled_time "u8) is var ns and >= 0 ? ns / 1000 : MetricValue.Missing;
         Span<byte> usage = stackalloc byte[32];
         var memory = CgroupUsage.ParseMemory(
-            _memory.Read(usage), _memoryStat.Read(buffer), _isSecondVersion ? "\ninactive_file "u8 : "\ntotal_inactive_file "u8);
-        var limit = CgroupUsage.ParseLimit(_limit.Read(buffer));
-        var kills = KernelText.Find(_kills.Read(buffer), "oom_kill "u8);
+            _memory.Read(usage), _memoryStat.Read(buffer), _isV2 ? "\ninactive_file "u8 : "\ntotal_inactive_file "u8);
+        var limit = CgroupUsage.ParseLimit(_memoryLimit.Read(buffer));
+        var oomKills = KernelTextReader.FindNumber(_oomKills.Read(buffer), "oom_kill "u8);
         var io = _io.Read(buffer);
         var (read, written) = _io.IsOpen
-            ? _isSecondVersion ? CgroupUsage.ParseIo(io, disks) : CgroupUsage.ParseFormerIo(io, disks)
+            ? _isV2 ? CgroupUsage.ParseIoV2(io, disks) : CgroupUsage.ParseIoV1(io, disks)
             : (MetricValue.Missing, MetricValue.Missing);
-        return new CgroupUsage(throttled, memory, limit, read, written, kills);
+        return new CgroupUsage(throttled, memory, limit, read, written, oomKills);
     }
 
     public void Dispose()
     {
-        foreach (var file in new[] { _cpu, _throttling, _memory, _memoryStat, _limit, _kills, _io })
+        foreach (var file in new[] { _cpu, _throttling, _memory, _memoryStat, _memoryLimit, _oomKills, _io })
         {
             file.Dispose();
         }
     }
 }
 
-/// <summary>A file that is opened when it is first read, and closed when it can no longer be read.</summary>
+/// <summary>A cgroup file that is opened on first use and closed when a read fails.</summary>
 internal sealed class CgroupFile(string path) : IDisposable
 {
     private readonly byte[] _path = [.. Encoding.UTF8.GetBytes(path), 0];
-    private int _file = -1;
+    private int _fd = -1;
 
-    public bool IsOpen => _file >= 0;
+    public bool IsOpen => _fd >= 0;
 
-    /// <summary>Empty when there is no such file, or nothing in it.</summary>
+    /// <summary>Returns the file contents, or an empty span if the file is missing or empty.</summary>
     public ReadOnlySpan<byte> Read(Span<byte> buffer)
     {
-        if (_file < 0 && (_file = Native.Open(_path)) < 0)
+        if (_fd < 0 && (_fd = NativeMethods.Open(_path)) < 0)
         {
             return default;
         }
 
-        var read = Native.Read(_file, buffer);
+        var read = NativeMethods.Read(_fd, buffer);
         if (read < 0)
         {
             Dispose();
@@ -96,10 +96,10 @@ internal sealed class CgroupFile(string path) : IDisposable
 
     public void Dispose()
     {
-        if (_file >= 0)
+        if (_fd >= 0)
         {
-            Native.Close(_file);
-            _file = -1;
+            NativeMethods.Close(_fd);
+            _fd = -1;
         }
     }
 }

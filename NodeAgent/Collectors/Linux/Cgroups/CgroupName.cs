@@ -8,22 +8,24 @@ internal enum CgroupKind
     Lxc,
     VirtualMachine,
 
-    /// <summary>A service of systemd.</summary>
+    /// <summary>A systemd service unit.</summary>
     Unit,
 }
 
-/// <summary>The owner of a cgroup, from the path of its folder.</summary>
-/// <param name="Id">The engine's id, 64 hexadecimal digits; where there is no engine, the name.</param>
-/// <param name="Pod">The unique id of a Kubernetes pod, or empty.</param>
+/// <summary>Identifies the workload that owns a cgroup, based on the cgroup path.</summary>
+/// <param name="Id">The 64-digit hexadecimal container ID, or the workload name if there is no container engine.</param>
+/// <param name="Pod">The Kubernetes pod UID, or an empty string.</param>
 internal readonly record struct CgroupName(CgroupKind Kind, string Id, string Pod = "")
 {
-    /// <summary>With <c>--cgroups=split</c>, as Quadlet uses it, Podman puts a container below the unit that runs it.</summary>
+    /// <summary>
+    /// With <c>--cgroups=split</c>, which Quadlet uses, Podman places the container under the cgroup of its systemd unit.
+    /// </summary>
     public const string SplitPrefix = "libpod-payload-";
 
     private const int IdLength = 64;
     private const int ShortIdLength = 12;
 
-    private static readonly (string Prefix, CgroupKind Kind)[] Engines =
+    private static readonly (string Prefix, CgroupKind Kind)[] EnginePrefixes =
     [
         ("docker-", CgroupKind.Docker),
         ("nerdctl-", CgroupKind.Docker),
@@ -33,31 +35,31 @@ internal readonly record struct CgroupName(CgroupKind Kind, string Id, string Po
         ("crio-", CgroupKind.Kubernetes),
     ];
 
-    /// <summary>Whether <see cref="Id"/> is an engine's, and says nothing to people.</summary>
-    public bool HasNumber => Kind is CgroupKind.Docker or CgroupKind.Podman or CgroupKind.Kubernetes;
+    /// <summary>Gets whether <see cref="Id"/> is an engine-generated ID rather than a human-readable name.</summary>
+    public bool HasOpaqueId => Kind is CgroupKind.Docker or CgroupKind.Podman or CgroupKind.Kubernetes;
 
-    /// <summary>Whether Docker or Podman may know its restarts and health.</summary>
+    /// <summary>Gets whether restart and health information can be queried from Docker or Podman.</summary>
     public bool HasEngine => Kind is CgroupKind.Docker or CgroupKind.Podman;
 
-    /// <summary>Its name as long as no better one is known.</summary>
-    public string FallbackName => HasNumber && Id.Length > ShortIdLength ? Id[..ShortIdLength] : Id;
+    /// <summary>Gets the name to use until the real name is resolved.</summary>
+    public string FallbackName => HasOpaqueId && Id.Length > ShortIdLength ? Id[..ShortIdLength] : Id;
 
-    /// <summary>Null: a folder that groups others, or one of no interest.</summary>
-    /// <param name="path">Below the root of the cgroup tree, without a slash at either end.</param>
-    public static CgroupName? Of(ReadOnlySpan<char> path)
+    /// <summary>Parses a cgroup path. Returns null for grouping directories and unrecognized cgroups.</summary>
+    /// <param name="path">The path relative to the cgroup root, without leading or trailing slashes.</param>
+    public static CgroupName? FromPath(ReadOnlySpan<char> path)
     {
-        var folder = path[(path.LastIndexOf('/') + 1)..];
-        var above = path[..Math.Max(0, path.Length - folder.Length - 1)];
-        var parent = above[(above.LastIndexOf('/') + 1)..];
-        var name = folder.EndsWith(".scope") ? folder[..^".scope".Length] : folder;
+        var directory = path[(path.LastIndexOf('/') + 1)..];
+        var parentPath = path[..Math.Max(0, path.Length - directory.Length - 1)];
+        var parent = parentPath[(parentPath.LastIndexOf('/') + 1)..];
+        var name = directory.EndsWith(".scope") ? directory[..^".scope".Length] : directory;
 
-        // Of containerd under systemd without its own driver: kubepods-burstable-podUID.slice:cri-containerd:ID.
+        // Without the systemd cgroup driver, containerd uses the format kubepods-burstable-podUID.slice:cri-containerd:ID.
         var id = name[(name.LastIndexOf(':') + 1)..];
         if (id.Length >= IdLength && IsHexadecimal(id[^IdLength..]))
         {
             var prefix = id[..^IdLength];
-            var pod = PodOf(path);
-            var kind = prefix.IsEmpty ? CgroupKind.Docker : KindOf(prefix);
+            var pod = ParsePodUid(path);
+            var kind = prefix.IsEmpty ? CgroupKind.Docker : GetEngineKind(prefix);
             return kind is { } engine
                 ? new CgroupName(pod.Length > 0 ? CgroupKind.Kubernetes : engine, id[^IdLength..].ToString(), pod)
                 : null;
@@ -65,24 +67,24 @@ internal readonly record struct CgroupName(CgroupKind Kind, string Id, string Po
 
         return name.StartsWith("lxc.payload.") ? new CgroupName(CgroupKind.Lxc, name["lxc.payload.".Length..].ToString())
             : parent is "lxc" or "lxc.payload" ? new CgroupName(CgroupKind.Lxc, name.ToString())
-            : folder.EndsWith(".scope") && (parent is "qemu.slice" || name.StartsWith("machine-")) ? Machine(Unescape(name))
-            : folder.EndsWith(".service") ? Service(Unescape(folder))
+            : directory.EndsWith(".scope") && (parent is "qemu.slice" || name.StartsWith("machine-")) ? FromMachineScope(Unescape(name))
+            : directory.EndsWith(".service") ? FromServiceUnit(Unescape(directory))
             : null;
     }
 
-    /// <summary>Whether containers may lie below a folder that is none itself.</summary>
-    public static bool MayHold(ReadOnlySpan<char> folder) =>
-        folder.EndsWith(".service")
-            ? folder.StartsWith("user@") || folder is "docker.service" or "containerd.service" or "k3s.service"
-            : !(folder.EndsWith(".scope") || folder.EndsWith(".mount") || folder.EndsWith(".socket") || folder.EndsWith(".swap")
-                || folder.Contains("conmon", StringComparison.Ordinal) || folder.StartsWith("lxc.monitor"));
+    /// <summary>Returns true if a non-container cgroup can have containers among its descendants.</summary>
+    public static bool CanContainContainers(ReadOnlySpan<char> directory) =>
+        directory.EndsWith(".service")
+            ? directory.StartsWith("user@") || directory is "docker.service" or "containerd.service" or "k3s.service"
+            : !(directory.EndsWith(".scope") || directory.EndsWith(".mount") || directory.EndsWith(".socket") || directory.EndsWith(".swap")
+                || directory.Contains("conmon", StringComparison.Ordinal) || directory.StartsWith("lxc.monitor"));
 
-    /// <summary>Null: it is not the container but what watches it, such as <c>libpod-conmon-</c>.</summary>
-    private static CgroupKind? KindOf(ReadOnlySpan<char> prefix)
+    /// <summary>Returns null for unknown prefixes, including container monitors such as <c>libpod-conmon-</c>.</summary>
+    private static CgroupKind? GetEngineKind(ReadOnlySpan<char> prefix)
     {
-        foreach (var (known, kind) in Engines)
+        foreach (var (enginePrefix, kind) in EnginePrefixes)
         {
-            if (prefix.SequenceEqual(known))
+            if (prefix.SequenceEqual(enginePrefix))
             {
                 return kind;
             }
@@ -91,36 +93,36 @@ internal readonly record struct CgroupName(CgroupKind Kind, string Id, string Po
         return null;
     }
 
-    /// <summary>A virtual machine of libvirt has a number before its name: machine-qemu-3-web.</summary>
-    private static CgroupName Machine(string name)
+    /// <summary>Parses a machine scope name. libvirt inserts a number before the name, as in machine-qemu-3-web.</summary>
+    private static CgroupName FromMachineScope(string name)
     {
         const string Prefix = "machine-";
-        var words = name.Split('-', 4);
-        return words is ["machine", "qemu" or "lxc", var number, var own] && int.TryParse(number, out _)
-            ? new CgroupName(words[1] == "lxc" ? CgroupKind.Lxc : CgroupKind.VirtualMachine, own)
+        var parts = name.Split('-', 4);
+        return parts is ["machine", "qemu" or "lxc", var number, var machineName] && int.TryParse(number, out _)
+            ? new CgroupName(parts[1] == "lxc" ? CgroupKind.Lxc : CgroupKind.VirtualMachine, machineName)
             : new CgroupName(CgroupKind.VirtualMachine, name.StartsWith(Prefix, StringComparison.Ordinal) ? name[Prefix.Length..] : name);
     }
 
-    private static CgroupName Service(string unit) => unit.StartsWith("systemd-nspawn@", StringComparison.Ordinal)
+    private static CgroupName FromServiceUnit(string unit) => unit.StartsWith("systemd-nspawn@", StringComparison.Ordinal)
         ? new CgroupName(CgroupKind.VirtualMachine, unit["systemd-nspawn@".Length..^".service".Length])
         : new CgroupName(CgroupKind.Unit, unit);
 
-    private static string PodOf(ReadOnlySpan<char> path)
+    private static string ParsePodUid(ReadOnlySpan<char> path)
     {
-        var at = path.LastIndexOf("pod");
-        if (!path.Contains("kubepods", StringComparison.Ordinal) || at < 0)
+        var index = path.LastIndexOf("pod");
+        if (!path.Contains("kubepods", StringComparison.Ordinal) || index < 0)
         {
             return "";
         }
 
-        var uid = path[(at + 3)..];
+        var uid = path[(index + 3)..];
         var end = uid.IndexOfAny('.', '/');
         return (end < 0 ? uid : uid[..end]).ToString().Replace('_', '-');
     }
 
     private static bool IsHexadecimal(ReadOnlySpan<char> text) => !text.ContainsAnyExcept("0123456789abcdef");
 
-    /// <summary>systemd writes a dash in a name as \x2d, see systemd.unit(5).</summary>
+    /// <summary>Decodes systemd escape sequences, such as \x2d for a dash. See systemd.unit(5).</summary>
     private static string Unescape(ReadOnlySpan<char> name)
     {
         if (!name.Contains("\\x", StringComparison.Ordinal))
@@ -143,6 +145,6 @@ internal readonly record struct CgroupName(CgroupKind Kind, string Id, string Po
             }
         }
 
-        return SafeName.Of(bytes.ToArray());
+        return SafeName.Sanitize(bytes.ToArray());
     }
 }

@@ -1,49 +1,50 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 
 /// <summary>
-/// The processes of a cgroup, by their numbers as /proc has them. Null or empty: it can't be read, as it has ended or is hidden.
+/// Reads information about the processes in a cgroup from /proc. Methods return null or an empty result if the process has exited or is not
+/// visible.
 /// </summary>
-internal sealed class CgroupProcesses(string proc)
+internal sealed class CgroupProcesses(string procPath)
 {
-    // A service may have thousands; the oldest are listed first, or nearly so.
-    private const int MostCompared = 8;
+    // A service can have thousands of processes, and the oldest ones are generally listed first.
+    private const int MaxInspectedProcesses = 8;
 
-    // crun moves the processes to SCOPE/container, and a systemd in there moves them on to container/init.scope.
+    // crun moves processes to SCOPE/container, and systemd inside the container moves them to container/init.scope.
     private const int MaxDepth = 3;
 
-    public static string? FirstOf(string folder) => ListOf(folder).FirstOrDefault();
+    public static string? GetFirstPid(string directory) => ListPids(directory).FirstOrDefault();
 
-    /// <summary>The command lines of its first processes.</summary>
-    public IEnumerable<string[]> CommandsOf(string folder) => ListOf(folder).Take(MostCompared).Select(CommandOf);
+    /// <summary>Returns the command lines of the first few processes in the cgroup.</summary>
+    public IEnumerable<string[]> GetCommandLines(string directory) => ListPids(directory).Take(MaxInspectedProcesses).Select(GetCommandLine);
 
-    /// <summary>When its oldest process started, in hundredths of a second since the machine did; 0: it has none.</summary>
-    public long StartOf(string folder) => ListOf(folder)
-        .Take(MostCompared)
-        .Select(process => ProcessStat.TryParse(Bytes($"{proc}/{process}/stat"), out var stat) ? stat.StartTicks : 0)
+    /// <summary>Returns the start time of the oldest process in hundredths of a second since boot, or 0 if the cgroup is empty.</summary>
+    public long GetStartTicks(string directory) => ListPids(directory)
+        .Take(MaxInspectedProcesses)
+        .Select(pid => ProcessStat.TryParse(ReadBytesOrEmpty($"{procPath}/{pid}/stat"), out var stat) ? stat.StartTicks : 0)
         .Where(start => start > 0)
         .DefaultIfEmpty()
         .Min();
 
-    public string? ParentOf(string process)
+    public string? GetParentPid(string pid)
     {
-        var stat = Encoding.UTF8.GetString(Bytes($"{proc}/{process}/stat"));
+        var stat = Encoding.UTF8.GetString(ReadBytesOrEmpty($"{procPath}/{pid}/stat"));
         return stat[(stat.LastIndexOf(')') + 1)..].Split(' ') is [_, _, var parent, ..] ? parent : null;
     }
 
-    /// <summary>The command line; the first word is the program.</summary>
-    public string[] CommandOf(string? process) =>
-        process is null ? [""] : Encoding.UTF8.GetString(Bytes($"{proc}/{process}/cmdline")).Split('\0');
+    /// <summary>Returns the command-line arguments. The first element is the executable.</summary>
+    public string[] GetCommandLine(string? pid) =>
+        pid is null ? [""] : Encoding.UTF8.GetString(ReadBytesOrEmpty($"{procPath}/{pid}/cmdline")).Split('\0');
 
-    /// <summary>Its own processes or, if it has none, those of its child cgroups.</summary>
-    private static IEnumerable<string> ListOf(string folder, int depth = 0)
+    /// <summary>Returns the PIDs in the cgroup, or the PIDs in its child cgroups if it is empty.</summary>
+    private static IEnumerable<string> ListPids(string directory, int depth = 0)
     {
-        var own = Encoding.UTF8.GetString(Bytes($"{folder}/cgroup.procs")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        return own.Length > 0 || depth == MaxDepth
-            ? own
-            : CgroupTree.FoldersIn(folder, "*").Order(StringComparer.Ordinal).SelectMany(child => ListOf(child, depth + 1));
+        var pids = Encoding.UTF8.GetString(ReadBytesOrEmpty($"{directory}/cgroup.procs")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        return pids.Length > 0 || depth == MaxDepth
+            ? pids
+            : CgroupTree.GetSubdirectories(directory, "*").Order(StringComparer.Ordinal).SelectMany(child => ListPids(child, depth + 1));
     }
 
-    private static byte[] Bytes(string path)
+    private static byte[] ReadBytesOrEmpty(string path)
     {
         try
         {

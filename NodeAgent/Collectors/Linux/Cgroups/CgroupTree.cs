@@ -1,81 +1,84 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 
-/// <param name="Path">Its folder below the root of the tree.</param>
+/// <param name="Path">The directory path relative to the cgroup root.</param>
 internal readonly record struct Cgroup(CgroupName Name, string Path);
 
 /// <summary>
-/// The machine's control groups, see cgroups(7): one tree in version 2, one for each controller in version 1. Machines with both have the
-/// controllers in version 1.
+/// Provides access to the host cgroup hierarchy: unified in cgroup v2, or one per controller in v1. Hybrid hosts are treated as v1. See
+/// cgroups(7).
 /// </summary>
-internal sealed class CgroupTree(string sys)
+internal sealed class CgroupTree(string sysPath)
 {
-    /// <summary>Pods lie at most six folders deep, those of ordinary users eight.</summary>
-    private const int Deepest = 10;
+    /// <summary>Pods are nested at most six levels deep, or eight when rootless.</summary>
+    private const int MaxDepth = 10;
 
-    private readonly string _root = $"{sys}/fs/cgroup";
+    private readonly string _root = $"{sysPath}/fs/cgroup";
 
-    public bool IsSecondVersion { get; } = File.Exists($"{sys}/fs/cgroup/cgroup.controllers");
+    public bool IsV2 { get; } = File.Exists($"{sysPath}/fs/cgroup/cgroup.controllers");
 
     /// <summary>
-    /// The tree that lists all groups with their processes. In version 1 services may be missing in those of controllers, but not in
-    /// systemd's.
+    /// Gets the v1 hierarchy used to enumerate cgroups. The systemd hierarchy is preferred because controller hierarchies can omit
+    /// services.
     /// </summary>
-    private string Listing { get; } = Directory.Exists($"{sys}/fs/cgroup/systemd") ? "systemd" : "memory";
+    private string ListingHierarchy { get; } = Directory.Exists($"{sysPath}/fs/cgroup/systemd") ? "systemd" : "memory";
 
-    /// <summary>Folder of a cgroup with its list of processes.</summary>
-    public string FolderOf(string path) => FolderOf(path, Listing);
+    /// <summary>Returns the cgroup directory that contains the process list.</summary>
+    public string GetDirectory(string path) => GetDirectory(path, ListingHierarchy);
 
-    /// <summary>Folder of a cgroup in the tree of a controller.</summary>
-    /// <param name="controller">A name of version 1, such as <c>cpuacct</c>.</param>
-    public string FolderOf(string path, string controller) =>
-        IsSecondVersion ? $"{_root}/{path}" : $"{_root}/{controller}/{path}";
+    /// <summary>Returns the directory of a cgroup in the hierarchy of the given controller.</summary>
+    /// <param name="controller">A cgroup v1 controller name, such as <c>cpuacct</c>.</param>
+    public string GetDirectory(string path, string controller) =>
+        IsV2 ? $"{_root}/{path}" : $"{_root}/{controller}/{path}";
 
-    /// <summary>All containers, or the services of the system's manager. Services inside containers and of users are not listed.</summary>
+    /// <summary>
+    /// Returns all containers, or all system services if <paramref name="units"/> is true. User services and services inside containers are
+    /// excluded.
+    /// </summary>
     public List<Cgroup> Find(bool units = false)
     {
-        var found = new List<Cgroup>();
-        var top = FolderOf("").TrimEnd('/');
-        if (Directory.Exists(top))
+        var results = new List<Cgroup>();
+        var rootDirectory = GetDirectory("").TrimEnd('/');
+        if (Directory.Exists(rootDirectory))
         {
-            Search(top, "", 0, "*");
+            Search(rootDirectory, "", 0, "*");
         }
 
-        return found;
+        return results;
 
-        void Search(string folder, string path, int depth, string pattern)
+        void Search(string directory, string path, int depth, string pattern)
         {
-            foreach (var child in FoldersIn(folder, pattern))
+            foreach (var child in GetSubdirectories(directory, pattern))
             {
                 var name = Path.GetFileName(child);
-                var below = path.Length == 0 ? name : $"{path}/{name}";
-                var known = CgroupName.Of(below);
-                var isUnit = known?.Kind == CgroupKind.Unit;
-                if (known is { } cgroup && isUnit == units)
+                var childPath = path.Length == 0 ? name : $"{path}/{name}";
+                var parsed = CgroupName.FromPath(childPath);
+                var isUnit = parsed?.Kind == CgroupKind.Unit;
+                if (parsed is { } cgroup && isUnit == units)
                 {
-                    found.Add(new Cgroup(cgroup, below));
+                    results.Add(new Cgroup(cgroup, childPath));
                 }
 
-                if ((known is null || (isUnit && !units)) && depth < Deepest && CgroupName.MayHold(name))
+                if ((parsed is null || (isUnit && !units)) && depth < MaxDepth && CgroupName.CanContainContainers(name))
                 {
-                    Search(child, below, depth + 1, "*");
+                    Search(child, childPath, depth + 1, "*");
                 }
-                else if (!units && (isUnit || (known is null && name.EndsWith(".scope", StringComparison.Ordinal))))
+                else if (!units && (isUnit || (parsed is null && name.EndsWith(".scope", StringComparison.Ordinal))))
                 {
-                    Search(child, below, depth + 1, $"{CgroupName.SplitPrefix}*");
+                    Search(child, childPath, depth + 1, $"{CgroupName.SplitPrefix}*");
                 }
             }
         }
     }
 
-    public static string[] FoldersIn(string folder, string pattern)
+    public static string[] GetSubdirectories(string directory, string pattern)
     {
         try
         {
-            return Directory.GetDirectories(folder, pattern);
+            return Directory.GetDirectories(directory, pattern);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return []; // it is gone, or not for everybody
+            return []; // The cgroup was removed or access was denied.
         }
     }
 }

@@ -1,81 +1,84 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 
 /// <summary>
-/// Use and limits of a cgroup, besides CPU. Times in microseconds, sizes in bytes; missing where the kernel doesn't count it.
+/// The resource usage and limits of a cgroup, excluding CPU time. Values that the kernel does not track are
+/// <see cref="MetricValue.Missing"/>.
 /// </summary>
-/// <param name="Throttled">Time in which it had to wait, as it had used up its share of CPU.</param>
-/// <param name="Memory">Without what the kernel can take back at once: what <c>docker stats</c> shows.</param>
-/// <param name="MemoryLimit">Missing: there is none.</param>
-/// <param name="OomKills">Processes killed for want of memory.</param>
-internal readonly record struct CgroupUsage(long Throttled, long Memory, long MemoryLimit, long Read, long Written, long OomKills)
+/// <param name="ThrottledMicroseconds">The time spent throttled by the CPU quota, in microseconds.</param>
+/// <param name="WorkingSetBytes">The memory usage in bytes, excluding readily reclaimable cache, as shown by <c>docker stats</c>.</param>
+/// <param name="MemoryLimitBytes">The memory limit in bytes, or missing if unlimited.</param>
+/// <param name="OomKills">The number of OOM-killed processes.</param>
+internal readonly record struct CgroupUsage(long ThrottledMicroseconds, long WorkingSetBytes, long MemoryLimitBytes, long BytesRead, long BytesWritten, long OomKills)
 {
-    /// <summary>Version 1 shows the highest multiple of the page size, which varies, when there is no limit.</summary>
-    private const long NoLimit = 1L << 62;
+    /// <summary>cgroup v1 represents an unlimited value as the largest multiple of the page size, which varies by platform.</summary>
+    private const long UnlimitedThreshold = 1L << 62;
 
     public static CgroupUsage None { get; } = new(
         MetricValue.Missing, MetricValue.Missing, MetricValue.Missing, MetricValue.Missing, MetricValue.Missing, MetricValue.Missing);
 
-    /// <summary>The memory in use without the file pages that nobody has touched for a while.</summary>
-    /// <param name="stat">memory.stat.</param>
-    /// <param name="key">Version 1 counts those of the groups below only in total_inactive_file.</param>
-    public static long ParseMemory(ReadOnlySpan<byte> usage, ReadOnlySpan<byte> stat, ReadOnlySpan<byte> key)
+    /// <summary>Returns the memory usage minus inactive file pages.</summary>
+    /// <param name="stat">The contents of memory.stat.</param>
+    /// <param name="inactiveFileKey">The key for inactive file pages. In cgroup v1, only total_inactive_file includes child cgroups.</param>
+    public static long ParseMemory(ReadOnlySpan<byte> usage, ReadOnlySpan<byte> stat, ReadOnlySpan<byte> inactiveFileKey)
     {
         if (usage.IsEmpty)
         {
             return MetricValue.Missing;
         }
 
-        var all = new KernelText(usage).NextNumber();
-        return Math.Max(0, all - Math.Max(0, KernelText.Find(stat, key)));
+        var totalBytes = new KernelTextReader(usage).ReadInt64();
+        return Math.Max(0, totalBytes - Math.Max(0, KernelTextReader.FindNumber(stat, inactiveFileKey)));
     }
 
-    /// <summary>"max", or a number of bytes.</summary>
+    /// <summary>Parses a limit in bytes. Returns <see cref="MetricValue.Missing"/> for "max" (unlimited).</summary>
     public static long ParseLimit(ReadOnlySpan<byte> text) =>
-        new KernelText(text).NextNumber() is > 0 and < NoLimit and var limit ? limit : MetricValue.Missing;
+        new KernelTextReader(text).ReadInt64() is > 0 and < UnlimitedThreshold and var limit ? limit : MetricValue.Missing;
 
-    /// <summary>Version 2: "8:0 rbytes=1 wbytes=2 rios=…" for each disk.</summary>
-    /// <param name="disks">Bytes through a disk upon others would count twice.</param>
-    public static (long Read, long Written) ParseIo(ReadOnlySpan<byte> text, DiskLayers disks)
+    /// <summary>Parses the cgroup v2 io.stat file, which has one line per disk, such as "8:0 rbytes=1 wbytes=2".</summary>
+    /// <param name="disks">Used to exclude stacked devices, whose I/O would otherwise be counted twice.</param>
+    public static (long Read, long Written) ParseIoV2(ReadOnlySpan<byte> text, PhysicalDiskFilter disks)
     {
         var read = 0L;
         var written = 0L;
-        var lines = new KernelText(text);
-        while (lines.NextLine(out var line))
+        var lines = new KernelTextReader(text);
+        while (lines.TryReadLine(out var line))
         {
-            var disk = line.NextWord();
-            if (IsCounted(disk, disks) && !line.Rest.IsEmpty)
+            var disk = line.ReadToken();
+            if (IsCounted(disk, disks) && !line.Remaining.IsEmpty)
             {
-                read += Math.Max(0, KernelText.Find(line.Rest, "rbytes="u8));
-                written += Math.Max(0, KernelText.Find(line.Rest, "wbytes="u8));
+                read += Math.Max(0, KernelTextReader.FindNumber(line.Remaining, "rbytes="u8));
+                written += Math.Max(0, KernelTextReader.FindNumber(line.Remaining, "wbytes="u8));
             }
         }
 
         return (read, written);
     }
 
-    /// <summary>Version 1: "8:0 Read 1", "8:0 Write 2" and others for each disk, and "Total 3".</summary>
-    public static (long Read, long Written) ParseFormerIo(ReadOnlySpan<byte> text, DiskLayers disks)
+    /// <summary>
+    /// Parses cgroup v1 blkio statistics, which have lines such as "8:0 Read 1" and "8:0 Write 2" for each disk, followed by a total.
+    /// </summary>
+    public static (long Read, long Written) ParseIoV1(ReadOnlySpan<byte> text, PhysicalDiskFilter disks)
     {
         var read = 0L;
         var written = 0L;
-        var lines = new KernelText(text);
-        while (lines.NextLine(out var line))
+        var lines = new KernelTextReader(text);
+        while (lines.TryReadLine(out var line))
         {
-            var disk = line.NextWord();
-            var what = line.NextWord();
-            if (what.SequenceEqual("Read"u8) && IsCounted(disk, disks))
+            var disk = line.ReadToken();
+            var operation = line.ReadToken();
+            if (operation.SequenceEqual("Read"u8) && IsCounted(disk, disks))
             {
-                read += line.NextNumber();
+                read += line.ReadInt64();
             }
-            else if (what.SequenceEqual("Write"u8) && IsCounted(disk, disks))
+            else if (operation.SequenceEqual("Write"u8) && IsCounted(disk, disks))
             {
-                written += line.NextNumber();
+                written += line.ReadInt64();
             }
         }
 
         return (read, written);
     }
 
-    private static bool IsCounted(ReadOnlySpan<byte> disk, DiskLayers disks) =>
-        disk.IndexOf((byte)':') > 0 && disks.HasOwnTraffic(new KernelText(disk[..disk.IndexOf((byte)':')]).NextNumber(), disk);
+    private static bool IsCounted(ReadOnlySpan<byte> disk, PhysicalDiskFilter disks) =>
+        disk.IndexOf((byte)':') > 0 && disks.IsPhysicalDisk(new KernelTextReader(disk[..disk.IndexOf((byte)':')]).ReadInt64(), disk);
 }

@@ -1,42 +1,44 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 
-/// <summary>Applies the restarts and the health that engines and the kubelet report to the tracked containers.</summary>
-/// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
+/// <summary>Applies restart and health information from the container engines and the kubelet to the tracked containers.</summary>
+/// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
 internal sealed class ContainerStatusReader(string root, CgroupTree tree, EnginePoller engines)
 {
-    /// <summary>Bounds the memory for a machine on which containers with ever new names fail.</summary>
-    private const int MaxWithoutCgroup = 2 * ContainerColumns.Most;
+    /// <summary>Bounds memory usage on hosts where uniquely named containers fail continuously.</summary>
+    private const int MaxContainersWithoutCgroup = 2 * ContainerSelector.MaxContainers;
 
-    private readonly KubeletRestarts _kubelet = new(root);
-    private EngineSnapshot? _applied;
-    private long _nextPoll;
+    private readonly KubeletRestartReader _kubelet = new(root);
+    private EngineSnapshot? _appliedSnapshot;
+    private long _nextPollTick;
 
-    /// <summary>Whether a poll has completed since the last <see cref="Apply"/>.</summary>
-    public bool HasUpdate => !ReferenceEquals(_applied, engines.Latest);
+    /// <summary>Gets whether a poll has completed since the last call to <see cref="Apply"/>.</summary>
+    public bool HasUpdate => !ReferenceEquals(_appliedSnapshot, engines.Latest);
 
-    /// <summary>Names an engine that no longer answers while its containers run.</summary>
+    /// <summary>Gets the faults for engines that are unreachable while their containers are running.</summary>
     public IReadOnlyList<string> Faults { get; private set; } = [];
 
     public void PollIfDue(long tick, List<TrackedContainer> containers)
     {
-        if (tick >= _nextPoll)
+        if (tick >= _nextPollTick)
         {
-            _nextPoll = tick + EnginePoller.Interval;
+            _nextPollTick = tick + EnginePoller.IntervalSeconds;
             engines.Poll(HasEngineContainers(containers));
         }
     }
 
-    /// <summary>Brings the next poll forward.</summary>
-    public void PollBy(long tick) => _nextPoll = Math.Min(_nextPoll, tick);
+    /// <summary>Ensures that the next poll happens no later than the given tick.</summary>
+    public void SchedulePoll(long tick) => _nextPollTick = Math.Min(_nextPollTick, tick);
 
-    /// <param name="snapshot">The latest one when the containers were named.</param>
-    /// <param name="containers">Gets an entry for each restarted container that is never up long enough for its cgroup to be found.</param>
-    /// <param name="now">Seconds since the agent's start.</param>
+    /// <param name="snapshot">The snapshot that was current when container names were resolved.</param>
+    /// <param name="containers">
+    /// The tracked containers. An entry is added for each restarting container that exits before its cgroup is discovered.
+    /// </param>
+    /// <param name="now">Seconds since the agent started.</param>
     public void Apply(EngineSnapshot? snapshot, List<TrackedContainer> containers, long now)
     {
-        _applied = snapshot;
+        _appliedSnapshot = snapshot;
         var restarts = _kubelet.Update();
-        while (engines.TryTakeRestart(out var restart))
+        while (engines.TryDequeueRestart(out var restart))
         {
             restarts.Add(restart);
         }
@@ -48,17 +50,17 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
 
         foreach (var dead in snapshot?.Containers.Values.Where(c => c.State == "dead") ?? [])
         {
-            TrackDead(dead.Id, ContainerNames.Normalize(dead.Name), containers, now);
+            TrackDead(dead.Id, ContainerNameResolver.Normalize(dead.Name), containers, now);
         }
 
         foreach (var container in containers)
         {
             var name = container.Cgroup.Name;
-            if (container.Ended is null)
+            if (container.ExitedAt is null)
             {
                 container.HasRestartSource = name.HasEngine
-                    ? snapshot is { Error: null } ? snapshot.Counted.Contains(name.Id) : container.HasRestartSource
-                    : _kubelet.IsCounted(name.Id);
+                    ? snapshot is { Error: null } ? snapshot.IdsWithRestartCount.Contains(name.Id) : container.HasRestartSource
+                    : _kubelet.HasRestartCount(name.Id);
             }
 
             if (name.HasEngine && snapshot is not null)
@@ -67,37 +69,37 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
             }
         }
 
-        Faults = engines.Outage is { } outage && HasEngineContainers(containers) ? [$"container engine ({outage})"] : [];
+        Faults = engines.OutageReason is { } outage && HasEngineContainers(containers) ? [$"container engine ({outage})"] : [];
     }
 
     private static bool HasEngineContainers(List<TrackedContainer> containers) =>
-        containers.Exists(c => c.Ended is null && c.Cgroup.Name.HasEngine);
+        containers.Exists(c => c.ExitedAt is null && c.Cgroup.Name.HasEngine);
 
-    /// <summary>A dead container usually has no cgroup, and may have died before it was found or named.</summary>
+    /// <summary>Tracks a dead container, which usually has no cgroup and might have died before it was discovered or named.</summary>
     private void TrackDead(string id, string name, List<TrackedContainer> containers, long now)
     {
-        if (containers.Find(c => c.Cgroup.Name.Id == id) is { } known)
+        if (containers.Find(c => c.Cgroup.Name.Id == id) is { } existing)
         {
-            known.Name ??= UniqueName();
+            existing.Name ??= CreateUniqueName();
         }
-        else if (containers.Count(c => c.Cgroup.Path.Length == 0) < MaxWithoutCgroup)
+        else if (containers.Count(c => c.Cgroup.Path.Length == 0) < MaxContainersWithoutCgroup)
         {
-            containers.Add(TrackedContainer.WithoutCgroup(tree, UniqueName(), now, id));
+            containers.Add(TrackedContainer.CreateWithoutCgroup(tree, CreateUniqueName(), now, id));
         }
 
-        string UniqueName() => SafeName.Unlike(
+        string CreateUniqueName() => SafeName.MakeUnique(
             name.Length > 0 ? name : new CgroupName(CgroupKind.Docker, id).FallbackName,
             [.. containers.Select(c => c.Name).OfType<string>()]);
     }
 
     private TrackedContainer? FindOrAdd(ContainerRestart restart, List<TrackedContainer> containers, long now)
     {
-        var container = containers.Find(c => c.Cgroup.Name.Id == restart.Id && c.IsCalled(restart.Name))
-            ?? containers.Find(c => c.Ended is not null && c.IsCalled(restart.Name))
+        var container = containers.Find(c => c.Cgroup.Name.Id == restart.Id && c.MatchesName(restart.Name))
+            ?? containers.Find(c => c.ExitedAt is not null && c.MatchesName(restart.Name))
             ?? containers.Find(c => c.Name == restart.Name);
-        if (container is null && containers.Count(c => c.Cgroup.Path.Length == 0) < MaxWithoutCgroup)
+        if (container is null && containers.Count(c => c.Cgroup.Path.Length == 0) < MaxContainersWithoutCgroup)
         {
-            containers.Add(container = TrackedContainer.WithoutCgroup(tree, restart.Name, now));
+            containers.Add(container = TrackedContainer.CreateWithoutCgroup(tree, restart.Name, now));
         }
 
         return container;

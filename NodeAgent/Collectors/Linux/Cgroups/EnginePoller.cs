@@ -3,35 +3,37 @@ using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 
-/// <summary>The outcome of one poll.</summary>
-/// <param name="Timestamp">When it completed, by the monotonic clock.</param>
-/// <param name="Error">Null: the engines answered.</param>
+/// <summary>The result of polling the container engines.</summary>
+/// <param name="Timestamp">The monotonic timestamp at which the poll completed.</param>
+/// <param name="Error">The error message, or null if the poll succeeded.</param>
 internal sealed record EngineSnapshot(long Timestamp, IReadOnlyDictionary<string, ContainerInfo> Containers, string? Error = null)
 {
     public IReadOnlyDictionary<string, string> Guests { get; init; } = ImmutableDictionary<string, string>.Empty;
 
-    /// <summary>Ids of the containers whose restarts an engine reports.</summary>
-    public IReadOnlySet<string> Counted { get; init; } = ImmutableHashSet<string>.Empty;
+    /// <summary>Gets the IDs of the containers for which an engine reports a restart count.</summary>
+    public IReadOnlySet<string> IdsWithRestartCount { get; init; } = ImmutableHashSet<string>.Empty;
 }
 
 /// <summary>
-/// Polls the container engines in the background. Each poll starts the helper as a root process, so the interval depends on how much there
-/// is to watch.
+/// Polls the container engines in the background. Each poll starts a privileged helper process, so the interval adapts to container
+/// activity.
 /// </summary>
-/// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
-/// <param name="request">Queries the engines; may take seconds.</param>
-internal sealed class EnginePoller(string root, TimeProvider time, Func<EventWindow, Task<EngineReport>> request)
+/// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
+/// <param name="queryEngines">Queries the engines. The call can take several seconds.</param>
+internal sealed class EnginePoller(string root, TimeProvider time, Func<EventWindow, Task<EngineReport>> queryEngines)
 {
-    /// <summary>Seconds between two calls of <see cref="Poll"/>, and between two polls while containers run.</summary>
-    public const int Interval = 30;
+    /// <summary>
+    /// The interval in seconds between calls to <see cref="Poll"/>, which is also the poll interval while containers are running.
+    /// </summary>
+    public const int IntervalSeconds = 30;
 
-    /// <summary>Consecutive failures after which the engines count as unreachable.</summary>
-    private const int MaxFailures = 3;
+    /// <summary>The number of consecutive failures after which the engines are considered unreachable.</summary>
+    private const int FailureThreshold = 3;
 
-    /// <summary>Limits the polls that ending containers trigger.</summary>
+    /// <summary>Rate-limits the polls that are triggered by container exits.</summary>
     private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>An engine without running containers may have one in a crash loop.</summary>
+    /// <summary>Idle engines are still polled because a container can be in a crash loop.</summary>
     private static readonly TimeSpan IdleInterval = TimeSpan.FromMinutes(2);
 
     private readonly Lock _lock = new();
@@ -39,36 +41,36 @@ internal sealed class EnginePoller(string root, TimeProvider time, Func<EventWin
     private readonly ConcurrentQueue<ContainerRestart> _restarts = new();
     private volatile EngineSnapshot? _latest;
     private volatile bool _isActive;
-    private volatile int _failures;
-    private long? _eventsUntil;
+    private volatile int _consecutiveFailures;
+    private long? _lastEventWindowEnd;
 
-    /// <summary>The interval for engines that are unreachable, or whose sockets only the helper can see.</summary>
+    /// <summary>Gets the poll interval for engines that are unreachable or whose sockets are visible only to the helper.</summary>
     public static TimeSpan RetryInterval { get; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>Completed when no poll is in progress.</summary>
-    public Task Pending { get; private set; } = Task.CompletedTask;
+    /// <summary>Gets the poll in progress, or a completed task if there is none.</summary>
+    public Task PendingPoll { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Null until the first poll completes.</summary>
+    /// <summary>Gets the most recent snapshot, or null until the first poll completes.</summary>
     public EngineSnapshot? Latest => _latest;
 
-    /// <summary>Why an engine that reported running containers no longer answers; null otherwise.</summary>
-    public string? Outage => _isActive && _failures >= MaxFailures ? _latest?.Error : null;
+    /// <summary>Gets the error message if an engine with running containers has become unreachable; otherwise, null.</summary>
+    public string? OutageReason => _isActive && _consecutiveFailures >= FailureThreshold ? _latest?.Error : null;
 
-    /// <summary>Polls through the helper, or directly where it is not installed.</summary>
+    /// <summary>Creates a poller that uses the helper, or queries the engines directly if the helper is not installed.</summary>
     public static EnginePoller Create(string root, TimeProvider time)
     {
         var helper = new HelperClient(root, time);
-        return new EnginePoller(root, time, async window => helper.IsThere
-            ? EngineReport.Parse(await helper.AskAsync("containers", $"{window.Since}", $"{window.Until}").ConfigureAwait(false))
-            : await ContainerEngines.ReportAsync(root, window, CancellationToken.None).ConfigureAwait(false));
+        return new EnginePoller(root, time, async window => helper.IsAvailable
+            ? EngineReport.Parse(await helper.RequestAsync("containers", $"{window.Since}", $"{window.Until}").ConfigureAwait(false))
+            : await ContainerEngines.GetReportAsync(root, window, CancellationToken.None).ConfigureAwait(false));
     }
 
     /// <summary>Starts a poll if one is due.</summary>
-    /// <param name="hasContainers">Whether there are cgroups of Docker or Podman.</param>
+    /// <param name="hasContainers">Whether any Docker or Podman cgroups exist.</param>
     public void Poll(bool hasContainers)
     {
         var hasSocket = ContainerEngines.HasSystemSocket(root);
-        if (_failures >= MaxFailures)
+        if (_consecutiveFailures >= FailureThreshold)
         {
             Refresh(_isActive ? IdleInterval : RetryInterval);
         }
@@ -82,44 +84,44 @@ internal sealed class EnginePoller(string root, TimeProvider time, Func<EventWin
         }
     }
 
-    /// <summary>Starts a poll unless the latest one is more recent than <paramref name="maxAge"/>.</summary>
+    /// <summary>Starts a poll unless the latest snapshot is newer than <paramref name="maxAge"/>.</summary>
     public void Refresh(TimeSpan maxAge)
     {
         lock (_lock)
         {
-            if (Pending.IsCompleted && !(_latest is { } latest && AgeOf(latest) < maxAge))
+            if (PendingPoll.IsCompleted && !(_latest is { } latest && GetAge(latest) < maxAge))
             {
-                Pending = Task.Run(PollAsync);
+                PendingPoll = Task.Run(PollAsync);
             }
         }
     }
 
-    public TimeSpan AgeOf(EngineSnapshot snapshot) => time.GetElapsedTime(snapshot.Timestamp);
+    public TimeSpan GetAge(EngineSnapshot snapshot) => time.GetElapsedTime(snapshot.Timestamp);
 
-    public bool TryTakeRestart(out ContainerRestart restart) => _restarts.TryDequeue(out restart);
+    public bool TryDequeueRestart(out ContainerRestart restart) => _restarts.TryDequeue(out restart);
 
     private async Task PollAsync()
     {
-        // An engine stamps an event before it stores it, so the latest second is left for the next poll.
+        // Engines timestamp events before storing them, so the most recent second is deferred to the next poll.
         var until = time.GetUtcNow().ToUnixTimeSeconds() - 1;
-        var since = Math.Clamp(_eventsUntil ?? until, until - (long)RetryInterval.TotalSeconds, until);
+        var since = Math.Clamp(_lastEventWindowEnd ?? until, until - (long)RetryInterval.TotalSeconds, until);
         try
         {
-            var report = await request(new EventWindow(since, until)).ConfigureAwait(false);
-            _eventsUntil = until;
+            var report = await queryEngines(new EventWindow(since, until)).ConfigureAwait(false);
+            _lastEventWindowEnd = until;
             _tracker.Update(report, until).ForEach(_restarts.Enqueue);
-            var counted = _tracker.CountedIds();
-            _isActive = report.Events.Count > 0 || report.Containers.Any(c => c.IsLive && counted.Contains(c.Id));
-            _failures = 0;
+            var trackedIds = _tracker.GetTrackedIds();
+            _isActive = report.Events.Count > 0 || report.Containers.Any(c => c.IsLive && trackedIds.Contains(c.Id));
+            _consecutiveFailures = 0;
             _latest = new EngineSnapshot(time.GetTimestamp(), report.Containers.ToDictionary(c => c.Id, StringComparer.Ordinal))
             {
                 Guests = report.Guests,
-                Counted = counted,
+                IdsWithRestartCount = trackedIds,
             };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or System.Text.Json.JsonException)
         {
-            _failures++;
+            _consecutiveFailures++;
             _latest = new EngineSnapshot(time.GetTimestamp(), ImmutableDictionary<string, ContainerInfo>.Empty, e.Message);
         }
     }

@@ -2,76 +2,83 @@ using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 
-/// <param name="Name">As in the container's metrics.</param>
+/// <param name="Name">The container name as used in metric labels.</param>
 internal readonly record struct ContainerRestart(string Id, string Name, long Count);
 
 /// <summary>
-/// Finds unplanned restarts in successive engine reports. Restarts by an engine's restart policy come from its restart count. Restarts by
-/// systemd or Swarm, which usually create a new container, come from its events: a failure followed by a start under the same name.
+/// Detects unplanned restarts from successive engine reports. Restarts by a restart policy are taken from the engine's restart count.
+/// Restarts by systemd or Swarm usually create a new container and are detected as a failure event followed by a start event with the same
+/// name.
 /// </summary>
 internal sealed class RestartTracker
 {
-    /// <summary>Seconds from an end to a start that still counts as a restart. The longest backoff, of Kubernetes, is 5 minutes.</summary>
-    public const int MaxRestartDelay = 6 * 60;
+    /// <summary>
+    /// The maximum time in seconds between an exit and a start that counts as a restart. The longest backoff, used by Kubernetes, is 5
+    /// minutes.
+    /// </summary>
+    public const int MaxRestartDelaySeconds = 6 * 60;
 
-    /// <summary>Seconds after a stop request in which a failure is attributed to it. A signal may also just reload the config.</summary>
-    private const int MaxStopDuration = 2 * 60;
+    /// <summary>
+    /// Failures within this many seconds of a stop request are treated as intentional. The window is limited because a signal can also be a
+    /// config reload.
+    /// </summary>
+    private const int MaxStopDurationSeconds = 2 * 60;
 
-    /// <summary>Seconds from SIGKILL to the removal within which both are attributed to <c>podman rm --force</c>.</summary>
-    private const int MaxRemovalDelay = 10;
+    /// <summary>A SIGKILL followed by removal within this many seconds is attributed to <c>podman rm --force</c>.</summary>
+    private const int MaxRemovalDelaySeconds = 10;
 
-    /// <summary>Seconds for which a count outlives its container, as one of several engines may miss some polls.</summary>
-    private const int CountRetention = 60 * 60;
+    /// <summary>Restart counts are retained after a container disappears because one of several engines can miss some polls.</summary>
+    private const int CountRetentionSeconds = 60 * 60;
 
-    private readonly Dictionary<string, (long Count, long Time)> _counts = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (long Count, long Time)> _restartCounts = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _stopRequests = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ContainerEvent> _failures = new(StringComparer.Ordinal);
 
-    /// <summary>Returns the restarts since the previous report.</summary>
-    /// <param name="now">Unix seconds.</param>
+    /// <summary>Returns the restarts that occurred since the previous report.</summary>
+    /// <param name="now">Unix time in seconds.</param>
     public List<ContainerRestart> Update(EngineReport report, long now)
     {
         var restarts = new List<ContainerRestart>();
-        var started = report.Events.Where(e => e.Action == ContainerAction.Start).Select(e => e.Id).ToHashSet(StringComparer.Ordinal);
+        var startedIds = report.Events.Where(e => e.Action == ContainerAction.Start).Select(e => e.Id).ToHashSet(StringComparer.Ordinal);
         foreach (var container in report.Containers)
         {
-            var isKnown = _counts.TryGetValue(container.Id, out var previous);
+            var isKnown = _restartCounts.TryGetValue(container.Id, out var previous);
             if (container.RestartCount is not { } count)
             {
                 if (isKnown)
                 {
-                    _counts[container.Id] = (previous.Count, now);
+                    _restartCounts[container.Id] = (previous.Count, now);
                 }
 
                 continue;
             }
 
-            // A manual start resets the count. The first count of a container that started earlier is only a baseline.
-            var added = isKnown ? count - (count < previous.Count ? 0 : previous.Count) : started.Contains(container.Id) ? count : 0;
-            _counts[container.Id] = (count, now);
-            if (added > 0)
+            // A manual start resets the count. For a container that was already running, the first count is only a baseline.
+            var newRestarts = isKnown ? count - (count < previous.Count ? 0 : previous.Count) : startedIds.Contains(container.Id) ? count : 0;
+            _restartCounts[container.Id] = (count, now);
+            if (newRestarts > 0)
             {
-                restarts.Add(new ContainerRestart(container.Id, ContainerNames.Normalize(container.Name), added));
+                restarts.Add(new ContainerRestart(container.Id, ContainerNameResolver.Normalize(container.Name), newRestarts));
             }
         }
 
         foreach (var e in report.Events)
         {
-            var name = ContainerNames.Normalize(e.Name);
-            if (Apply(e, name))
+            var name = ContainerNameResolver.Normalize(e.Name);
+            if (ApplyEvent(e, name))
             {
                 restarts.Add(new ContainerRestart(e.Id, name, 1));
             }
         }
 
-        RemoveWhere(_counts, c => now - c.Time > CountRetention);
-        RemoveWhere(_stopRequests, time => now - time > MaxStopDuration);
-        RemoveWhere(_failures, failure => now - failure.Time > MaxRestartDelay);
+        RemoveWhere(_restartCounts, c => now - c.Time > CountRetentionSeconds);
+        RemoveWhere(_stopRequests, time => now - time > MaxStopDurationSeconds);
+        RemoveWhere(_failures, failure => now - failure.Time > MaxRestartDelaySeconds);
         return restarts;
     }
 
-    /// <summary>The containers whose restart count the engine has reported.</summary>
-    public ImmutableHashSet<string> CountedIds() => [.. _counts.Keys];
+    /// <summary>Returns the IDs of the containers for which the engine has reported a restart count.</summary>
+    public ImmutableHashSet<string> GetTrackedIds() => [.. _restartCounts.Keys];
 
     private static void RemoveWhere<T>(Dictionary<string, T> entries, Func<T, bool> isExpired)
     {
@@ -84,15 +91,15 @@ internal sealed class RestartTracker
         }
     }
 
-    /// <summary>Returns whether the event is a restart that the engine's count doesn't include.</summary>
-    private bool Apply(ContainerEvent e, string name)
+    /// <summary>Returns true if the event is a restart that is not included in the engine's restart count.</summary>
+    private bool ApplyEvent(ContainerEvent e, string name)
     {
         switch (e.Action)
         {
             case ContainerAction.Stop:
                 _stopRequests[e.Id] = e.Time;
 
-                // The engine may log the request after the exit that it caused.
+                // The engine can log a stop request after the exit that the request caused.
                 if (_failures.GetValueOrDefault(name)?.Id == e.Id)
                 {
                     _failures.Remove(name);
@@ -102,7 +109,7 @@ internal sealed class RestartTracker
 
             case ContainerAction.Remove:
                 if (_failures.GetValueOrDefault(name) is { Action: ContainerAction.Killed } killed
-                    && killed.Id == e.Id && e.Time - killed.Time <= MaxRemovalDelay)
+                    && killed.Id == e.Id && e.Time - killed.Time <= MaxRemovalDelaySeconds)
                 {
                     _failures.Remove(name);
                 }
@@ -110,7 +117,7 @@ internal sealed class RestartTracker
                 return false;
 
             case ContainerAction.Fail or ContainerAction.Killed:
-                if (!_stopRequests.TryGetValue(e.Id, out var requested) || e.Time - requested > MaxStopDuration)
+                if (!_stopRequests.TryGetValue(e.Id, out var requestedAt) || e.Time - requestedAt > MaxStopDurationSeconds)
                 {
                     _failures[name] = e;
                 }
@@ -120,10 +127,11 @@ internal sealed class RestartTracker
             default:
                 _stopRequests.Remove(e.Id);
 
-                // A container with a restart policy is counted by its engine. Replacing it is a deployment.
+                // The engine already counts restarts for containers with a restart policy, so replacing such a container is treated as a
+                // deployment.
                 return _failures.Remove(name, out var failure)
-                    && e.Time - failure.Time <= MaxRestartDelay
-                    && _counts.GetValueOrDefault(failure.Id).Count == 0;
+                    && e.Time - failure.Time <= MaxRestartDelaySeconds
+                    && _restartCounts.GetValueOrDefault(failure.Id).Count == 0;
         }
     }
 }

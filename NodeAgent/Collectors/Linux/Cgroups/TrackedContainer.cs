@@ -1,67 +1,70 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 
-/// <summary>
-/// A container over all its lives: its counters go on when it is started again, and when another one gets its name.
-/// </summary>
-/// <param name="since">Seconds since the agent's start, as all times here.</param>
-internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long since) : IDisposable
+/// <summary>Tracks a logical container. Counters continue across restarts and when a new container takes over the same name.</summary>
+/// <param name="firstSeenAt">The time the container was first seen. All times are in seconds since the agent started.</param>
+internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firstSeenAt) : IDisposable
 {
-    /// <summary>Seconds for which a restart or a failed health check keeps a container's columns.</summary>
-    private const int ProblemRetention = 60 * 60;
+    /// <summary>The number of seconds that a container remains reported after a restart or a failed health check.</summary>
+    private const int ProblemRetentionSeconds = 60 * 60;
 
     private CgroupFiles? _files = cgroup.Path.Length > 0 ? new(tree, cgroup.Path) : null;
     private long _pendingRestarts;
-    private long? _lastProblem;
-    private long _killsBefore;
-    private long _cpuBefore;
+    private long? _lastProblemAt;
+    private long _previousOomKills;
+    private long _previousCpu;
 
     public Cgroup Cgroup { get; private set; } = cgroup;
 
-    /// <summary>Null until it is known; empty: it is of no interest.</summary>
+    /// <summary>Gets or sets the container name. The value is null until resolved, and empty if the container should be ignored.</summary>
     public string? Name { get; set; }
 
-    public long Since { get; } = since;
+    public long FirstSeenAt { get; } = firstSeenAt;
 
-    public long? Ended { get; private set; }
+    public long? ExitedAt { get; private set; }
 
-    /// <summary>Microseconds; missing while it doesn't run.</summary>
-    public long Cpu { get; private set; } = MetricValue.Missing;
+    /// <summary>Gets the CPU time in microseconds, or <see cref="MetricValue.Missing"/> if the container is not running.</summary>
+    public long CpuMicroseconds { get; private set; } = MetricValue.Missing;
 
-    /// <summary>CPU time between the last two calls of <see cref="Weigh"/>.</summary>
+    /// <summary>Gets the CPU time used between the last two calls to <see cref="UpdateRecentCpu"/>.</summary>
     public long RecentCpu { get; private set; }
 
     public CgroupUsage Usage { get; private set; } = CgroupUsage.None;
 
-    /// <summary>When <see cref="Usage"/> was read, in milliseconds since the agent's start.</summary>
+    /// <summary>Gets the time at which <see cref="Usage"/> was read, in milliseconds since the agent started.</summary>
     public long UsageReadAtMs { get; private set; }
 
     public long Restarts { get; private set; }
 
-    /// <summary>Counted across restarts; missing where the kernel doesn't count them.</summary>
-    public long OomKills => Usage.OomKills != MetricValue.Missing ? _killsBefore + Usage.OomKills
-        : _killsBefore > 0 ? _killsBefore
+    /// <summary>
+    /// Gets the number of OOM kills across restarts, or <see cref="MetricValue.Missing"/> if the kernel does not track them.
+    /// </summary>
+    public long OomKills => Usage.OomKills != MetricValue.Missing ? _previousOomKills + Usage.OomKills
+        : _previousOomKills > 0 ? _previousOomKills
         : MetricValue.Missing;
 
-    /// <summary>Whether its engine or the kubelet reports its restarts. Otherwise they are inferred from its cgroup.</summary>
+    /// <summary>Gets or sets whether the engine or the kubelet reports restarts. If false, restarts are inferred from the cgroup.</summary>
     public bool HasRestartSource { get; set; }
 
-    /// <summary>Whether its engine has ever reported a health status, or the state "dead".</summary>
+    /// <summary>Gets whether the engine has ever reported a health status or the "dead" state for this container.</summary>
     public bool HasHealthCheck { get; private set; }
 
-    /// <summary>1 while it is dead, or runs and fails its health check; missing while its engine doesn't answer.</summary>
+    /// <summary>
+    /// Gets 1 if the container is dead or failing its health check, 0 if not, or <see cref="MetricValue.Missing"/> if the engine is
+    /// unreachable.
+    /// </summary>
     public long Unhealthy { get; private set; } = MetricValue.Missing;
 
-    /// <summary>A container that is only known from its restarts, or from being dead.</summary>
-    public static TrackedContainer WithoutCgroup(CgroupTree tree, string name, long now, string id = "") =>
-        new(tree, new Cgroup(new CgroupName(CgroupKind.Docker, id), ""), now) { Name = name, Ended = now, HasRestartSource = true };
+    /// <summary>Creates an entry for a restarting or dead container whose cgroup was not discovered.</summary>
+    public static TrackedContainer CreateWithoutCgroup(CgroupTree tree, string name, long now, string id = "") =>
+        new(tree, new Cgroup(new CgroupName(CgroupKind.Docker, id), ""), now) { Name = name, ExitedAt = now, HasRestartSource = true };
 
-    public bool HasProblem(long now) => now - _lastProblem < ProblemRetention;
+    public bool HasProblem(long now) => now - _lastProblemAt < ProblemRetentionSeconds;
 
-    /// <summary>The restarts show in <see cref="Restarts"/> after <see cref="PublishRestarts"/>.</summary>
+    /// <summary>Records restarts. They are not reflected in <see cref="Restarts"/> until <see cref="PublishRestarts"/> is called.</summary>
     public void AddRestarts(long count, long now)
     {
         _pendingRestarts += count;
-        _lastProblem = now;
+        _lastProblemAt = now;
     }
 
     public void PublishRestarts()
@@ -72,17 +75,17 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long sinc
 
     public void UpdateHealth(EngineSnapshot snapshot, long now)
     {
-        var facts = snapshot.Containers.GetValueOrDefault(Cgroup.Name.Id);
-        HasHealthCheck |= facts is { Health.Length: > 0 } or { State: "dead" };
+        var info = snapshot.Containers.GetValueOrDefault(Cgroup.Name.Id);
+        HasHealthCheck |= info is { Health.Length: > 0 } or { State: "dead" };
 
-        // A stopped container keeps its last health status, and Docker calls a paused one unhealthy.
-        Unhealthy = facts is { State: "running", Health: "unhealthy" } or { State: "dead" } ? 1
-            : facts is not null || (snapshot.Error is null && Ended is not null) ? 0
+        // A stopped container retains its last health status, and Docker reports paused containers as unhealthy.
+        Unhealthy = info is { State: "running", Health: "unhealthy" } or { State: "dead" } ? 1
+            : info is not null || (snapshot.Error is null && ExitedAt is not null) ? 0
             : MetricValue.Missing;
-        _lastProblem = Unhealthy == 1 ? now : _lastProblem;
+        _lastProblemAt = Unhealthy == 1 ? now : _lastProblemAt;
     }
 
-    /// <summary>Reads its CPU time, and notices an end and a start. Returns whether it has just ended.</summary>
+    /// <summary>Reads the CPU time and detects exits and starts. Returns true if the container exited since the last call.</summary>
     public bool ReadCpu(Span<byte> buffer, long now)
     {
         if (_files is null)
@@ -90,73 +93,71 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long sinc
             return false;
         }
 
-        Cpu = _files.ReadCpu(buffer);
-        var hasEnded = Cpu == MetricValue.Missing && Ended is null;
-        if (hasEnded)
+        CpuMicroseconds = _files.ReadCpu(buffer);
+        var hasExited = CpuMicroseconds == MetricValue.Missing && ExitedAt is null;
+        if (hasExited)
         {
-            _killsBefore = Math.Max(OomKills, 0);
+            _previousOomKills = Math.Max(OomKills, 0);
             Usage = CgroupUsage.None;
             _files.Dispose();
-            Ended = now;
+            ExitedAt = now;
 
-            // Within the same second another folder may have taken the place.
-            Cpu = _files.ReadCpu(buffer);
+            // The cgroup might have been recreated within the same second.
+            CpuMicroseconds = _files.ReadCpu(buffer);
         }
 
-        if (Cpu != MetricValue.Missing && Ended is { } ended)
+        if (CpuMicroseconds != MetricValue.Missing && ExitedAt is { } exitedAt)
         {
-            Start(ended, now);
+            MarkStarted(exitedAt, now);
         }
 
-        return hasEnded;
+        return hasExited;
     }
 
-    public void Weigh()
+    public void UpdateRecentCpu()
     {
-        var cpu = Math.Max(0, Cpu);
-        RecentCpu = cpu - (cpu < _cpuBefore ? 0 : _cpuBefore);
-        _cpuBefore = cpu;
+        var cpu = Math.Max(0, CpuMicroseconds);
+        RecentCpu = cpu - (cpu < _previousCpu ? 0 : _previousCpu);
+        _previousCpu = cpu;
     }
 
-    /// <summary>Whether it has this name, or this name and a number: a second one of the same name is called web#2.</summary>
-    public bool IsCalled(string name) => Name is not null && Name.StartsWith(name, StringComparison.Ordinal)
+    /// <summary>Returns true if the name matches, ignoring any suffix added to duplicate names, as in web#2.</summary>
+    public bool MatchesName(string name) => Name is not null && Name.StartsWith(name, StringComparison.Ordinal)
         && (Name.Length == name.Length || Name[name.Length] == '#');
 
-    /// <summary>
-    /// Reads everything but its CPU time, and returns how many of its processes were killed for want of memory since the last call.
-    /// </summary>
-    public long ReadUsage(Span<byte> buffer, DiskLayers disks, long nowMs)
+    /// <summary>Reads all usage values except CPU time. Returns the number of OOM kills since the last call.</summary>
+    public long ReadUsage(Span<byte> buffer, PhysicalDiskFilter disks, long nowMs)
     {
         UsageReadAtMs = nowMs;
-        var before = Usage.OomKills;
+        var previousKills = Usage.OomKills;
         Usage = _files?.Read(buffer, disks) ?? CgroupUsage.None;
-        return before == MetricValue.Missing || Usage.OomKills == MetricValue.Missing ? 0 : Math.Max(0, Usage.OomKills - before);
+        return previousKills == MetricValue.Missing || Usage.OomKills == MetricValue.Missing ? 0 : Math.Max(0, Usage.OomKills - previousKills);
     }
 
-    /// <summary>It ended for want of memory: the kernel's count went with its folder.</summary>
-    public void CountKill() => _killsBefore++;
+    /// <summary>Records an OOM kill that is missing from the cgroup counter because the cgroup was removed.</summary>
+    public void RecordOomKill() => _previousOomKills++;
 
-    /// <summary>Another container has its name, and continues its history.</summary>
-    /// <param name="next">Only Kubernetes restarts a container by making another one, in the same pod.</param>
-    public void Become(Cgroup next, long now)
+    /// <summary>Continues tracking with the cgroup of a new container that has the same name.</summary>
+    /// <param name="replacement">The new cgroup. The replacement counts as a restart only within the same Kubernetes pod.</param>
+    public void ReplaceCgroup(Cgroup replacement, long now)
     {
-        var isRestart = next.Name.Pod.Length > 0 && next.Name.Pod == Cgroup.Name.Pod;
+        var isRestart = replacement.Name.Pod.Length > 0 && replacement.Name.Pod == Cgroup.Name.Pod;
         _files?.Dispose();
-        _files = new CgroupFiles(tree, next.Path);
-        Cgroup = next;
-        if (isRestart && Ended is { } ended)
+        _files = new CgroupFiles(tree, replacement.Path);
+        Cgroup = replacement;
+        if (isRestart && ExitedAt is { } exitedAt)
         {
-            Start(ended, now);
+            MarkStarted(exitedAt, now);
         }
 
-        Ended = null;
+        ExitedAt = null;
     }
 
     public void Dispose() => _files?.Dispose();
 
-    private void Start(long ended, long now)
+    private void MarkStarted(long exitedAt, long now)
     {
-        Restarts += !HasRestartSource && now - ended <= RestartTracker.MaxRestartDelay ? 1 : 0;
-        Ended = null;
+        Restarts += !HasRestartSource && now - exitedAt <= RestartTracker.MaxRestartDelaySeconds ? 1 : 0;
+        ExitedAt = null;
     }
 }

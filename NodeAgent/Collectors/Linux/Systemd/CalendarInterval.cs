@@ -1,21 +1,26 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
 
 /// <summary>
-/// Estimates how often an <c>OnCalendar=</c> expression fires. systemd reports no next trigger while a timer is stopped or its service
-/// is running.
+/// Estimates the interval of an <c>OnCalendar=</c> expression. systemd does not report the next trigger while a timer is stopped or its
+/// service is running.
 /// </summary>
 internal static class CalendarInterval
 {
-    private const long Second = 1000;
-    private const long Minute = 60 * Second;
-    private const long Hour = 60 * Minute;
-    private const long Day = 24 * Hour;
+    private const long SecondMs = 1000;
+    private const long MinuteMs = 60 * SecondMs;
+    private const long HourMs = 60 * MinuteMs;
+    private const long DayMs = 24 * HourMs;
 
     private static readonly string[] Weekdays = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
 
-    /// <summary>The longest time between two triggers, by the largest restricted field; null if the expression names years.</summary>
-    /// <param name="expression">In the normalized form of systemd.time(7): <c>Mon..Fri *-*-* 08,20:00:00 UTC</c>.</param>
-    public static long? MaxMs(string expression)
+    /// <summary>
+    /// Returns the maximum time between triggers, based on the most significant restricted field, or null if the expression restricts the
+    /// year.
+    /// </summary>
+    /// <param name="expression">
+    /// An expression in the normalized form of systemd.time(7), such as <c>Mon..Fri *-*-* 08,20:00:00 UTC</c>.
+    /// </param>
+    public static long? EstimateMaxIntervalMs(string expression)
     {
         var parts = expression.Split(' ');
         var weekdays = char.IsAsciiLetter(expression.FirstOrDefault()) ? parts[0] : "*";
@@ -26,28 +31,28 @@ internal static class CalendarInterval
             return null;
         }
 
-        // Not every month has a 31st, and "the first Sunday" comes after up to five weeks.
-        var month = weekdays != "*" ? 35 * Day : days is "29" or "30" or "31" ? 62 * Day : 31 * Day;
-        return months != "*" ? MaxGap(months, 1, 12) * 31 * Day
-            : days != "*" ? (weekdays == "*" && days.AsSpan().ContainsAny(",/.") ? MaxGap(days, 1, 31) * Day : month)
-            : weekdays != "*" ? MaxGap(weekdays, 0, 7) * Day
-            : hours != "*" ? MaxGap(hours, 0, 24) * Hour
-            : minutes != "*" ? MaxGap(minutes, 0, 60) * Minute
-            : MaxGap(seconds, 0, 60) * Second;
+        // Not every month has a 31st day, and schedules such as "first Sunday of the month" can be five weeks apart.
+        var monthlyIntervalMs = weekdays != "*" ? 35 * DayMs : days is "29" or "30" or "31" ? 62 * DayMs : 31 * DayMs;
+        return months != "*" ? GetMaxGap(months, 1, 12) * 31 * DayMs
+            : days != "*" ? (weekdays == "*" && days.AsSpan().ContainsAny(",/.") ? GetMaxGap(days, 1, 31) * DayMs : monthlyIntervalMs)
+            : weekdays != "*" ? GetMaxGap(weekdays, 0, 7) * DayMs
+            : hours != "*" ? GetMaxGap(hours, 0, 24) * HourMs
+            : minutes != "*" ? GetMaxGap(minutes, 0, 60) * MinuteMs
+            : GetMaxGap(seconds, 0, 60) * SecondMs;
     }
 
-    /// <summary>The largest cyclic distance between the values of a list such as <c>01,05..08,10/15</c>.</summary>
-    private static int MaxGap(string field, int first, int count)
+    /// <summary>Returns the largest cyclic gap between the values in a list such as <c>01,05..08,10/15</c>.</summary>
+    private static int GetMaxGap(string field, int first, int count)
     {
         var values = new SortedSet<int>();
         foreach (var item in field.Split(','))
         {
             var parts = item.Split('/');
             var range = parts[0].Split("..");
-            var isOpen = range is ["*"] || (range.Length == 1 && parts.Length > 1);
-            var last = Math.Min(isOpen ? int.MaxValue : Number(range[^1]), first + count - 1);
-            var step = parts.Length > 1 ? Math.Clamp(Number(parts[1]), 1, count) : 1;
-            for (var value = Math.Max(first, Number(range[0])); value <= last; value += step)
+            var isOpenEnded = range is ["*"] || (range.Length == 1 && parts.Length > 1);
+            var last = Math.Min(isOpenEnded ? int.MaxValue : ParseValue(range[^1]), first + count - 1);
+            var step = parts.Length > 1 ? Math.Clamp(ParseValue(parts[1]), 1, count) : 1;
+            for (var value = Math.Max(first, ParseValue(range[0])); value <= last; value += step)
             {
                 values.Add(value);
             }
@@ -56,7 +61,7 @@ internal static class CalendarInterval
         return values.Count == 0 ? count : values.Zip(values.Skip(1).Append(values.Min + count), (a, b) => b - a).Max();
     }
 
-    // Seconds may have a fraction.
-    private static int Number(string text) =>
+    // The seconds field can have a fractional part, which is ignored.
+    private static int ParseValue(string text) =>
         int.TryParse(text.Split('.')[0], CultureInfo.InvariantCulture, out var number) ? number : Array.IndexOf(Weekdays, text);
 }

@@ -3,26 +3,26 @@ using Properties = System.Collections.Generic.Dictionary<string, Tmds.DBus.Proto
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
 
-/// <summary>Asks systemd over D-Bus, see org.freedesktop.systemd1(5). That takes no rights.</summary>
-/// <param name="root">Mount point of the machine's root, without a slash at the end.</param>
+/// <summary>Queries systemd over D-Bus, which requires no privileges. See org.freedesktop.systemd1(5).</summary>
+/// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
 internal sealed class SystemdBus(string root, TimeProvider time) : ISystemd
 {
-    private const string Service = "org.freedesktop.systemd1";
+    private const string ServiceName = "org.freedesktop.systemd1";
     private const string ManagerPath = "/org/freedesktop/systemd1";
-    private const string Manager = "org.freedesktop.systemd1.Manager";
+    private const string ManagerInterface = "org.freedesktop.systemd1.Manager";
     private const string PropertiesInterface = "org.freedesktop.DBus.Properties";
     private const string AllInterfaces = "";
-    private const int Killed = 2; // CLD_KILLED of waitid(2); CLD_DUMPED follows it
+    private const int CldKilled = 2; // CLD_KILLED in waitid(2). CLD_DUMPED is 3.
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    private readonly string _socket = $"{root}/run/dbus/system_bus_socket";
+    private readonly string _socketPath = $"{root}/run/dbus/system_bus_socket";
     private DBusConnection? _connection;
 
     public event Action<ServiceChange>? ServiceChanged;
 
-    /// <summary>See sd_booted(3).</summary>
-    public bool IsThere => Directory.Exists($"{root}/run/systemd/system") && File.Exists(_socket);
+    /// <summary>Gets whether the host was booted with systemd and the system bus socket exists. See sd_booted(3).</summary>
+    public bool IsAvailable => Directory.Exists($"{root}/run/systemd/system") && File.Exists(_socketPath);
 
     public async Task<List<SystemdUnit>> ListUnitsAsync()
     {
@@ -36,14 +36,14 @@ internal sealed class SystemdBus(string root, TimeProvider time) : ISystemd
             return await ListAsync().ConfigureAwait(false);
         }
 
-        Task<List<SystemdUnit>> ListAsync() => CallAsync(ManagerPath, Manager, "ListUnits", null, ReadUnits);
+        Task<List<SystemdUnit>> ListAsync() => CallAsync(ManagerPath, ManagerInterface, "ListUnits", null, ReadUnits);
     }
 
-    public async Task<string?> ResolveAsync(string name)
+    public async Task<string?> ResolveUnitPathAsync(string name)
     {
         try
         {
-            return await CallAsync(ManagerPath, Manager, "LoadUnit", name, static (m, _) => m.GetBodyReader().ReadObjectPathAsString())
+            return await CallAsync(ManagerPath, ManagerInterface, "LoadUnit", name, static (m, _) => m.GetBodyReader().ReadObjectPathAsString())
                 .ConfigureAwait(false);
         }
         catch (DBusErrorReplyException e) when (e.ErrorName == "org.freedesktop.DBus.Error.InvalidArgs")
@@ -52,64 +52,64 @@ internal sealed class SystemdBus(string root, TimeProvider time) : ISystemd
         }
     }
 
-    public async Task<SystemdTimer> TimerAsync(SystemdUnit timer)
+    public async Task<SystemdTimer> GetTimerAsync(SystemdUnit timer)
     {
-        // The Unit interface has about a hundred properties, and a waiting timer needs none of them.
-        var all = await GetAllAsync(timer.Path, timer.SubState == "waiting" ? $"{Service}.Timer" : AllInterfaces).ConfigureAwait(false);
-        var monotonic = Items(all, "TimersMonotonic")
+        // The Unit interface has about a hundred properties, none of which are needed for a waiting timer.
+        var properties = await GetAllAsync(timer.Path, timer.SubState == "waiting" ? $"{ServiceName}.Timer" : AllInterfaces).ConfigureAwait(false);
+        var monotonic = GetItems(properties, "TimersMonotonic")
             .Where(t => t.GetItem(0).GetString() is "OnUnitActiveUSec" or "OnUnitInactiveUSec")
-            .Select(t => (long?)Milliseconds(t.GetItem(1)));
-        var calendar = Items(all, "TimersCalendar").Select(t => CalendarInterval.MaxMs(t.GetItem(1).GetString()));
-        var next = new SystemdTime(Milliseconds(all, "NextElapseUSecRealtime"), Milliseconds(all, "NextElapseUSecMonotonic"));
-        return new SystemdTimer(Text(all, "Unit"), Time(all, "LastTriggerUSec"), next)
+            .Select(t => (long?)GetMilliseconds(t.GetItem(1)));
+        var calendar = GetItems(properties, "TimersCalendar").Select(t => CalendarInterval.EstimateMaxIntervalMs(t.GetItem(1).GetString()));
+        var next = new SystemdTime(GetMilliseconds(properties, "NextElapseUSecRealtime"), GetMilliseconds(properties, "NextElapseUSecMonotonic"));
+        return new SystemdTimer(GetString(properties, "Unit"), GetTimestamp(properties, "LastTriggerUSec"), next)
         {
             IntervalMs = monotonic.Concat(calendar).Min(),
-            AccuracyMs = Milliseconds(all, "AccuracyUSec"),
-            RandomizedDelayMs = Milliseconds(all, "RandomizedDelayUSec"),
-            ChangedMonotonicMs = Math.Max(Time(all, "ActiveEnterTimestamp").MonotonicMs, Time(all, "InactiveEnterTimestamp").MonotonicMs),
-            IsSkipped = SkippedAt(all) > 0,
-            WantedBy = [.. Items(all, "WantedBy").Concat(Items(all, "RequiredBy")).Select(name => name.GetString())],
+            AccuracyMs = GetMilliseconds(properties, "AccuracyUSec"),
+            RandomizedDelayMs = GetMilliseconds(properties, "RandomizedDelayUSec"),
+            ChangedMonotonicMs = Math.Max(GetTimestamp(properties, "ActiveEnterTimestamp").MonotonicMs, GetTimestamp(properties, "InactiveEnterTimestamp").MonotonicMs),
+            IsSkipped = GetSkippedAtMs(properties) > 0,
+            WantedBy = [.. GetItems(properties, "WantedBy").Concat(GetItems(properties, "RequiredBy")).Select(name => name.GetString())],
         };
     }
 
-    public async Task<TriggeredUnit> TriggeredUnitAsync(SystemdUnit unit)
+    public async Task<TriggeredUnit> GetTriggeredUnitAsync(SystemdUnit unit)
     {
-        // One call, so that all values describe the same run.
-        var all = await GetAllAsync(unit.Path, AllInterfaces).ConfigureAwait(false);
-        var state = Text(all, "ActiveState");
-        var remains = state == "active" && Text(all, "SubState") != "running";
-        var code = all.TryGetValue("ExecMainStatus", out var status)
-            ? status.GetInt32() + (all["ExecMainCode"].GetInt32() >= Killed ? 128 : 0)
+        // Fetch all properties in a single call so that they describe the same run.
+        var properties = await GetAllAsync(unit.Path, AllInterfaces).ConfigureAwait(false);
+        var state = GetString(properties, "ActiveState");
+        var remainsAfterExit = state == "active" && GetString(properties, "SubState") != "running";
+        var exitCode = properties.TryGetValue("ExecMainStatus", out var status)
+            ? status.GetInt32() + (properties["ExecMainCode"].GetInt32() >= CldKilled ? 128 : 0)
             : 0;
-        var ended = Time(all, remains ? "ActiveEnterTimestamp" : "InactiveEnterTimestamp");
+        var endedAt = GetTimestamp(properties, remainsAfterExit ? "ActiveEnterTimestamp" : "InactiveEnterTimestamp");
 
-        // Targets have no Result.
-        var result = Text(all, "Result") is { Length: > 0 } text ? text : "success";
-        return new TriggeredUnit(Time(all, "InactiveExitTimestamp"), ended, result, code)
+        // Target units do not have a Result property.
+        var result = GetString(properties, "Result") is { Length: > 0 } text ? text : "success";
+        return new TriggeredUnit(GetTimestamp(properties, "InactiveExitTimestamp"), endedAt, result, exitCode)
         {
-            IsRunning = !remains && state is not ("inactive" or "failed"),
-            HasJob = all.TryGetValue("Job", out var job) && job.GetItem(0).GetUInt32() != 0,
-            IsDaemon = Text(all, "Restart") == "always",
-            SkippedMonotonicMs = SkippedAt(all),
+            IsRunning = !remainsAfterExit && state is not ("inactive" or "failed"),
+            HasJob = properties.TryGetValue("Job", out var job) && job.GetItem(0).GetUInt32() != 0,
+            IsDaemon = GetString(properties, "Restart") == "always",
+            SkippedMonotonicMs = GetSkippedAtMs(properties),
         };
     }
 
     public void Dispose() => Interlocked.Exchange(ref _connection, null)?.Dispose();
 
-    private static long SkippedAt(Properties all) =>
-        all.TryGetValue("ConditionResult", out var passed) && !passed.GetBool() ? Time(all, "ConditionTimestamp").MonotonicMs : 0;
+    private static long GetSkippedAtMs(Properties properties) =>
+        properties.TryGetValue("ConditionResult", out var conditionResult) && !conditionResult.GetBool() ? GetTimestamp(properties, "ConditionTimestamp").MonotonicMs : 0;
 
-    // Which properties exist depends on the unit's type and on the version of systemd.
-    private static string Text(Properties all, string name) => all.TryGetValue(name, out var value) ? value.GetString() : "";
+    // The available properties depend on the unit type and the systemd version.
+    private static string GetString(Properties properties, string name) => properties.TryGetValue(name, out var value) ? value.GetString() : "";
 
-    private static IEnumerable<VariantValue> Items(Properties all, string name) =>
-        all.TryGetValue(name, out var array) ? Enumerable.Range(0, array.Count).Select(i => array.GetItem(i)) : [];
+    private static IEnumerable<VariantValue> GetItems(Properties properties, string name) =>
+        properties.TryGetValue(name, out var array) ? Enumerable.Range(0, array.Count).Select(i => array.GetItem(i)) : [];
 
-    private static SystemdTime Time(Properties all, string name) => new(Milliseconds(all, name), Milliseconds(all, name + "Monotonic"));
+    private static SystemdTime GetTimestamp(Properties properties, string name) => new(GetMilliseconds(properties, name), GetMilliseconds(properties, name + "Monotonic"));
 
-    private static long Milliseconds(Properties all, string name) => all.TryGetValue(name, out var value) ? Milliseconds(value) : 0;
+    private static long GetMilliseconds(Properties properties, string name) => properties.TryGetValue(name, out var value) ? GetMilliseconds(value) : 0;
 
-    private static long Milliseconds(VariantValue microseconds) =>
+    private static long GetMilliseconds(VariantValue microseconds) =>
         microseconds.GetUInt64() is not ulong.MaxValue and var us ? (long)(us / 1000) : 0;
 
     private static List<SystemdUnit> ReadUnits(Message message, object? state)
@@ -121,14 +121,14 @@ internal sealed class SystemdBus(string root, TimeProvider time) : ISystemd
         {
             body.AlignStruct();
             var name = body.ReadString();
-            body.ReadStringAsSpan(); // description
+            body.ReadStringAsSpan(); // Description
             var loadState = body.ReadString();
             var active = body.ReadString();
             var subState = body.ReadString();
-            body.ReadStringAsSpan(); // a unit that it follows
+            body.ReadStringAsSpan(); // Followed unit
             var path = body.ReadObjectPathAsString();
             var job = body.ReadUInt32();
-            body.ReadStringAsSpan(); // the job's type and path
+            body.ReadStringAsSpan(); // Job type and path
             body.ReadObjectPathAsSpan();
             units.Add(new SystemdUnit(name, active, path) { LoadState = loadState, SubState = subState, HasJob = job != 0 });
         }
@@ -139,16 +139,16 @@ internal sealed class SystemdBus(string root, TimeProvider time) : ISystemd
     private static ServiceChange ReadChange(Message message, object? state)
     {
         var body = message.GetBodyReader();
-        body.ReadStringAsSpan(); // the interface
+        body.ReadStringAsSpan(); // Interface name
         var changed = body.ReadDictionaryOfStringToVariantValue();
         return new ServiceChange(
-            message.PathAsString ?? "", Text(changed, "Result"), changed.TryGetValue("NRestarts", out var count) ? count.GetUInt32() : 0);
+            message.PathAsString ?? "", GetString(changed, "Result"), changed.TryGetValue("NRestarts", out var count) ? count.GetUInt32() : 0);
     }
 
-    private static MessageBuffer Call(DBusConnection bus, string path, string type, string member, string? argument)
+    private static MessageBuffer CreateMethodCall(DBusConnection bus, string path, string interfaceName, string member, string? argument)
     {
         using var writer = bus.GetMessageWriter();
-        writer.WriteMethodCallHeader(Service, path, type, member, argument is null ? null : "s");
+        writer.WriteMethodCallHeader(ServiceName, path, interfaceName, member, argument is null ? null : "s");
         if (argument is not null)
         {
             writer.WriteString(argument);
@@ -157,17 +157,17 @@ internal sealed class SystemdBus(string root, TimeProvider time) : ISystemd
         return writer.CreateMessage();
     }
 
-    private Task<Properties> GetAllAsync(string path, string type) =>
-        CallAsync(path, PropertiesInterface, "GetAll", type, static (m, _) => m.GetBodyReader().ReadDictionaryOfStringToVariantValue());
+    private Task<Properties> GetAllAsync(string path, string interfaceName) =>
+        CallAsync(path, PropertiesInterface, "GetAll", interfaceName, static (m, _) => m.GetBodyReader().ReadDictionaryOfStringToVariantValue());
 
-    private async Task<T> CallAsync<T>(string path, string type, string member, string? argument, MessageValueReader<T> read)
+    private async Task<T> CallAsync<T>(string path, string interfaceName, string member, string? argument, MessageValueReader<T> readReply)
     {
         var isConnected = false;
         try
         {
             var bus = _connection ?? await ConnectAsync().WaitAsync(Timeout, time).ConfigureAwait(false);
             isConnected = true;
-            return await bus.CallMethodAsync(Call(bus, path, type, member, argument), read).WaitAsync(Timeout, time).ConfigureAwait(false);
+            return await bus.CallMethodAsync(CreateMethodCall(bus, path, interfaceName, member, argument), readReply).WaitAsync(Timeout, time).ConfigureAwait(false);
         }
         catch (Exception e) when (!isConnected || e is not DBusErrorReplyException)
         {
@@ -176,27 +176,29 @@ internal sealed class SystemdBus(string root, TimeProvider time) : ISystemd
         }
     }
 
-    /// <summary>Subscribes to services. Polling would miss why one restarted, because each start resets its <c>Result</c>.</summary>
+    /// <summary>
+    /// Connects and subscribes to service changes. Polling would miss the cause of a restart because each start resets <c>Result</c>.
+    /// </summary>
     private async Task<DBusConnection> ConnectAsync()
     {
-        var bus = _connection = new DBusConnection($"unix:path={_socket}");
+        var bus = _connection = new DBusConnection($"unix:path={_socketPath}");
         await bus.ConnectAsync().ConfigureAwait(false);
         var rule = new MatchRule
         {
             Type = MessageType.Signal,
-            Sender = Service,
+            Sender = ServiceName,
             Interface = PropertiesInterface,
             Member = "PropertiesChanged",
-            Arg0 = $"{Service}.Service",
+            Arg0 = $"{ServiceName}.Service",
         };
 
-        // The match ends with the connection.
-        await bus.AddMatchAsync<ServiceChange>(rule, ReadChange, OnChange, emitOnCapturedContext: false).ConfigureAwait(false);
-        await bus.CallMethodAsync(Call(bus, ManagerPath, Manager, "Subscribe", null)).ConfigureAwait(false);
+        // The match rule is removed when the connection closes, so the subscription does not need to be disposed.
+        await bus.AddMatchAsync<ServiceChange>(rule, ReadChange, OnServiceChanged, emitOnCapturedContext: false).ConfigureAwait(false);
+        await bus.CallMethodAsync(CreateMethodCall(bus, ManagerPath, ManagerInterface, "Subscribe", null)).ConfigureAwait(false);
         return bus;
     }
 
-    private void OnChange(Notification<ServiceChange> notification)
+    private void OnServiceChanged(Notification<ServiceChange> notification)
     {
         if (notification.HasValue && notification.Value.Result.Length > 0)
         {

@@ -4,55 +4,56 @@ using Tmds.DBus.Protocol;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
 
-/// <summary>Reads systemd's timers into the <see cref="JobRegistry"/>, once a minute and when one of their units changes state.</summary>
+/// <summary>Loads systemd timers into the <see cref="JobRegistry"/> once per minute and whenever a related unit changes state.</summary>
 internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvider time)
 {
     public const int MaxTimers = 500;
 
     private const int ContainerIdLength = 64;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(1);
 
-    // By object path. A service has hundreds of properties, so they are read again only after a change.
+    // Keyed by object path. A service has hundreds of properties, so they are reloaded only after a change.
     private readonly ConcurrentDictionary<string, CachedUnit?> _cache = new(StringComparer.Ordinal);
     private Dictionary<string, long> _firstSeenStopped = [];
-    private HashSet<SystemdUnit> _related = [];
-    private long? _lastRead;
+    private HashSet<SystemdUnit> _relatedUnits = [];
+    private long? _lastReadTimestamp;
 
-    /// <summary>The units whose failures are reported as jobs.</summary>
-    public HashSet<string> Triggered { get; private set; } = [];
+    /// <summary>Gets the timer-activated units, whose failures are reported as job failures.</summary>
+    public HashSet<string> TriggeredUnits { get; private set; } = [];
 
     public IReadOnlyList<string> Faults { get; private set; } = [];
 
     /// <summary>
-    /// Podman runs health checks with transient timers and services named after the container ID. One failed probe is no failure.
+    /// Returns true for the transient units, named after the container ID, that Podman uses for health checks. A single failed probe is not
+    /// a unit failure.
     /// </summary>
     public static bool IsHealthCheck(string name) =>
         name.Length > ContainerIdLength && !name.AsSpan(0, ContainerIdLength).ContainsAnyExcept("0123456789abcdef");
 
-    /// <summary>Thread-safe.</summary>
+    /// <summary>Removes a unit from the cache. This method is thread-safe.</summary>
     public void Invalidate(string path) => _cache.TryRemove(path, out _);
 
     public async Task ReadAsync(List<SystemdUnit> units)
     {
-        if (_lastRead is { } read && time.GetElapsedTime(read) < Interval && _related.SetEquals(units.Where(IsRelated)))
+        if (_lastReadTimestamp is { } lastRead && time.GetElapsedTime(lastRead) < RefreshInterval && _relatedUnits.SetEquals(units.Where(IsRelated)))
         {
             return;
         }
 
         var byName = units.ToDictionary(u => u.Name, StringComparer.Ordinal);
-        var timers = units.Where(IsTimer).OrderBy(u => u.Active != "active").ThenBy(u => u.Name, StringComparer.Ordinal).ToList();
-        var found = new Dictionary<string, TimerStatus>(StringComparer.Ordinal);
-        var (stopped, faults) = (new Dictionary<string, long>(StringComparer.Ordinal), new List<string>());
+        var timers = units.Where(IsTimer).OrderBy(u => u.ActiveState != "active").ThenBy(u => u.Name, StringComparer.Ordinal).ToList();
+        var statuses = new Dictionary<string, TimerStatus>(StringComparer.Ordinal);
+        var (stoppedSince, faults) = (new Dictionary<string, long>(StringComparer.Ordinal), new List<string>());
         foreach (var unit in timers.Take(MaxTimers))
         {
             try
             {
-                // Of several timers for one unit, the active one with the earliest trigger counts.
-                if (await ReadTimerAsync(unit, byName, stopped).ConfigureAwait(false) is var (name, status)
-                    && (!found.TryGetValue(name, out var other) || Rank(status).CompareTo(Rank(other)) < 0))
+                // If multiple timers activate the same unit, prefer the active timer with the earliest trigger.
+                if (await ReadTimerAsync(unit, byName, stoppedSince).ConfigureAwait(false) is var (name, status)
+                    && (!statuses.TryGetValue(name, out var existing) || GetSortKey(status).CompareTo(GetSortKey(existing)) < 0))
                 {
-                    found[name] = status;
+                    statuses[name] = status;
                 }
             }
             catch (DBusErrorReplyException e) when (e.ErrorName.StartsWith("org.freedesktop.systemd1.", StringComparison.Ordinal)
@@ -67,64 +68,64 @@ internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvid
             faults.Add($"timers ({timers.Count - MaxTimers} are over the limit of {MaxTimers})");
         }
 
-        // Disabling a timer ends its alert: the last failure must not come back as a failed unit.
-        Triggered = [.. found.Keys, .. Triggered.Where(name => byName.GetValueOrDefault(name)?.Active == "failed")];
+        // Disabling a timer resolves its alert, so the last failure must not reappear as a failed unit.
+        TriggeredUnits = [.. statuses.Keys, .. TriggeredUnits.Where(name => byName.GetValueOrDefault(name)?.ActiveState == "failed")];
         Faults = faults.SequenceEqual(Faults) ? Faults : faults;
-        _related = [.. units.Where(IsRelated)];
-        _firstSeenStopped = stopped;
-        _lastRead = time.GetTimestamp();
-        foreach (var path in _cache.Keys.Except(_related.Select(u => u.Path)))
+        _relatedUnits = [.. units.Where(IsRelated)];
+        _firstSeenStopped = stoppedSince;
+        _lastReadTimestamp = time.GetTimestamp();
+        foreach (var path in _cache.Keys.Except(_relatedUnits.Select(u => u.Path)))
         {
             Invalidate(path);
         }
 
-        jobs.SetTimers(found.DistinctBy(f => JobName(f.Key)).ToDictionary(f => JobName(f.Key), f => f.Value, StringComparer.Ordinal));
+        jobs.SetTimers(statuses.DistinctBy(f => GetJobName(f.Key)).ToDictionary(f => GetJobName(f.Key), f => f.Value, StringComparer.Ordinal));
     }
 
-    private static (bool, long) Rank(TimerStatus status) => (status.IsStopped, status.NextMs > 0 ? status.NextMs : long.MaxValue);
+    private static (bool, long) GetSortKey(TimerStatus status) => (status.IsStopped, status.NextMs > 0 ? status.NextMs : long.MaxValue);
 
-    private static string JobName(string unit) => unit.EndsWith(".service", StringComparison.Ordinal) ? unit[..^".service".Length] : unit;
+    private static string GetJobName(string unit) => unit.EndsWith(".service", StringComparison.Ordinal) ? unit[..^".service".Length] : unit;
 
     private static bool IsTimer(SystemdUnit unit) => unit.Name.EndsWith(".timer", StringComparison.Ordinal)
         && !IsHealthCheck(unit.Name)
         && unit.LoadState is not ("not-found" or "masked");
 
-    private bool IsRelated(SystemdUnit unit) => IsTimer(unit) || Triggered.Contains(unit.Name);
+    private bool IsRelated(SystemdUnit unit) => IsTimer(unit) || TriggeredUnits.Contains(unit.Name);
 
-    /// <summary>Returns the name of the unit that the timer starts and its status, or null if the timer is not meant to run.</summary>
+    /// <summary>Returns the name of the activated unit and the timer status, or null if the timer is not expected to run.</summary>
     private async Task<(string Unit, TimerStatus Status)?> ReadTimerAsync(
-        SystemdUnit unit, Dictionary<string, SystemdUnit> byName, Dictionary<string, long> stopped)
+        SystemdUnit unit, Dictionary<string, SystemdUnit> byName, Dictionary<string, long> stoppedSince)
     {
-        var timer = await systemd.TimerAsync(unit).ConfigureAwait(false);
+        var timer = await systemd.GetTimerAsync(unit).ConfigureAwait(false);
         var now = new SystemdTime(time.GetUtcNow().ToUnixTimeMilliseconds(), (long)time.GetElapsedTime(0).TotalMilliseconds);
-        if (unit.Active != "active")
+        if (unit.ActiveState != "active")
         {
-            var isEnabled = timer.WantedBy.Any(name => byName.GetValueOrDefault(name)?.Active == "active");
+            var isEnabled = timer.WantedBy.Any(name => byName.GetValueOrDefault(name)?.ActiveState == "active");
             if (!isEnabled || timer.IsSkipped || (timer.IntervalMs is null && unit.LoadState == "loaded"))
             {
                 return null;
             }
 
             // A timer that was enabled but never started has no timestamps.
-            stopped[unit.Name] = _firstSeenStopped.GetValueOrDefault(unit.Name, now.MonotonicMs);
-            timer = timer.ChangedMonotonicMs > 0 ? timer : timer with { ChangedMonotonicMs = stopped[unit.Name] };
+            stoppedSince[unit.Name] = _firstSeenStopped.GetValueOrDefault(unit.Name, now.MonotonicMs);
+            timer = timer.ChangedMonotonicMs > 0 ? timer : timer with { ChangedMonotonicMs = stoppedSince[unit.Name] };
         }
 
         var name = timer.Unit.Length > 0 ? timer.Unit : Path.ChangeExtension(unit.Name, ".service");
-        var service = byName.TryGetValue(name, out var row) ? await ReadUnitAsync(row, timer.LastTrigger).ConfigureAwait(false) : null;
+        var service = byName.TryGetValue(name, out var entry) ? await ReadUnitAsync(entry, timer.LastTrigger).ConfigureAwait(false) : null;
         return (name, TimerEvaluator.Evaluate(unit, timer, service, now));
     }
 
     private async Task<TriggeredUnit> ReadUnitAsync(SystemdUnit unit, SystemdTime trigger)
     {
-        if (_cache.GetValueOrDefault(unit.Path) is { } cached && cached.Row == unit && cached.Trigger == trigger)
+        if (_cache.GetValueOrDefault(unit.Path) is { } cached && cached.Entry == unit && cached.Trigger == trigger)
         {
             return cached.Properties;
         }
 
-        // A change during the call removes the placeholder, and the result is then not cached.
+        // A concurrent invalidation removes this placeholder, which prevents a stale result from being cached.
         _cache[unit.Path] = null;
-        var properties = await systemd.TriggeredUnitAsync(unit).ConfigureAwait(false);
+        var properties = await systemd.GetTriggeredUnitAsync(unit).ConfigureAwait(false);
         if (!properties.HasJob)
         {
             _cache.TryUpdate(unit.Path, new CachedUnit(unit, trigger, properties), null);
@@ -133,5 +134,5 @@ internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvid
         return properties;
     }
 
-    private sealed record CachedUnit(SystemdUnit Row, SystemdTime Trigger, TriggeredUnit Properties);
+    private sealed record CachedUnit(SystemdUnit Entry, SystemdTime Trigger, TriggeredUnit Properties);
 }

@@ -6,50 +6,51 @@ using ClusterMonitor.Seed.Alerts.Notify.Words;
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 /// <summary>
-/// A feed in a file (RFC 4287) for a web server to hand out: the newest first, no more than some. It is replaced whole, so a reader
-/// never sees half of one; a notification's key is its entry's id, so that it is there once however often it is written.
+/// Writes the most recent notifications to an Atom feed file (RFC 4287). The file is replaced atomically, and entry IDs are derived from
+/// notification keys so that retries do not create duplicates.
 /// </summary>
-internal sealed record AtomChannel(string File, string Name, string Title, int Most) : IChannel
+internal sealed record AtomChannel(string File, string Name, string Title, int MaxEntries) : IChannel
 {
-    private const string Ours = "urn:clustermonitor:feed:";
-    private const int NamedAlerts = 500;
-    private const UnixFileMode Everyone = FileModes.GroupFile | UnixFileMode.OtherRead;
+    private const string FeedIdPrefix = "urn:clustermonitor:feed:";
+    private const int MaxListedAlerts = 500;
+    private const UnixFileMode WorldReadable = FileModes.GroupFile | UnixFileMode.OtherRead;
 
-    // Attempts at one receiver follow each other; this is for two receivers that name one file.
-    private static readonly SemaphoreSlim Writing = new(1);
+    // Attempts are serialized per receiver, but two receivers may write to the same file.
+    private static readonly SemaphoreSlim WriteLock = new(1);
 
-    public string Where => $"feed in {File}";
+    public string Destination => $"feed in {File}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) => new AtomChannel(
-        fields.OptionalPath("file") ?? throw fields.Wrong("file", "an absolute path"),
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new AtomChannel(
+        fields.OptionalPath("file") ?? throw fields.InvalidValueError("file", "an absolute path"),
         fields.Name,
-        fields.OptionalText("title") ?? "ClusterMonitor",
-        fields.Integer("entries", 100, 1, 10_000));
+        fields.GetOptionalString("title") ?? "ClusterMonitor",
+        fields.GetInt32("entries", 100, 1, 10_000));
 
-    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        await Writing.WaitAsync(token).ConfigureAwait(false);
+        await WriteLock.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            // Feeds of two monitors must differ (RFC 4287, 4.2.6). One that is there keeps its id, or readers would show its entries again.
-            var old = System.IO.File.Exists(File)
+            // Feed IDs must be globally unique (RFC 4287, section 4.2.6). An existing feed keeps its ID so that readers do not show its
+            // entries again.
+            var existing = System.IO.File.Exists(File)
                 ? Load(File)
-                : new WrittenFeed($"{Ours}{Name}:{RandomNumberGenerator.GetHexString(32, lowercase: true)}", []);
-            if (old is null)
+                : new ExistingFeed($"{FeedIdPrefix}{Name}:{RandomNumberGenerator.GetHexString(32, lowercase: true)}", []);
+            if (existing is null)
             {
-                return Delivery.Retry($"{File} holds no feed of this monitor: move it away, or name another file");
+                return DeliveryResult.Retry($"{File} holds no feed of this monitor: move it away, or name another file");
             }
 
-            FileModes.WriteAtomically(File, Render(notification, old), Everyone);
-            return Delivery.Delivered();
+            FileModes.WriteAtomically(File, Render(notification, existing), WorldReadable);
+            return DeliveryResult.Delivered();
         }
         finally
         {
-            Writing.Release();
+            WriteLock.Release();
         }
     }
 
-    private static WrittenFeed? Load(string file)
+    private static ExistingFeed? Load(string file)
     {
         try
         {
@@ -64,33 +65,33 @@ internal sealed record AtomChannel(string File, string Name, string Title, int M
             var feed = XDocument.Load(reader).Root;
             return feed?.Name == AtomFeed.Atom + "feed"
                 && feed.Element(AtomFeed.Atom + "id")?.Value is { } id
-                && id.StartsWith(Ours, StringComparison.Ordinal)
-                ? new WrittenFeed(id, [.. feed.Elements(AtomFeed.Atom + "entry")])
+                && id.StartsWith(FeedIdPrefix, StringComparison.Ordinal)
+                ? new ExistingFeed(id, [.. feed.Elements(AtomFeed.Atom + "entry")])
                 : null;
         }
         catch (XmlException)
         {
-            return null; // the caller reports it
+            return null; // Reported by the caller.
         }
     }
 
-    private byte[] Render(Notification notification, WrittenFeed old)
+    private byte[] Render(Notification notification, ExistingFeed existing)
     {
-        // A feed without a random part is of an earlier release, as are the ids of its entries.
-        var entry = Entry(old.Id[Ours.Length..].Contains(':', StringComparison.Ordinal) ? old.Id : "urn:clustermonitor", notification);
+        // Feeds created by earlier releases have no random ID suffix and use the legacy entry ID prefix.
+        var entry = CreateEntry(existing.Id[FeedIdPrefix.Length..].Contains(':', StringComparison.Ordinal) ? existing.Id : "urn:clustermonitor", notification);
         var id = entry.Element(AtomFeed.Atom + "id")!.Value;
-        var kept = old.Entries.Where(e => e.Element(AtomFeed.Atom + "id")?.Value != id).Prepend(entry).Take(Most);
-        return AtomFeed.Write(old.Id, Title, notification.At, kept);
+        var entries = existing.Entries.Where(e => e.Element(AtomFeed.Atom + "id")?.Value != id).Prepend(entry).Take(MaxEntries);
+        return AtomFeed.Write(existing.Id, Title, notification.Timestamp, entries);
     }
 
-    private static XElement Entry(string within, Notification notification) =>
-        AtomFeed.Entry(
-            $"{within}:page:{Uri.EscapeDataString(notification.Key)}",
-            NotificationText.Subject(notification),
-            notification.At,
-            NotificationText.Body(notification, NamedAlerts),
-            NotificationJson.Word(notification.Kind),
+    private static XElement CreateEntry(string idPrefix, Notification notification) =>
+        AtomFeed.CreateEntry(
+            $"{idPrefix}:page:{Uri.EscapeDataString(notification.Key)}",
+            NotificationText.FormatSubject(notification),
+            notification.Timestamp,
+            NotificationText.FormatBody(notification, MaxListedAlerts),
+            NotificationJson.FormatKind(notification.Kind),
             notification.Severity.Word());
 
-    private sealed record WrittenFeed(string Id, IReadOnlyList<XElement> Entries);
+    private sealed record ExistingFeed(string Id, IReadOnlyList<XElement> Entries);
 }

@@ -5,57 +5,56 @@ using SystemProcess = System.Diagnostics.Process;
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 /// <summary>
-/// Runs a program: the notification as JSON on its stdin, the essentials in its environment, which holds nothing else of the seed's.
-/// There is no shell in between, so no text can become a command. Exit code 0 = delivered, 65 (EX_DATAERR of sysexits.h) = rejected, else
-/// try again.
+/// Runs an executable with the notification as JSON on stdin and its key fields in a minimal environment. No shell is used, which prevents
+/// command injection. Exit code 0 means delivered, 65 (EX_DATAERR in sysexits.h) means rejected, and any other code causes a retry.
 /// </summary>
 internal sealed record CommandChannel(
     ImmutableArray<string> Command,
     ImmutableArray<(string Name, string Value)> Environment,
-    ChannelDependencies Needs) : IChannel
+    ChannelDependencies Dependencies) : IChannel
 {
-    private const int DataError = 65;
-    private const int LongestOutput = 4_096;
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
+    private const int DataErrorExitCode = 65;
+    private const int MaxOutputLength = 4_096;
+    private static readonly TimeSpan OutputDrainTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Variables that a program needs to find others and to use the machine's language.</summary>
-    private static readonly ImmutableArray<string> Inherited = ["PATH", "HOME", "LANG", "LC_ALL", "TZ", "TMPDIR"];
+    /// <summary>The environment variables that are passed through for executable lookup and locale settings.</summary>
+    private static readonly ImmutableArray<string> InheritedVariables = ["PATH", "HOME", "LANG", "LC_ALL", "TZ", "TMPDIR"];
 
-    public string Where => $"command {Command[0]}";
+    public string Destination => $"command {Command[0]}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs)
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
     {
         var command = fields.List("command");
         if (!Path.IsPathFullyQualified(command[0]))
         {
-            throw fields.Wrong("command", "a list that starts with the absolute path of a program: [\"/usr/local/bin/page\", \"--loud\"]");
+            throw fields.InvalidValueError("command", "a list that starts with the absolute path of a program: [\"/usr/local/bin/page\", \"--loud\"]");
         }
 
-        return new CommandChannel(command, [.. fields.Pairs("environment")], needs);
+        return new CommandChannel(command, [.. fields.GetPairs("environment")], dependencies);
     }
 
-    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        using var process = new SystemProcess { StartInfo = Start(notification, vault) };
+        using var process = new SystemProcess { StartInfo = CreateStartInfo(notification, redactor) };
         AmbientCapabilities.DropNetRaw();
         process.Start();
         try
         {
-            var said = Task.WhenAll(ReadSomeAsync(process.StandardOutput, token), ReadSomeAsync(process.StandardError, token));
-            await FeedAsync(process, NotificationJson.Of(notification), token).ConfigureAwait(false);
-            await process.WaitForExitAsync(token).ConfigureAwait(false);
-            var output = await WhatWasSaidAsync(said, token).ConfigureAwait(false);
-            var why = $"{Command[0]} ended with {process.ExitCode}: {LastLine(output)}";
+            var outputTask = Task.WhenAll(ReadTailAsync(process.StandardOutput, cancellationToken), ReadTailAsync(process.StandardError, cancellationToken));
+            await WriteInputAsync(process, NotificationJson.Serialize(notification), cancellationToken).ConfigureAwait(false);
+            await process.WaitForExitAsync(cancellationToken).ConfigureAwait(false);
+            var output = await DrainOutputAsync(outputTask, cancellationToken).ConfigureAwait(false);
+            var reason = $"{Command[0]} ended with {process.ExitCode}: {GetLastLine(output)}";
             return process.ExitCode switch
             {
-                0 => Delivery.Delivered(),
-                DataError => Delivery.Rejected(why),
-                _ => Delivery.Retry(why),
+                0 => DeliveryResult.Delivered(),
+                DataErrorExitCode => DeliveryResult.Rejected(reason),
+                _ => DeliveryResult.Retry(reason),
             };
         }
         finally
         {
-            // After the time-out it must not go on in the back; what it started goes with it.
+            // On timeout, kill the whole process tree so that nothing keeps running in the background.
             if (!process.HasExited)
             {
                 process.Kill(entireProcessTree: true);
@@ -63,9 +62,9 @@ internal sealed record CommandChannel(
         }
     }
 
-    private ProcessStartInfo Start(Notification notification, SecretRedactor vault)
+    private ProcessStartInfo CreateStartInfo(Notification notification, SecretRedactor redactor)
     {
-        var start = new ProcessStartInfo(Command[0])
+        var startInfo = new ProcessStartInfo(Command[0])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -75,72 +74,73 @@ internal sealed record CommandChannel(
         };
         foreach (var argument in Command.Skip(1))
         {
-            start.ArgumentList.Add(argument);
+            startInfo.ArgumentList.Add(argument);
         }
 
-        start.Environment.Clear();
-        foreach (var name in Inherited)
+        startInfo.Environment.Clear();
+        foreach (var name in InheritedVariables)
         {
-            if (Needs.Environment(name) is { } value)
+            if (Dependencies.GetEnvironmentVariable(name) is { } value)
             {
-                start.Environment[name] = value;
+                startInfo.Environment[name] = value;
             }
         }
 
         foreach (var (name, value) in Environment)
         {
-            start.Environment[name] = Secret.TryParse(value) is { } secret ? vault.Reveal(secret) : value;
+            startInfo.Environment[name] = Secret.TryParse(value) is { } secret ? redactor.Resolve(secret) : value;
         }
 
-        start.Environment["PAGE_KEY"] = TextSanitizer.Line(notification.Key);
-        start.Environment["PAGE_KIND"] = NotificationJson.Word(notification.Kind);
-        start.Environment["PAGE_SEVERITY"] = notification.Severity.Word();
-        start.Environment["PAGE_RECEIVER"] = notification.Receiver;
-        start.Environment["PAGE_TITLE"] = NotificationText.Subject(notification);
-        start.Environment["PAGE_LINK"] = notification.Link;
-        return start;
+        startInfo.Environment["PAGE_KEY"] = TextSanitizer.ToSingleLine(notification.Key);
+        startInfo.Environment["PAGE_KIND"] = NotificationJson.FormatKind(notification.Kind);
+        startInfo.Environment["PAGE_SEVERITY"] = notification.Severity.Word();
+        startInfo.Environment["PAGE_RECEIVER"] = notification.Receiver;
+        startInfo.Environment["PAGE_TITLE"] = NotificationText.FormatSubject(notification);
+        startInfo.Environment["PAGE_LINK"] = notification.Link;
+        return startInfo;
     }
 
-    private static async Task FeedAsync(SystemProcess process, byte[] json, CancellationToken token)
+    private static async Task WriteInputAsync(SystemProcess process, byte[] json, CancellationToken cancellationToken)
     {
         try
         {
-            await process.StandardInput.BaseStream.WriteAsync(json, token).ConfigureAwait(false);
+            await process.StandardInput.BaseStream.WriteAsync(json, cancellationToken).ConfigureAwait(false);
             process.StandardInput.Close();
         }
         catch (IOException)
         {
-            // It does not read its input, which it need not: the exit code decides.
+            // The process is not required to read stdin. The exit code determines the result.
         }
     }
 
     /// <summary>
-    /// A process that it left running may hold its output open; that must not look like a failure, or it would be called again.
+    /// Waits briefly for the output. A background child process may keep the pipes open, which must not be treated as a failure and cause a
+    /// retry.
     /// </summary>
-    private async Task<string[]> WhatWasSaidAsync(Task<string[]> said, CancellationToken token)
+    private async Task<string[]> DrainOutputAsync(Task<string[]> outputTask, CancellationToken cancellationToken)
     {
-        await Task.WhenAny(said, Task.Delay(Grace, Needs.Clock, token)).ConfigureAwait(false);
-        return said.IsCompletedSuccessfully ? await said.ConfigureAwait(false) : [];
+        await Task.WhenAny(outputTask, Task.Delay(OutputDrainTimeout, Dependencies.Clock, cancellationToken)).ConfigureAwait(false);
+        return outputTask.IsCompletedSuccessfully ? await outputTask.ConfigureAwait(false) : [];
     }
 
-    private static async Task<string> ReadSomeAsync(StreamReader from, CancellationToken token)
+    private static async Task<string> ReadTailAsync(StreamReader reader, CancellationToken cancellationToken)
     {
         var tail = new StringBuilder();
         var buffer = new char[1_024];
         int length;
-        while ((length = await from.ReadAsync(buffer, token).ConfigureAwait(false)) > 0)
+        while ((length = await reader.ReadAsync(buffer, cancellationToken).ConfigureAwait(false)) > 0)
         {
             tail.Append(buffer, 0, length);
-            if (tail.Length > 2 * LongestOutput)
+            if (tail.Length > 2 * MaxOutputLength)
             {
-                tail.Remove(0, tail.Length - LongestOutput);
+                tail.Remove(0, tail.Length - MaxOutputLength);
             }
         }
 
         return tail.ToString();
     }
 
-    private static string LastLine(string[] outputs) =>
+    private static string GetLastLine(string[] outputs) =>
         outputs
             .Reverse()
             .SelectMany(o => o.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).TakeLast(1))

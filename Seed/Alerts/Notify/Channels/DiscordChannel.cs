@@ -4,65 +4,65 @@ using ClusterMonitor.Seed.Alerts.Notify.Words;
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 /// <summary>
-/// Messages by a webhook of Discord (docs.discord.com/developers/resources/webhook). A webhook can't answer a message, but it can edit its
-/// own: the end is written below the first message about the incident as well.
+/// Sends notifications through a Discord webhook (docs.discord.com/developers/resources/webhook). Webhooks cannot reply to messages, so the
+/// resolution is also added to the original message as an embed.
 /// </summary>
-internal sealed record DiscordChannel(WebAddress Address, TlsTrust Tls, ChannelDependencies Needs) : IChannel
+internal sealed record DiscordChannel(WebAddress Address, TlsTrust Tls, ChannelDependencies Dependencies) : IChannel
 {
-    private const int Longest = 2_000;
-    private const int LongestTitle = 256;
-    private const int Green = 0x2a8f3c;
+    private const int MaxMessageLength = 2_000;
+    private const int MaxTitleLength = 256;
+    private const int ResolvedColor = 0x2a8f3c;
 
-    /// <summary>50035 is an invalid field, 50006 an empty message (developers/topics/opcodes-and-status-codes).</summary>
-    private static readonly HttpService Service = new("Discord", (status, said) =>
+    /// <summary>Error 50035 indicates an invalid field and 50006 an empty message (developers/topics/opcodes-and-status-codes).</summary>
+    private static readonly HttpService Service = new("Discord", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
-        || (status == HttpStatusCode.BadRequest && HttpService.Says(said, "code", code => code is "50035" or "50006")))
+        || (status == HttpStatusCode.BadRequest && HttpService.JsonValueMatches(responseBody, "code", code => code is "50035" or "50006")))
     {
-        MessageId = "id",
-        PausesAfterNotFound = true,
+        MessageIdPath = "id",
+        BacksOffOnNotFound = true,
     };
 
-    public string Where => $"Discord by {Address.Shown}";
+    public string Destination => $"Discord by {Address.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) =>
-        new DiscordChannel(fields.Address("url"), TlsTrust.Read(fields), needs);
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) =>
+        new DiscordChannel(fields.Address("url"), TlsTrust.Read(fields), dependencies);
 
-    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        // The address may have ?thread_id=…
-        var webhook = Address.Reveal(vault);
+        // The URL may already have a query string, such as thread_id.
+        var webhook = Address.Resolve(redactor);
         var separator = webhook.Query.Length == 0 ? "?" : "&";
-        if (notification is { Kind: NotificationKind.Resolved, FirstMessage.Length: > 0 })
+        if (notification is { Kind: NotificationKind.Resolved, FirstMessageId.Length: > 0 })
         {
-            var first = $"{webhook.GetLeftPart(UriPartial.Path)}/messages/{Uri.EscapeDataString(notification.FirstMessage)}{webhook.Query}";
-            var end = new JsonObject
+            var firstMessageUrl = $"{webhook.GetLeftPart(UriPartial.Path)}/messages/{Uri.EscapeDataString(notification.FirstMessageId)}{webhook.Query}";
+            var resolvedEmbed = new JsonObject
             {
-                ["title"] = Markdown.Escape(TextSanitizer.Short(NotificationText.Subject(notification), LongestTitle / 2)),
-                ["color"] = Green,
+                ["title"] = Markdown.Escape(TextSanitizer.Truncate(NotificationText.FormatSubject(notification), MaxTitleLength / 2)),
+                ["color"] = ResolvedColor,
             };
 
-            // It may be deleted. The message below is sent in any case, and shows any other trouble.
-            var edit = new JsonObject { ["embeds"] = new JsonArray(end) };
-            _ = await RequestAsync(HttpMethod.Patch, new Uri(first), edit).ConfigureAwait(false);
+            // The result is ignored because the original message may have been deleted. Other errors surface in the next request.
+            var edit = new JsonObject { ["embeds"] = new JsonArray(resolvedEmbed) };
+            _ = await RequestAsync(HttpMethod.Patch, new Uri(firstMessageUrl), edit).ConfigureAwait(false);
         }
 
         var message = new JsonObject
         {
-            ["content"] = ChatText.Of(notification, Longest, Markdown.Escape, bold: "**"),
+            ["content"] = ChatText.Format(notification, MaxMessageLength, Markdown.Escape, boldMarker: "**"),
             ["allowed_mentions"] = new JsonObject { ["parse"] = new JsonArray() },
         };
         return await RequestAsync(HttpMethod.Post, new Uri($"{webhook.AbsoluteUri}{separator}wait=true"), message).ConfigureAwait(false);
 
-        async Task<Delivery> RequestAsync(HttpMethod method, Uri to, JsonObject body)
+        async Task<DeliveryResult> RequestAsync(HttpMethod method, Uri uri, JsonObject body)
         {
-            using var content = HttpPost.Json(body);
-            using var request = HttpPost.Request(to, notification, content);
+            using var content = HttpPost.CreateJsonContent(body);
+            using var request = HttpPost.CreateRequest(uri, notification, content);
             request.Method = method;
 
-            // Discord may block other formats (developers/reference, "User Agent").
+            // Discord may block requests with other User-Agent formats (developers/reference, "User Agent").
             request.Headers.UserAgent.Clear();
             request.Headers.TryAddWithoutValidation("User-Agent", $"DiscordBot (ClusterMonitor, {ProgramContext.Version})");
-            return await HttpPost.SendAsync(request, Service, Tls, Needs, vault, token).ConfigureAwait(false);
+            return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
         }
     }
 }

@@ -6,19 +6,19 @@ namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 internal enum MailTls
 {
-    /// <summary>In the clear, for a relay on this machine.</summary>
+    /// <summary>No encryption. Intended for a local relay.</summary>
     None,
 
-    /// <summary>Begins in the clear and then agrees on TLS, or ends (port 587, 25).</summary>
+    /// <summary>Upgrades the connection with STARTTLS and fails if the server does not support it (ports 587 and 25).</summary>
     StartTls,
 
-    /// <summary>TLS from the first byte (port 465).</summary>
+    /// <summary>Uses TLS from the start of the connection (port 465).</summary>
     Implicit,
 }
 
 /// <summary>
-/// Mail by SMTP. The notification's key makes the Message-ID, by which mail servers and readers know a repeated mail.
-/// A recipient who was refused for good does not keep the mail from the others.
+/// Sends notifications by SMTP. The Message-ID is derived from the notification key so that duplicates can be detected. A rejected
+/// recipient does not prevent delivery to the others.
 /// </summary>
 internal sealed partial record EmailChannel(
     HostPort Server,
@@ -29,82 +29,80 @@ internal sealed partial record EmailChannel(
     string From,
     Recipients To,
     MailSubject Subject,
-    TimeSpan Step,
+    TimeSpan StepTimeout,
     TimeProvider Clock) : IChannel
 {
     /// <summary>
-    /// The time limit of most steps in RFC 5321. MailKit is loaded with the first mail, so none of its types may be used here.
+    /// The timeout that RFC 5321 specifies for most SMTP steps. MailKit is loaded lazily, so its types must not be referenced here.
     /// </summary>
-    public static readonly TimeSpan UsualStep = TimeSpan.FromMinutes(5);
+    public static readonly TimeSpan DefaultStepTimeout = TimeSpan.FromMinutes(5);
 
-    public bool KeepsTime => true;
+    public bool HandlesTimeouts => true;
 
-    /// <summary>Limits the addresses of its server; null: no limit.</summary>
-    public EgressPolicy? Limit { get; init; }
+    /// <summary>Restricts the server addresses that may be contacted, or null for no restriction.</summary>
+    public EgressPolicy? EgressPolicy { get; init; }
 
-    public string Where => $"mail to {string.Join(", ", To.All)} by {Server}";
+    public string Destination => $"mail to {string.Join(", ", To.All)} by {Server}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs)
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
     {
-        var tls = fields.Word("tls", "starttls", "starttls", "implicit", "none") switch
+        var tls = fields.GetChoice("tls", "starttls", "starttls", "implicit", "none") switch
         {
             "starttls" => MailTls.StartTls,
             "implicit" => MailTls.Implicit,
             _ => MailTls.None,
         };
-        var user = fields.OptionalText("user");
+        var user = fields.GetOptionalString("user");
         var password = user is null ? fields.OptionalSecret("password") : fields.Secret("password");
         if (user is null && password is not null)
         {
-            throw fields.Wrong("user", "set, as there is a password");
+            throw fields.InvalidValueError("user", "set, as there is a password");
         }
 
         return user is not null && tls == MailTls.None
-            ? throw fields.Wrong("tls", "starttls or implicit: a password does not go over an open line")
+            ? throw fields.InvalidValueError("tls", "starttls or implicit: a password does not go over an open line")
             : new EmailChannel(
-                fields.Server("server", tls == MailTls.Implicit ? 465 : 587),
+                fields.GetEndpoint("server", tls == MailTls.Implicit ? 465 : 587),
                 tls,
                 TlsTrust.Read(fields),
                 user,
                 password,
-                fields.Text("from", CheckAddress),
-                new Recipients(fields.Texts("to", CheckAddress)),
-                fields.Word("subject", "title", "title", "incident") == "title" ? MailSubject.Title : MailSubject.Incident,
-                fields.Duration("timeout", UsualStep, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10)),
-                needs.Clock)
+                fields.Text("from", ValidateAddress),
+                new Recipients(fields.Texts("to", ValidateAddress)),
+                fields.GetChoice("subject", "title", "title", "incident") == "title" ? MailSubject.Title : MailSubject.Incident,
+                fields.GetDuration("timeout", DefaultStepTimeout, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10)),
+                dependencies.Clock)
             {
-                Limit = needs.Limit,
+                EgressPolicy = dependencies.ActiveEgressPolicy,
             };
     }
 
-    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        var password = Password is null ? null : vault.Reveal(Password);
-        using var steps = new SmtpTimeouts(Step, Clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(token, steps.Token);
-        using var visit = new SmtpSession(Trust, steps);
+        var password = Password is null ? null : redactor.Resolve(Password);
+        using var timeouts = new SmtpTimeouts(StepTimeout, Clock);
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeouts.Token);
+        using var session = new SmtpSession(Trust, timeouts);
         try
         {
-            var mail = MailMessage.Of(notification, From, To.All, Subject);
-            var delivery = await visit.DeliverAsync(this, password, mail, To.Missing(notification), vault, either.Token)
+            var mail = MailMessage.Create(notification, From, To.All, Subject);
+            var delivery = await session.DeliverAsync(this, password, mail, To.GetPending(notification), redactor, linkedSource.Token)
                 .ConfigureAwait(false);
-            To.Settle(notification, visit.Taken);
-            await visit.LeaveAsync(Clock).ConfigureAwait(false);
+            To.MarkCompleted(notification, session.DeliveredRecipients);
+            await session.QuitAsync(Clock).ConfigureAwait(false);
             return delivery;
         }
-        catch (OperationCanceledException) when (steps.Token.IsCancellationRequested)
+        catch (OperationCanceledException) when (timeouts.Token.IsCancellationRequested)
         {
-            return Delivery.Retry(steps.TooLate);
+            return DeliveryResult.Retry(timeouts.TimeoutMessage);
         }
     }
 
-    private static string? CheckAddress(string address) =>
-        MailAddress().IsMatch(address) && address.Length <= 254 ? null : "must be a plain mail address, such as ops@example.org";
+    private static string? ValidateAddress(string address) =>
+        EmailAddressRegex().IsMatch(address) && address.Length <= 254 ? null : "must be a plain mail address, such as ops@example.org";
 
-    /// <summary>
-    /// The addresses that are in use, without comments, quotes or other alphabets: nothing that could mean something in a command.
-    /// </summary>
+    /// <summary>Matches plain ASCII addresses only. Comments and quoted strings are rejected to prevent SMTP command injection.</summary>
     [GeneratedRegex(
         @"^[A-Za-z0-9!#$%&'*+/=?^_`{|}~-]+(\.[A-Za-z0-9!#$%&'*+/=?^_`{|}~-]+)*@[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?)*$")]
-    private static partial Regex MailAddress();
+    private static partial Regex EmailAddressRegex();
 }

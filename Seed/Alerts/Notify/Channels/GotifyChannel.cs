@@ -3,31 +3,34 @@ using ClusterMonitor.Seed.Alerts.Notify.Words;
 
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
-/// <summary>Push messages by a server of Gotify (gotify.net/docs/pushmsg, gotify.net/docs/msgextras).</summary>
-internal sealed record GotifyChannel(WebAddress Server, Secret Token, TlsTrust Tls, ChannelDependencies Needs) : IChannel
+/// <summary>Sends push notifications through a Gotify server (gotify.net/docs/pushmsg, gotify.net/docs/msgextras).</summary>
+internal sealed record GotifyChannel(WebAddress Server, Secret Token, TlsTrust Tls, ChannelDependencies Dependencies) : IChannel
 {
-    private const int Longest = 4_000;
+    private const int MaxMessageLength = 4_000;
 
-    /// <summary>400 means a wrong setting, such as a client token (CreateMessage in api/message.go): the body is always valid.</summary>
+    /// <summary>
+    /// The payload is always valid, so a 400 response indicates a configuration error, such as using a client token (see CreateMessage in
+    /// api/message.go).
+    /// </summary>
     private static readonly HttpService Service = new("Gotify", (status, _) => status is HttpStatusCode.RequestEntityTooLarge)
     {
-        Reason = "errorDescription",
+        ErrorMessagePath = "errorDescription",
     };
 
-    public string Where => $"Gotify at {Server.Shown}";
+    public string Destination => $"Gotify at {Server.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) =>
-        new GotifyChannel(fields.Address("url"), fields.Secret("token"), TlsTrust.Read(fields), needs);
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) =>
+        new GotifyChannel(fields.Address("url"), fields.Secret("token"), TlsTrust.Read(fields), dependencies);
 
-    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        using var content = HttpPost.Json(Body(notification));
-        using var request = HttpPost.Request(Server.Reveal(vault, "message"), notification, content);
-        request.Headers.TryAddWithoutValidation("X-Gotify-Key", vault.Reveal(Token));
-        return await HttpPost.SendAsync(request, Service, Tls, Needs, vault, token).ConfigureAwait(false);
+        using var content = HttpPost.CreateJsonContent(CreatePayload(notification));
+        using var request = HttpPost.CreateRequest(Server.Resolve(redactor, "message"), notification, content);
+        request.Headers.TryAddWithoutValidation("X-Gotify-Key", redactor.Resolve(Token));
+        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
     }
 
-    private static JsonObject Body(Notification notification)
+    private static JsonObject CreatePayload(Notification notification)
     {
         var extras = new JsonObject { ["client::display"] = new JsonObject { ["contentType"] = "text/plain" } };
         if (notification.Link.Length > 0)
@@ -37,15 +40,15 @@ internal sealed record GotifyChannel(WebAddress Server, Secret Token, TlsTrust T
 
         return new JsonObject
         {
-            ["title"] = NotificationText.Subject(notification),
-            ["message"] = ChatText.WithoutSubject(notification, Longest),
-            ["priority"] = Priority(notification),
+            ["title"] = NotificationText.FormatSubject(notification),
+            ["message"] = ChatText.FormatWithoutSubject(notification, MaxMessageLength),
+            ["priority"] = GetPriority(notification),
             ["extras"] = extras,
         };
     }
 
-    /// <summary>From 8 on phones ring, from 4 on they make a sound, below they only show it.</summary>
-    private static int Priority(Notification notification) => notification switch
+    /// <summary>Gotify clients ring at priority 8 and above, play a sound at 4 and above, and are silent below 4.</summary>
+    private static int GetPriority(Notification notification) => notification switch
     {
         { Kind: NotificationKind.Resolved or NotificationKind.Test } => 4,
         { Severity: Severity.Critical } => 8,

@@ -6,129 +6,139 @@ using ClusterMonitor.Seed.Alerts.Notify.Words;
 
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
-/// <summary>One HTTP request and what its answer means. No redirects are followed: they would carry secrets to another host.</summary>
+/// <summary>
+/// Sends an HTTP request and maps the response to a delivery result. Redirects are not followed because they could leak secrets to another
+/// host.
+/// </summary>
 internal static class HttpPost
 {
-    /// <summary>Names the notification, as the IETF's draft "The Idempotency-Key HTTP Header Field" has it.</summary>
-    public const string KeyHeader = "Idempotency-Key";
+    /// <summary>
+    /// The header that carries the notification key, as defined by the IETF draft "The Idempotency-Key HTTP Header Field".
+    /// </summary>
+    public const string IdempotencyKeyHeader = "Idempotency-Key";
 
-    /// <summary>Chats repeat the message in their answer, with each letter in up to 6 bytes.</summary>
-    private const int LongestAnswer = 65_536;
-    private const int LongestId = 255;
-    private static readonly TimeSpan LongestWait = TimeSpan.FromHours(1);
+    /// <summary>Chat services echo the message in the response, using up to 6 bytes per character.</summary>
+    private const int MaxResponseBytes = 65_536;
+    private const int MaxMessageIdLength = 255;
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromHours(1);
 
-    /// <summary>A request with the notification's key, which the draft wants as a string of RFC 8941: in quotes.</summary>
-    public static HttpRequestMessage Request(Uri to, Notification notification, HttpContent content)
+    /// <summary>
+    /// Creates a POST request with the notification key as a quoted RFC 8941 string, as the Idempotency-Key draft requires.
+    /// </summary>
+    public static HttpRequestMessage CreateRequest(Uri uri, Notification notification, HttpContent content)
     {
-        var request = new HttpRequestMessage(HttpMethod.Post, to) { Content = content };
-        request.Headers.TryAddWithoutValidation(KeyHeader, Quoted(notification.Key));
+        var request = new HttpRequestMessage(HttpMethod.Post, uri) { Content = content };
+        request.Headers.TryAddWithoutValidation(IdempotencyKeyHeader, ToStructuredString(notification.Key));
         request.Headers.UserAgent.ParseAdd("ClusterMonitor");
         return request;
     }
 
-    public static HttpContent Json(byte[] json) =>
+    public static HttpContent CreateJsonContent(byte[] json) =>
         new ByteArrayContent(json) { Headers = { ContentType = new("application/json") { CharSet = "utf-8" } } };
 
-    public static HttpContent Json(JsonObject json) => Json(NotificationJson.Short(json));
+    public static HttpContent CreateJsonContent(JsonObject json) => CreateJsonContent(NotificationJson.SerializeCompact(json));
 
-    /// <summary>The value of <c>Authorization</c> for a user with a password; the vault learns this form of it too.</summary>
-    public static string Basic(string user, string password, SecretRedactor vault)
+    /// <summary>Returns a Basic <c>Authorization</c> header value and registers the encoded credentials for redaction.</summary>
+    public static string CreateBasicAuthHeader(string user, string password, SecretRedactor redactor)
     {
         var encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"));
-        vault.Hide(encoded);
+        redactor.Register(encoded);
         return $"Basic {encoded}";
     }
 
-    /// <summary>Sends it. Each request gets a new connection: notifications are rare, and an old connection is a dead one.</summary>
-    /// <param name="vault">Removes secrets from errors, which may contain the address.</param>
-    public static async Task<Delivery> SendAsync(
-        HttpRequestMessage request, HttpService service, TlsTrust tls, ChannelDependencies needs, SecretRedactor vault, CancellationToken token)
+    /// <summary>
+    /// Sends the request on a new connection, because notifications are infrequent and pooled connections would usually be stale.
+    /// </summary>
+    /// <param name="redactor">Redacts secrets from error messages, which may contain the URL.</param>
+    public static async Task<DeliveryResult> SendAsync(
+        HttpRequestMessage request, HttpService service, TlsTrust tls, ChannelDependencies dependencies, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        var proxies = new WebProxies(needs.Environment);
+        var proxies = new WebProxies(dependencies.GetEnvironmentVariable);
         using var handler = new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
             UseCookies = false,
-            SslOptions = tls.Client(request.RequestUri!.Host),
+            SslOptions = tls.CreateClientOptions(request.RequestUri!.Host),
             Proxy = proxies,
         };
-        if (needs.Limit is { } limit)
+        if (dependencies.ActiveEgressPolicy is { } egressPolicy)
         {
-            await LimitAsync(handler, request.RequestUri, proxies, limit, token).ConfigureAwait(false);
+            await ApplyEgressPolicyAsync(handler, request.RequestUri, proxies, egressPolicy, cancellationToken).ConfigureAwait(false);
         }
 
         using var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
-        using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, token).ConfigureAwait(false);
+        using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken).ConfigureAwait(false);
         if (response.IsSuccessStatusCode)
         {
-            var answer = service.AnswersPages ? "" : await ReadTakenAsync(response, token).ConfigureAwait(false);
-            return answer.StartsWith('<')
-                ? Delivery.Retry(
+            var successBody = service.AllowsHtmlResponse ? "" : await TryReadBodyAsync(response, cancellationToken).ConfigureAwait(false);
+            return successBody.StartsWith('<')
+                ? DeliveryResult.Retry(
                     $"a web page came instead of {service.Name}'s answer: a proxy or a login page is in between, or url is wrong")
-                : Delivery.Delivered() with
+                : DeliveryResult.Delivered() with
                 {
-                    MessageId = HttpService.Find(answer, service.MessageId) is { Length: <= LongestId } id ? id : "",
+                    MessageId = HttpService.GetJsonValue(successBody, service.MessageIdPath) is { Length: <= MaxMessageIdLength } id ? id : "",
                 };
         }
 
-        var body = await ReadSomeAsync(response, token).ConfigureAwait(false);
-        var said = body.Length == 0 ? response.ReasonPhrase ?? "" : body;
+        var body = await ReadBodyAsync(response, cancellationToken).ConfigureAwait(false);
+        var responseBody = body.Length == 0 ? response.ReasonPhrase ?? "" : body;
         var delivery = (int)response.StatusCode is >= 300 and < 400
-            ? Delivery.Retry(Redirect(response, request.RequestUri))
-            : Meaning(response.StatusCode, Pause(response.Headers, needs.Clock) ?? Pause(said), said, service);
-        return delivery with { Why = vault.Scrub(delivery.Why), Status = $"the server answered {(int)response.StatusCode}" };
+            ? DeliveryResult.Retry(FormatRedirectError(response, request.RequestUri))
+            : ClassifyError(response.StatusCode, GetRetryAfter(response.Headers, dependencies.Clock) ?? GetRetryAfter(responseBody), responseBody, service);
+        return delivery with { Reason = redactor.Scrub(delivery.Reason), RestrictedReason = $"the server answered {(int)response.StatusCode}" };
     }
 
     /// <summary>
-    /// Each address is judged as it is dialled. A proxy dials by itself, so the host is judged before, if its name is known here.
+    /// Enforces the egress policy at connect time. When a proxy is used, the host is checked in advance instead, provided that it resolves
+    /// locally.
     /// </summary>
-    private static async Task LimitAsync(SocketsHttpHandler handler, Uri to, WebProxies proxies, EgressPolicy limit, CancellationToken token)
+    private static async Task ApplyEgressPolicyAsync(SocketsHttpHandler handler, Uri uri, WebProxies proxies, EgressPolicy egressPolicy, CancellationToken cancellationToken)
     {
-        if (proxies.GetProxy(to) is null)
+        if (proxies.GetProxy(uri) is null)
         {
-            handler.ConnectCallback = async (context, stop) => new NetworkStream(
-                await LimitedConnection.ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, limit, stop).ConfigureAwait(false),
+            handler.ConnectCallback = async (context, connectToken) => new NetworkStream(
+                await RestrictedConnector.ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, egressPolicy, connectToken).ConfigureAwait(false),
                 ownsSocket: true);
             return;
         }
 
         try
         {
-            await LimitedConnection.FindAsync(to.IdnHost, to.Port, limit, token).ConfigureAwait(false);
+            await RestrictedConnector.ResolveAllowedAddressesAsync(uri.IdnHost, uri.Port, egressPolicy, cancellationToken).ConfigureAwait(false);
         }
         catch (SocketException)
         {
-            // Only the proxy knows this name.
+            // The host name may only be resolvable by the proxy.
         }
     }
 
     /// <summary>
-    /// Interprets an answer that is no success. Only a fault of this very message rejects it; wrong
-    /// settings (401, 403, 404) or a fault of the server are tried again, as somebody will correct them.
+    /// Classifies an error response. Only errors caused by the message itself are permanent. Server errors and configuration errors (401,
+    /// 403, 404) are retried because they can be fixed.
     /// </summary>
-    public static Delivery Meaning(HttpStatusCode status, TimeSpan? retryAfter, string said, HttpService? service = null)
+    public static DeliveryResult ClassifyError(HttpStatusCode status, TimeSpan? retryAfter, string responseBody, HttpService? service = null)
     {
-        service ??= HttpService.Any;
-        var why = $"the server answered {(int)status}: {HttpService.Find(said, service.Reason) ?? said}";
+        service ??= HttpService.Generic;
+        var reason = $"the server answered {(int)status}: {HttpService.GetJsonValue(responseBody, service.ErrorMessagePath) ?? responseBody}";
 
-        if (status == HttpStatusCode.NotFound && service.PausesAfterNotFound)
+        if (status == HttpStatusCode.NotFound && service.BacksOffOnNotFound)
         {
-            return Delivery.Retry(why, LongestWait) with { IsConfigError = true };
+            return DeliveryResult.Retry(reason, MaxRetryDelay) with { IsConfigError = true };
         }
 
-        // With a Retry-After the trouble is temporary, also with 413 (RFC 9110, 15.5.14).
-        return retryAfter is null && service.Rejects(status, said)
-            ? Delivery.Rejected(why)
-            : Delivery.Retry(why, retryAfter is { } wait ? wait < LongestWait ? wait : LongestWait : null);
+        // A Retry-After header marks the error as temporary, even for status 413 (RFC 9110, section 15.5.14).
+        return retryAfter is null && service.IsPermanentError(status, responseBody)
+            ? DeliveryResult.Rejected(reason)
+            : DeliveryResult.Retry(reason, retryAfter is { } wait ? wait < MaxRetryDelay ? wait : MaxRetryDelay : null);
     }
 
-    /// <summary>A string of RFC 8941 (3.3.3) holds printable ASCII; the rest is percent-encoded.</summary>
-    private static string Quoted(string key)
+    /// <summary>Formats an RFC 8941 string (section 3.3.3). Characters outside printable ASCII are percent-encoded.</summary>
+    private static string ToStructuredString(string key)
     {
-        var to = new StringBuilder("\"");
+        var builder = new StringBuilder("\"");
         foreach (var rune in key.EnumerateRunes())
         {
-            to.Append(rune.Value switch
+            builder.Append(rune.Value switch
             {
                 '"' or '\\' => $"\\{rune}",
                 >= ' ' and <= '~' => rune.ToString(),
@@ -136,45 +146,45 @@ internal static class HttpPost
             });
         }
 
-        return to.Append('"').ToString();
+        return builder.Append('"').ToString();
     }
 
-    private static string Redirect(HttpResponseMessage response, Uri from)
+    private static string FormatRedirectError(HttpResponseMessage response, Uri requestUri)
     {
-        var to = response.Headers.Location is { } location
-            ? $" to {new Uri(from, location).GetLeftPart(UriPartial.Path)}"
+        var target = response.Headers.Location is { } location
+            ? $" to {new Uri(requestUri, location).GetLeftPart(UriPartial.Path)}"
             : "";
-        return $"the server answered {(int)response.StatusCode}, a redirect{to}; redirects are not followed: "
+        return $"the server answered {(int)response.StatusCode}, a redirect{target}; redirects are not followed: "
             + "write the new address into url";
     }
 
     /// <summary>
-    /// Retry-After in both of its forms (RFC 9110, 10.2.3). A date is by the server's clock, which is in the same answer.
+    /// Parses both forms of Retry-After (RFC 9110, section 10.2.3). Dates are compared with the response's Date header to avoid clock skew.
     /// </summary>
-    public static TimeSpan? Pause(HttpResponseHeaders headers, TimeProvider clock) => headers.RetryAfter switch
+    public static TimeSpan? GetRetryAfter(HttpResponseHeaders headers, TimeProvider clock) => headers.RetryAfter switch
     {
         null => null,
         { Date: { } date } => date - (headers.Date ?? clock.GetUtcNow()),
-        var pause => pause.Delta,
+        var retryAfter => retryAfter.Delta,
     };
 
-    /// <summary>The delay in the body of an answer: seconds for Telegram and Discord, milliseconds for Matrix.</summary>
-    private static TimeSpan? Pause(string said)
+    /// <summary>Reads the retry delay from the response body. Telegram and Discord use seconds, and Matrix uses milliseconds.</summary>
+    private static TimeSpan? GetRetryAfter(string responseBody)
     {
-        return Seconds("parameters.retry_after") ?? Seconds("retry_after") ?? Seconds("retry_after_ms") / 1000;
+        return ReadSeconds("parameters.retry_after") ?? ReadSeconds("retry_after") ?? ReadSeconds("retry_after_ms") / 1000;
 
-        TimeSpan? Seconds(string path) =>
-            double.TryParse(HttpService.Find(said, path), CultureInfo.InvariantCulture, out var number) && number is >= 0 and < int.MaxValue
+        TimeSpan? ReadSeconds(string path) =>
+            double.TryParse(HttpService.GetJsonValue(responseBody, path), CultureInfo.InvariantCulture, out var number) && number is >= 0 and < int.MaxValue
                 ? TimeSpan.FromSeconds(number)
                 : null;
     }
 
-    /// <summary>The server has taken the message: an answer that breaks off is no reason to send it twice.</summary>
-    private static async Task<string> ReadTakenAsync(HttpResponseMessage response, CancellationToken token)
+    /// <summary>Ignores read errors, because the server has already accepted the message and a retry would duplicate it.</summary>
+    private static async Task<string> TryReadBodyAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
         try
         {
-            return await ReadSomeAsync(response, token).ConfigureAwait(false);
+            return await ReadBodyAsync(response, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or HttpRequestException or OperationCanceledException)
         {
@@ -182,11 +192,11 @@ internal static class HttpPost
         }
     }
 
-    private static async Task<string> ReadSomeAsync(HttpResponseMessage response, CancellationToken token)
+    private static async Task<string> ReadBodyAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
-        var buffer = new byte[LongestAnswer];
-        using var stream = await response.Content.ReadAsStreamAsync(token).ConfigureAwait(false);
-        var length = await stream.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, token).ConfigureAwait(false);
+        var buffer = new byte[MaxResponseBytes];
+        using var stream = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
+        var length = await stream.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false);
         return Encoding.UTF8.GetString(buffer, 0, length).Trim('\ufeff', ' ', '\t', '\r', '\n');
     }
 }

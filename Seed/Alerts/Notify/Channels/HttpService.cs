@@ -2,41 +2,45 @@ using System.Text.Json;
 
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
-/// <summary>Interprets a service's refusals. Each service has its own error codes.</summary>
-/// <param name="Rejects">Whether the answer means that the message itself is wrong, so that correcting a setting would not help.</param>
-internal sealed record HttpService(string Name, Func<HttpStatusCode, string, bool> Rejects)
+/// <summary>Describes how to interpret the responses of a notification service.</summary>
+/// <param name="IsPermanentError">
+/// Returns true if the response means that the message itself is invalid, so that a configuration change would not help.
+/// </param>
+internal sealed record HttpService(string Name, Func<HttpStatusCode, string, bool> IsPermanentError)
 {
-    /// <summary>Where its answer has the id of a message that it has taken, such as <c>result.message_id</c>; empty: nowhere.</summary>
-    public string MessageId { get; init; } = "";
+    /// <summary>
+    /// The JSON path of the message ID in a success response, such as <c>result.message_id</c>. Empty if the service returns no ID.
+    /// </summary>
+    public string MessageIdPath { get; init; } = "";
 
-    /// <summary>Where its answer has the reason of a refusal, for people; empty: the whole answer is shown.</summary>
-    public string Reason { get; init; } = "";
+    /// <summary>The JSON path of the error message in an error response. If empty, the whole body is shown.</summary>
+    public string ErrorMessagePath { get; init; } = "";
 
-    /// <summary>Whether it may answer with a web page when it has taken a message.</summary>
-    public bool AnswersPages { get; init; }
+    /// <summary>Whether an HTML body is accepted as a success response.</summary>
+    public bool AllowsHtmlResponse { get; init; }
 
-    /// <summary>The service blocks clients that keep calling a URL after it has answered 404.</summary>
-    public bool PausesAfterNotFound { get; init; }
+    /// <summary>Whether the service blocks clients that keep calling a URL after a 404 response.</summary>
+    public bool BacksOffOnNotFound { get; init; }
 
-    /// <summary>A program of the operator's own, which goes by the meaning of HTTP's statuses.</summary>
-    public static HttpService Any { get; } = new("the server", (status, said) =>
+    /// <summary>A generic endpoint that follows standard HTTP status code semantics.</summary>
+    public static HttpService Generic { get; } = new("the server", (status, responseBody) =>
         status is HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnsupportedMediaType
             or HttpStatusCode.UnprocessableEntity
-        && !WantsTls(said))
+        && !IsHttpsRequiredError(responseBody))
     {
-        AnswersPages = true,
+        AllowsHtmlResponse = true,
     };
 
-    /// <summary>Whether the message itself is wrong by a number or word in a JSON answer.</summary>
-    public static bool Says(string said, string path, Func<string, bool> isWrong) => Find(said, path) is { } value && isWrong(value);
+    /// <summary>Returns true if the JSON response has a value at the given path that satisfies the predicate.</summary>
+    public static bool JsonValueMatches(string responseBody, string path, Func<string, bool> predicate) => GetJsonValue(responseBody, path) is { } value && predicate(value);
 
-    /// <summary>A value in a JSON answer; null: it is not there, or the answer is not the service's own.</summary>
-    /// <param name="path">Its keys, with dots in between.</param>
-    public static string? Find(string said, string path)
+    /// <summary>Returns a value from a JSON response, or null if the value is missing or the body is not JSON.</summary>
+    /// <param name="path">The dot-separated property path.</param>
+    public static string? GetJsonValue(string responseBody, string path)
     {
         try
         {
-            using var json = JsonDocument.Parse(said);
+            using var json = JsonDocument.Parse(responseBody);
             var value = json.RootElement;
             return path.Split('.').All(key => value.ValueKind == JsonValueKind.Object && value.TryGetProperty(key, out value))
                 ? value.ToString()
@@ -48,7 +52,9 @@ internal sealed record HttpService(string Name, Func<HttpStatusCode, string, boo
         }
     }
 
-    /// <summary>Web servers answer 400 to http at a port for https: the address is wrong, not the message.</summary>
-    private static bool WantsTls(string said) =>
-        said.Contains("HTTP request", StringComparison.OrdinalIgnoreCase) && said.Contains("HTTPS", StringComparison.OrdinalIgnoreCase);
+    /// <summary>
+    /// Web servers return 400 for plain HTTP requests to an HTTPS port, which is a configuration error rather than an invalid message.
+    /// </summary>
+    private static bool IsHttpsRequiredError(string responseBody) =>
+        responseBody.Contains("HTTP request", StringComparison.OrdinalIgnoreCase) && responseBody.Contains("HTTPS", StringComparison.OrdinalIgnoreCase);
 }

@@ -4,8 +4,8 @@ using ClusterMonitor.Seed.Alerts.Notify.Words;
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 /// <summary>
-/// Sends lines to a channel of IRC, or to a person. It stays there for a while after each notification (<see cref="IrcConnectionCache"/>).
-/// IRC can't recognise a repeated message; a notification is repeated only when its delivery is uncertain.
+/// Sends notifications to an IRC channel or user over a connection cached by <see cref="IrcConnectionCache"/>. IRC has no deduplication, so
+/// a retry after an unconfirmed delivery can produce a duplicate.
 /// </summary>
 internal sealed partial record IrcChannel(
     HostPort Server,
@@ -17,100 +17,100 @@ internal sealed partial record IrcChannel(
     Secret? SaslPassword,
     Secret? NickServPassword,
     Secret? ChannelKey,
-    int MostLines,
-    IrcConnectionCache Seat,
+    int MaxLines,
+    IrcConnectionCache ConnectionCache,
     TimeProvider Clock) : IChannel
 {
-    /// <summary>A line is 512 bytes with all that the server puts before it (RFC 2812, 2.3).</summary>
-    private const int LongestLine = 400;
+    /// <summary>Leaves room for the server's prefix within the 512-byte line limit (RFC 2812, section 2.3).</summary>
+    private const int MaxLineBytes = 400;
 
-    public string Where => $"IRC {Target} at {Server}";
+    public string Destination => $"IRC {Target} at {Server}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs)
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
     {
-        var secure = fields.Flag("tls", true);
+        var useTls = fields.GetBoolean("tls", true);
         var trust = TlsTrust.Read(fields);
-        var nick = fields.OptionalText("nick") is null
+        var nick = fields.GetOptionalString("nick") is null
             ? "monitor"
-            : fields.Text("nick", n => Nickname().IsMatch(n) ? null : "must be a nickname: a letter and up to 15 letters, digits, - or _");
-        var user = fields.OptionalText("sasl-user");
-        var login = user is null ? fields.OptionalSecret("sasl-password") : fields.Secret("sasl-password");
-        if (login is not null && !secure)
+            : fields.Text("nick", n => NicknameRegex().IsMatch(n) ? null : "must be a nickname: a letter and up to 15 letters, digits, - or _");
+        var user = fields.GetOptionalString("sasl-user");
+        var saslPassword = user is null ? fields.OptionalSecret("sasl-password") : fields.Secret("sasl-password");
+        if (saslPassword is not null && !useTls)
         {
-            throw fields.Wrong("tls", "on: a password does not go over an open line");
+            throw fields.InvalidValueError("tls", "on: a password does not go over an open line");
         }
 
         return new IrcChannel(
-            fields.Server("server", secure ? 6697 : 6667),
-            secure ? trust : null,
+            fields.GetEndpoint("server", useTls ? 6697 : 6667),
+            useTls ? trust : null,
             nick,
-            fields.Text("to", t => Channel().IsMatch(t) || Nickname().IsMatch(t) ? null : "must be a channel such as #ops, or a nickname"),
+            fields.Text("to", t => ChannelNameRegex().IsMatch(t) || NicknameRegex().IsMatch(t) ? null : "must be a channel such as #ops, or a nickname"),
             fields.OptionalSecret("password"),
             user ?? nick,
-            login,
+            saslPassword,
             fields.OptionalSecret("nickserv-password"),
             fields.OptionalSecret("channel-key"),
-            fields.Integer("lines", 8, 1, 30),
-            new IrcConnectionCache(fields.Duration("stay", TimeSpan.FromMinutes(10), TimeSpan.Zero, TimeSpan.FromDays(1)), needs.Clock),
-            needs.Clock);
+            fields.GetInt32("lines", 8, 1, 30),
+            new IrcConnectionCache(fields.GetDuration("stay", TimeSpan.FromMinutes(10), TimeSpan.Zero, TimeSpan.FromDays(1)), dependencies.Clock),
+            dependencies.Clock);
     }
 
-    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         try
         {
-            await Seat.SayAsync(
-                () => ArriveAsync(vault, token), session => session.SayAsync(Target, Lines(notification), "said", token), token)
+            await ConnectionCache.SendAsync(
+                () => ConnectAsync(redactor, cancellationToken), session => session.SendLinesAsync(Target, FormatLines(notification), "said", cancellationToken), cancellationToken)
                     .ConfigureAwait(false);
-            return Delivery.Delivered();
+            return DeliveryResult.Delivered();
         }
         catch (IrcException e)
         {
-            // A ban, a key, a name: settings of theirs or ours, that somebody will mend.
-            return Delivery.Retry(e.Message);
+            // Bans, wrong channel keys and nickname conflicts can be fixed by configuration, so retry.
+            return DeliveryResult.Retry(e.Message);
         }
     }
 
-    public Task LeaveAsync() => Seat.LeaveAsync();
+    public Task DisconnectAsync() => ConnectionCache.DisconnectAsync();
 
-    public IReadOnlyList<string> Lines(Notification notification)
+    public IReadOnlyList<string> FormatLines(Notification notification)
     {
-        var all = notification.Alerts.Length + notification.LeftOut;
-        var named = all + 1 <= MostLines ? notification.Alerts.Length : Math.Max(0, MostLines - 2);
-        var subject = NotificationText.Subject(notification)
-            + (NotificationText.Command(notification) is { } command ? $" ({command})" : "");
-        if (NotificationText.SubjectSaysAll(notification))
+        var totalCount = notification.Alerts.Length + notification.TruncatedAlerts;
+        var listedCount = totalCount + 1 <= MaxLines ? notification.Alerts.Length : Math.Max(0, MaxLines - 2);
+        var subject = NotificationText.FormatSubject(notification)
+            + (NotificationText.FormatAcknowledgeCommand(notification) is { } command ? $" ({command})" : "");
+        if (NotificationText.SubjectContainsAlertText(notification))
         {
-            // All alerts are named.
-            named = 0;
-            all = 0;
+            // The subject already describes all alerts.
+            listedCount = 0;
+            totalCount = 0;
         }
 
-        var lines = notification.Alerts.Take(named).Select(NotificationText.AlertLine).Prepend(subject);
-        if (all > named && MostLines > 1 && NotificationText.More(notification, named) is { } more)
+        var lines = notification.Alerts.Take(listedCount).Select(NotificationText.FormatAlertLine).Prepend(subject);
+        if (totalCount > listedCount && MaxLines > 1 && NotificationText.FormatOmittedCount(notification, listedCount) is { } overflowLine)
         {
-            lines = lines.Append(more);
+            lines = lines.Append(overflowLine);
         }
 
-        return [.. lines.Select(l => TextSanitizer.ShortUtf8(l, LongestLine))];
+        return [.. lines.Select(l => TextSanitizer.TruncateUtf8(l, MaxLineBytes))];
     }
 
-    private async Task<IrcSession> ArriveAsync(SecretRedactor vault, CancellationToken token)
+    private async Task<IrcSession> ConnectAsync(SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        var session = await IrcSession.OpenAsync(Server, Tls, Clock, token).ConfigureAwait(false);
+        var session = await IrcSession.OpenAsync(Server, Tls, Clock, cancellationToken).ConfigureAwait(false);
         try
         {
-            var login = Reveal(SaslPassword, vault) is { } secret ? IrcSession.Login(SaslUser, secret) : null;
-            vault.Hide(login ?? "");
-            await session.RegisterAsync(Nick, Reveal(Password, vault), login, token).ConfigureAwait(false);
-            if (Reveal(NickServPassword, vault) is { } password)
+            var credentials = ResolveSecret(SaslPassword, redactor) is { } secret ? IrcSession.EncodeSaslPlain(SaslUser, secret) : null;
+            redactor.Register(credentials ?? "");
+            await session.RegisterAsync(Nick, ResolveSecret(Password, redactor), credentials, cancellationToken).ConfigureAwait(false);
+            if (ResolveSecret(NickServPassword, redactor) is { } password)
             {
-                await session.IdentifyAsync(password, token).ConfigureAwait(false);
+                await session.IdentifyAsync(password, cancellationToken).ConfigureAwait(false);
             }
 
-            if (Channel().IsMatch(Target))
+            if (ChannelNameRegex().IsMatch(Target))
             {
-                await session.JoinAsync(Target, Reveal(ChannelKey, vault), token).ConfigureAwait(false);
+                await session.JoinAsync(Target, ResolveSecret(ChannelKey, redactor), cancellationToken).ConfigureAwait(false);
             }
 
             return session;
@@ -122,11 +122,11 @@ internal sealed partial record IrcChannel(
         }
     }
 
-    private static string? Reveal(Secret? secret, SecretRedactor vault) => secret is null ? null : vault.Reveal(secret);
+    private static string? ResolveSecret(Secret? secret, SecretRedactor redactor) => secret is null ? null : redactor.Resolve(secret);
 
     [GeneratedRegex("^[A-Za-z][A-Za-z0-9_-]{0,15}$")]
-    private static partial Regex Nickname();
+    private static partial Regex NicknameRegex();
 
     [GeneratedRegex(@"^[#&+!][A-Za-z0-9_.#-]{1,49}$")]
-    private static partial Regex Channel();
+    private static partial Regex ChannelNameRegex();
 }

@@ -1,59 +1,59 @@
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 /// <summary>
-/// A connection to an IRC server that is kept for a while after each notification, so that people do not see the monitor come and go with
-/// every line, and the next notification is there at once. While idle it only answers pings.
+/// Keeps an IRC connection open after a notification, which avoids join and quit noise and speeds up the next delivery. An idle connection
+/// only responds to pings.
 /// </summary>
-/// <param name="stay">Time after the last notification; zero: it leaves at once.</param>
-internal sealed class IrcConnectionCache(TimeSpan stay, TimeProvider clock)
+/// <param name="idleTimeout">How long to stay connected after the last notification. Zero disconnects immediately.</param>
+internal sealed class IrcConnectionCache(TimeSpan idleTimeout, TimeProvider clock)
 {
-    private readonly SemaphoreSlim _gate = new(1);
-    private Rest? _rest;
+    private readonly SemaphoreSlim _semaphore = new(1);
+    private IdleConnection? _idleConnection;
 
-    /// <summary>Sends something, on the open connection or on a new one.</summary>
-    public async Task SayAsync(Func<Task<IrcSession>> arrive, Func<IrcSession, Task> say, CancellationToken token)
+    /// <summary>Runs the send operation on the cached connection, or on a new connection if none is usable.</summary>
+    public async Task SendAsync(Func<Task<IrcSession>> connect, Func<IrcSession, Task> send, CancellationToken cancellationToken)
     {
-        await _gate.WaitAsync(token).ConfigureAwait(false);
+        await _semaphore.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            var known = await RiseAsync().ConfigureAwait(false);
-            if (known is null || !await TryAsync(known, say).ConfigureAwait(false))
+            var session = await TakeIdleSessionAsync().ConfigureAwait(false);
+            if (session is null || !await TrySendAsync(session, send).ConfigureAwait(false))
             {
-                known = await arrive().ConfigureAwait(false);
-                await SayAsync(known, say).ConfigureAwait(false);
+                session = await connect().ConfigureAwait(false);
+                await SendAsync(session, send).ConfigureAwait(false);
             }
 
-            await SitDownAsync(known).ConfigureAwait(false);
+            await ReleaseSessionAsync(session).ConfigureAwait(false);
         }
         finally
         {
-            _gate.Release();
+            _semaphore.Release();
         }
     }
 
-    /// <summary>Leaves now. The next message connects again.</summary>
-    public async Task LeaveAsync()
+    /// <summary>Closes the cached connection. The next notification reconnects.</summary>
+    public async Task DisconnectAsync()
     {
-        await _gate.WaitAsync().ConfigureAwait(false);
+        await _semaphore.WaitAsync().ConfigureAwait(false);
         try
         {
-            if (await RiseAsync().ConfigureAwait(false) is { } session)
+            if (await TakeIdleSessionAsync().ConfigureAwait(false) is { } session)
             {
                 await QuitAsync(session).ConfigureAwait(false);
             }
         }
         finally
         {
-            _gate.Release();
+            _semaphore.Release();
         }
     }
 
-    /// <summary>On an idle connection: the server may have closed it, and then a new one is made.</summary>
-    private static async Task<bool> TryAsync(IrcSession session, Func<IrcSession, Task> say)
+    /// <summary>Returns false if sending fails, because the server may have closed the idle connection.</summary>
+    private static async Task<bool> TrySendAsync(IrcSession session, Func<IrcSession, Task> send)
     {
         try
         {
-            await SayAsync(session, say).ConfigureAwait(false);
+            await SendAsync(session, send).ConfigureAwait(false);
             return true;
         }
         catch (Exception e) when (e is IOException or IrcException)
@@ -62,11 +62,11 @@ internal sealed class IrcConnectionCache(TimeSpan stay, TimeProvider clock)
         }
     }
 
-    private static async Task SayAsync(IrcSession session, Func<IrcSession, Task> say)
+    private static async Task SendAsync(IrcSession session, Func<IrcSession, Task> send)
     {
         try
         {
-            await say(session).ConfigureAwait(false);
+            await send(session).ConfigureAwait(false);
         }
         catch
         {
@@ -81,36 +81,36 @@ internal sealed class IrcConnectionCache(TimeSpan stay, TimeProvider clock)
         session.Dispose();
     }
 
-    private async Task SitDownAsync(IrcSession session)
+    private async Task ReleaseSessionAsync(IrcSession session)
     {
-        if (stay == TimeSpan.Zero)
+        if (idleTimeout == TimeSpan.Zero)
         {
             await QuitAsync(session).ConfigureAwait(false);
             return;
         }
 
-        var woken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _rest = new Rest(woken, RestAsync(session, woken.Task));
+        var wakeSignal = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _idleConnection = new IdleConnection(wakeSignal, KeepAliveAsync(session, wakeSignal.Task));
     }
 
-    private async Task<IrcSession?> RiseAsync()
+    private async Task<IrcSession?> TakeIdleSessionAsync()
     {
-        if (_rest is not { } rest)
+        if (_idleConnection is not { } idle)
         {
             return null;
         }
 
-        _rest = null;
-        rest.Woken.TrySetResult();
-        return await rest.Session.ConfigureAwait(false);
+        _idleConnection = null;
+        idle.WakeSignal.TrySetResult();
+        return await idle.Session.ConfigureAwait(false);
     }
 
-    private async Task<IrcSession?> RestAsync(IrcSession session, Task woken)
+    private async Task<IrcSession?> KeepAliveAsync(IrcSession session, Task wakeSignal)
     {
-        using var over = new CancellationTokenSource(stay, clock);
+        using var timeout = new CancellationTokenSource(idleTimeout, clock);
         try
         {
-            await session.IdleAsync(woken, over.Token).ConfigureAwait(false);
+            await session.IdleAsync(wakeSignal, timeout.Token).ConfigureAwait(false);
             return session;
         }
         catch (OperationCanceledException)
@@ -125,5 +125,5 @@ internal sealed class IrcConnectionCache(TimeSpan stay, TimeProvider clock)
         return null;
     }
 
-    private sealed record Rest(TaskCompletionSource Woken, Task<IrcSession?> Session);
+    private sealed record IdleConnection(TaskCompletionSource WakeSignal, Task<IrcSession?> Session);
 }

@@ -1,47 +1,47 @@
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
-/// <summary>A message of IRC (RFC 2812, 2.3.1): <c>[@tags] [:prefix] COMMAND middle … [:trailing]</c>.</summary>
-/// <param name="From">The sender: a server, or <c>nick!user@host</c>; empty when it is missing.</param>
-/// <param name="Command">A word or three digits.</param>
-/// <param name="Words">Its parameters, the trailing one last.</param>
-internal sealed record IrcLine(string From, string Command, IReadOnlyList<string> Words)
+/// <summary>An IRC message (RFC 2812, section 2.3.1): <c>[@tags] [:prefix] COMMAND middle … [:trailing]</c>.</summary>
+/// <param name="Prefix">The server name or <c>nick!user@host</c>, or an empty string if absent.</param>
+/// <param name="Command">The command name or three-digit reply code.</param>
+/// <param name="Parameters">The parameters, including the trailing parameter.</param>
+internal sealed record IrcLine(string Prefix, string Command, IReadOnlyList<string> Parameters)
 {
-    public string Nick => From.Split('!')[0];
+    public string Nick => Prefix.Split('!')[0];
 
-    /// <summary>The last parameter: what is meant for people.</summary>
-    public string Text => Words.Count == 0 ? "" : Words[^1];
+    /// <summary>The last parameter, which usually contains the human-readable text.</summary>
+    public string Text => Parameters.Count == 0 ? "" : Parameters[^1];
 
-    /// <summary>Reads a line without its end. Any text is taken: a strange one is a command that nobody knows.</summary>
+    /// <summary>Parses a line without its terminator. Malformed input yields an unknown command instead of an exception.</summary>
     public static IrcLine Parse(string line)
     {
-        var rest = line.AsSpan();
-        if (rest.StartsWith("@"))
+        var remaining = line.AsSpan();
+        if (remaining.StartsWith("@"))
         {
-            Word(ref rest); // tags that nobody asked for
+            ReadToken(ref remaining); // Skip message tags.
         }
 
-        var from = rest.StartsWith(":") ? Word(ref rest)[1..] : "";
-        var command = Word(ref rest).ToUpperInvariant();
-        var words = new List<string>();
-        while (rest.Length > 0)
+        var prefix = remaining.StartsWith(":") ? ReadToken(ref remaining)[1..] : "";
+        var command = ReadToken(ref remaining).ToUpperInvariant();
+        var parameters = new List<string>();
+        while (remaining.Length > 0)
         {
-            if (rest[0] == ':')
+            if (remaining[0] == ':')
             {
-                words.Add(rest[1..].ToString());
+                parameters.Add(remaining[1..].ToString());
                 break;
             }
 
-            words.Add(Word(ref rest));
+            parameters.Add(ReadToken(ref remaining));
         }
 
-        return new IrcLine(from, command, words);
+        return new IrcLine(prefix, command, parameters);
     }
 
-    private static string Word(ref ReadOnlySpan<char> rest)
+    private static string ReadToken(ref ReadOnlySpan<char> remaining)
     {
-        var end = rest.IndexOf(' ');
-        var word = (end < 0 ? rest : rest[..end]).ToString();
-        rest = end < 0 ? [] : rest[end..].TrimStart(' ');
-        return word;
+        var end = remaining.IndexOf(' ');
+        var token = (end < 0 ? remaining : remaining[..end]).ToString();
+        remaining = end < 0 ? [] : remaining[end..].TrimStart(' ');
+        return token;
     }
 }

@@ -2,226 +2,231 @@ namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 internal sealed class IrcException(string message) : Exception(message);
 
-/// <summary>A connection to an IRC server: register, join, send, check that it was accepted, leave (RFC 2812).</summary>
-internal sealed class IrcSession(LineConnection line, TimeProvider clock) : IDisposable
+/// <summary>A minimal IRC client that registers, joins a channel and sends messages with delivery confirmation (RFC 2812).</summary>
+internal sealed class IrcSession(LineConnection connection, TimeProvider clock) : IDisposable
 {
-    private const int MostNicks = 4;
+    private const int MaxNickAttempts = 4;
 
-    /// <summary>Number of lines that servers accept at once; then one each two seconds (RFC 1459, 8.10).</summary>
-    private const int Burst = 4;
-    private static readonly TimeSpan Pace = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan ServicePatience = TimeSpan.FromSeconds(5);
+    /// <summary>
+    /// The number of lines that servers accept in a burst before limiting clients to one line every two seconds (RFC 1459, section 8.10).
+    /// </summary>
+    private const int MaxBurstLines = 4;
+    private static readonly TimeSpan ThrottleInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Never cancelled, as half a line that was read is lost; who can't wait for it leaves it to whoever reads next.</summary>
-    private Task<IrcLine>? _reading;
+    /// <summary>
+    /// Reads are never canceled because a partially read line would be lost. An abandoned read is reused by the next caller.
+    /// </summary>
+    private Task<IrcLine>? _pendingRead;
 
-    public static async Task<IrcSession> OpenAsync(HostPort server, TlsTrust? tls, TimeProvider clock, CancellationToken token) =>
-        new(await LineConnection.OpenAsync(server, tls, token).ConfigureAwait(false), clock);
+    public static async Task<IrcSession> OpenAsync(HostPort server, TlsTrust? tls, TimeProvider clock, CancellationToken cancellationToken) =>
+        new(await LineConnection.OpenAsync(server, tls, cancellationToken).ConfigureAwait(false), clock);
 
-    /// <summary>Gets a name; one that is taken is tried with underscores.</summary>
-    /// <param name="login">User and password in Base64, as <see cref="Login"/> makes them, for SASL PLAIN
-    /// (ircv3.net/specs/extensions/sasl-3.1); null: without.</param>
-    public async Task RegisterAsync(string nick, string? password, string? login, CancellationToken token)
+    /// <summary>Registers the connection. Underscores are appended to the nickname if it is already in use.</summary>
+    /// <param name="credentials">
+    /// The SASL PLAIN credentials from <see cref="EncodeSaslPlain"/> (ircv3.net/specs/extensions/sasl-3.1), or null to skip SASL.
+    /// </param>
+    public async Task RegisterAsync(string nick, string? password, string? credentials, CancellationToken cancellationToken)
     {
         if (password is not null)
         {
-            await line.WriteLineAsync($"PASS {Plain(password)}", token).ConfigureAwait(false);
+            await connection.WriteLineAsync($"PASS {ValidateSecret(password)}", cancellationToken).ConfigureAwait(false);
         }
 
-        if (login is not null)
+        if (credentials is not null)
         {
-            await line.WriteLineAsync("CAP REQ :sasl", token).ConfigureAwait(false);
+            await connection.WriteLineAsync("CAP REQ :sasl", cancellationToken).ConfigureAwait(false);
         }
 
-        await line.WriteLineAsync($"NICK {nick}", token).ConfigureAwait(false);
-        await line.WriteLineAsync($"USER {nick} 0 * :ClusterMonitor", token).ConfigureAwait(false);
-        var tries = 1;
-        var isLoggedIn = login is null;
-        var remark = "";
+        await connection.WriteLineAsync($"NICK {nick}", cancellationToken).ConfigureAwait(false);
+        await connection.WriteLineAsync($"USER {nick} 0 * :ClusterMonitor", cancellationToken).ConfigureAwait(false);
+        var attempts = 1;
+        var isLoggedIn = credentials is null;
+        var lastError = "";
         while (true)
         {
-            var heard = await HearRegistrationAsync(remark, token).ConfigureAwait(false);
-            switch (heard.Command)
+            var message = await ReceiveRegistrationReplyAsync(lastError, cancellationToken).ConfigureAwait(false);
+            switch (message.Command)
             {
                 case "001" when isLoggedIn:
                     return;
                 case "001":
-                case "421" when login is not null:
-                case "CAP" when heard.Words.Contains("NAK"):
+                case "421" when credentials is not null:
+                case "CAP" when message.Parameters.Contains("NAK"):
                     throw new IrcException("the server offers no login by SASL; nickserv-password is for such networks");
-                case "CAP" when heard.Words.Contains("ACK"):
-                    await line.WriteLineAsync("AUTHENTICATE PLAIN", token).ConfigureAwait(false);
+                case "CAP" when message.Parameters.Contains("ACK"):
+                    await connection.WriteLineAsync("AUTHENTICATE PLAIN", cancellationToken).ConfigureAwait(false);
                     break;
-                case "AUTHENTICATE" when login is not null:
-                    await LogInAsync(login, token).ConfigureAwait(false);
+                case "AUTHENTICATE" when credentials is not null:
+                    await SendSaslCredentialsAsync(credentials, cancellationToken).ConfigureAwait(false);
                     break;
                 case "903":
                     isLoggedIn = true;
-                    await line.WriteLineAsync("CAP END", token).ConfigureAwait(false);
+                    await connection.WriteLineAsync("CAP END", cancellationToken).ConfigureAwait(false);
                     break;
                 case "902" or "904" or "905" or "906" or "908":
-                    throw new IrcException($"the server refused the login: {heard.Text}");
-                case "433" or "436" or "437" when tries < MostNicks:
-                    await line.WriteLineAsync($"NICK {nick}{new string('_', tries++)}", token).ConfigureAwait(false);
+                    throw new IrcException($"the server refused the login: {message.Text}");
+                case "433" or "436" or "437" when attempts < MaxNickAttempts:
+                    await connection.WriteLineAsync($"NICK {nick}{new string('_', attempts++)}", cancellationToken).ConfigureAwait(false);
                     break;
                 case "ERROR" or "431" or "432" or "433" or "436" or "437" or "461" or "463" or "464" or "465":
-                    throw Refused(remark.Length > 0 && heard.Command == "ERROR" ? $"{remark} ({heard.Text})" : heard.Text);
+                    throw CreateRegistrationError(lastError.Length > 0 && message.Command == "ERROR" ? $"{lastError} ({message.Text})" : message.Text);
                 case var error when IsError(error):
-                    // Not the end: some servers greet with 439, "please wait". If they hang up, this was why.
-                    remark = heard.Text;
+                    // Some servers send 439 ("please wait") and then continue, so only report this error if the connection closes.
+                    lastError = message.Text;
                     break;
             }
         }
     }
 
-    /// <summary>User and password as SASL PLAIN has them (RFC 4616), in Base64.</summary>
-    public static string Login(string user, string password) => Convert.ToBase64String(Encoding.UTF8.GetBytes($"\0{user}\0{password}"));
+    /// <summary>Encodes the credentials as a Base64 SASL PLAIN message (RFC 4616).</summary>
+    public static string EncodeSaslPlain(string user, string password) => Convert.ToBase64String(Encoding.UTF8.GetBytes($"\0{user}\0{password}"));
 
-    /// <summary>
-    /// Identifies to NickServ. It has no answer that all services share, so any word of it will do, and silence too after a while.
-    /// </summary>
-    public async Task IdentifyAsync(string password, CancellationToken token)
+    /// <summary>Identifies to NickServ. Replies are not standardized, so any reply or a timeout is treated as success.</summary>
+    public async Task IdentifyAsync(string password, CancellationToken cancellationToken)
     {
-        await line.WriteLineAsync($"PRIVMSG NickServ :IDENTIFY {Plain(password)}", token).ConfigureAwait(false);
-        var silence = Task.Delay(ServicePatience, clock, token);
-        while (await Task.WhenAny(Reading(), silence).ConfigureAwait(false) != silence)
+        await connection.WriteLineAsync($"PRIVMSG NickServ :IDENTIFY {ValidateSecret(password)}", cancellationToken).ConfigureAwait(false);
+        var timeoutTask = Task.Delay(ResponseTimeout, clock, cancellationToken);
+        while (await Task.WhenAny(GetPendingRead(), timeoutTask).ConfigureAwait(false) != timeoutTask)
         {
-            var heard = await HearAsync(token).ConfigureAwait(false);
-            if (heard.Command is "900" or "401"
-                || (heard.Command == "NOTICE" && heard.Nick.Equals("NickServ", StringComparison.OrdinalIgnoreCase)))
+            var message = await ReceiveAsync(cancellationToken).ConfigureAwait(false);
+            if (message.Command is "900" or "401"
+                || (message.Command == "NOTICE" && message.Nick.Equals("NickServ", StringComparison.OrdinalIgnoreCase)))
             {
                 return;
             }
         }
 
-        token.ThrowIfCancellationRequested();
+        cancellationToken.ThrowIfCancellationRequested();
     }
 
-    public async Task JoinAsync(string channel, string? key, CancellationToken token)
+    public async Task JoinAsync(string channel, string? key, CancellationToken cancellationToken)
     {
-        await line.WriteLineAsync(key is null ? $"JOIN {channel}" : $"JOIN {channel} {Plain(key)}", token).ConfigureAwait(false);
-        await UntilAsync(h => h.Command == "366", channel, token).ConfigureAwait(false);
+        await connection.WriteLineAsync(key is null ? $"JOIN {channel}" : $"JOIN {channel} {ValidateSecret(key)}", cancellationToken).ConfigureAwait(false);
+        await WaitForReplyAsync(h => h.Command == "366", channel, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Says these lines, no faster than a server allows, and waits until it has taken them all: it answers in order.</summary>
-    public async Task SayAsync(string target, IReadOnlyList<string> lines, string mark, CancellationToken token)
+    /// <summary>
+    /// Sends lines within the flood limit, then confirms delivery with a PING, relying on the server processing commands in order.
+    /// </summary>
+    public async Task SendLinesAsync(string target, IReadOnlyList<string> lines, string pingToken, CancellationToken cancellationToken)
     {
         for (var i = 0; i < lines.Count; i++)
         {
-            if (i >= Burst)
+            if (i >= MaxBurstLines)
             {
-                await Task.Delay(Pace, clock, token).ConfigureAwait(false);
+                await Task.Delay(ThrottleInterval, clock, cancellationToken).ConfigureAwait(false);
             }
 
-            await line.WriteLineAsync($"PRIVMSG {target} :{lines[i]}", token).ConfigureAwait(false);
+            await connection.WriteLineAsync($"PRIVMSG {target} :{lines[i]}", cancellationToken).ConfigureAwait(false);
         }
 
-        await line.WriteLineAsync($"PING :{mark}", token).ConfigureAwait(false);
-        await UntilAsync(h => h.Command == "PONG" && h.Text == mark, target, token).ConfigureAwait(false);
+        await connection.WriteLineAsync($"PING :{pingToken}", cancellationToken).ConfigureAwait(false);
+        await WaitForReplyAsync(h => h.Command == "PONG" && h.Text == pingToken, target, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Says nothing, but that it lives, until it is woken.</summary>
-    /// <exception cref="IrcException">The server has thrown us out.</exception>
-    /// <exception cref="IOException">It hung up.</exception>
-    public async Task IdleAsync(Task woken, CancellationToken token)
+    /// <summary>Responds to pings until the wake signal completes.</summary>
+    /// <exception cref="IrcException">The server terminated the session.</exception>
+    /// <exception cref="IOException">The connection was closed.</exception>
+    public async Task IdleAsync(Task wakeSignal, CancellationToken cancellationToken)
     {
-        while (await Task.WhenAny(Reading(), woken).WaitAsync(token).ConfigureAwait(false) != woken)
+        while (await Task.WhenAny(GetPendingRead(), wakeSignal).WaitAsync(cancellationToken).ConfigureAwait(false) != wakeSignal)
         {
-            var heard = await HearAsync(token).ConfigureAwait(false);
-            if (heard.Command == "ERROR")
+            var message = await ReceiveAsync(cancellationToken).ConfigureAwait(false);
+            if (message.Command == "ERROR")
             {
-                throw new IrcException(heard.Text);
+                throw new IrcException(message.Text);
             }
         }
     }
 
-    /// <summary>Leaves. Everything is sent, so errors do not matter.</summary>
+    /// <summary>Sends QUIT. Errors are ignored because all messages have already been delivered.</summary>
     public async Task QuitAsync()
     {
         try
         {
-            using var patience = new CancellationTokenSource(ServicePatience, clock);
-            await line.WriteLineAsync("QUIT :", patience.Token).ConfigureAwait(false);
+            using var timeout = new CancellationTokenSource(ResponseTimeout, clock);
+            await connection.WriteLineAsync("QUIT :", timeout.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            // It hung up first, or does not listen.
+            // The server has already closed the connection or is not responding.
         }
     }
 
-    public void Dispose() => line.Dispose();
+    public void Dispose() => connection.Dispose();
 
-    /// <summary>In pieces of 400 letters; a last one that is full is followed by an empty one.</summary>
-    private async Task LogInAsync(string login, CancellationToken token)
+    /// <summary>Sends the credentials in 400-character chunks. A full final chunk must be followed by an empty one.</summary>
+    private async Task SendSaslCredentialsAsync(string credentials, CancellationToken cancellationToken)
     {
-        const int Piece = 400;
-        for (var at = 0; at <= login.Length; at += Piece)
+        const int ChunkLength = 400;
+        for (var offset = 0; offset <= credentials.Length; offset += ChunkLength)
         {
-            var piece = login[at..Math.Min(login.Length, at + Piece)];
-            await line.WriteLineAsync($"AUTHENTICATE {(piece.Length == 0 ? "+" : piece)}", token).ConfigureAwait(false);
+            var chunk = credentials[offset..Math.Min(credentials.Length, offset + ChunkLength)];
+            await connection.WriteLineAsync($"AUTHENTICATE {(chunk.Length == 0 ? "+" : chunk)}", cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private static IrcException Refused(string why) => new($"the server refused the registration: {why}");
+    private static IrcException CreateRegistrationError(string reason) => new($"the server refused the registration: {reason}");
 
-    private async Task<IrcLine> HearRegistrationAsync(string remark, CancellationToken token)
+    private async Task<IrcLine> ReceiveRegistrationReplyAsync(string lastError, CancellationToken cancellationToken)
     {
         try
         {
-            return await HearAsync(token).ConfigureAwait(false);
+            return await ReceiveAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (IOException) when (remark.Length > 0)
+        catch (IOException) when (lastError.Length > 0)
         {
-            throw Refused(remark);
+            throw CreateRegistrationError(lastError);
         }
     }
 
-    /// <summary>Reads until the expected line; an error on the way ends the visit, unless it is about another channel.</summary>
-    private async Task UntilAsync(Func<IrcLine, bool> said, string target, CancellationToken token)
+    /// <summary>Reads until the expected reply arrives. Throws on an error reply unless it refers to another channel.</summary>
+    private async Task WaitForReplyAsync(Func<IrcLine, bool> isExpected, string target, CancellationToken cancellationToken)
     {
         while (true)
         {
-            var heard = await HearAsync(token).ConfigureAwait(false);
-            if (said(heard))
+            var message = await ReceiveAsync(cancellationToken).ConfigureAwait(false);
+            if (isExpected(message))
             {
                 return;
             }
 
-            if (IsError(heard.Command) && !IsElsewhere(heard, target))
+            if (IsError(message.Command) && !IsForOtherChannel(message, target))
             {
-                throw new IrcException($"the server answered: {heard.Command} {string.Join(' ', heard.Words.Skip(1))}");
+                throw new IrcException($"the server answered: {message.Command} {string.Join(' ', message.Parameters.Skip(1))}");
             }
         }
     }
 
-    /// <summary>The next line. The server's question whether we live is answered on the way.</summary>
-    private async Task<IrcLine> HearAsync(CancellationToken token)
+    /// <summary>Reads the next message and automatically responds to PING.</summary>
+    private async Task<IrcLine> ReceiveAsync(CancellationToken cancellationToken)
     {
-        var heard = await Reading().WaitAsync(token).ConfigureAwait(false);
-        _reading = null;
-        if (heard.Command == "PING")
+        var message = await GetPendingRead().WaitAsync(cancellationToken).ConfigureAwait(false);
+        _pendingRead = null;
+        if (message.Command == "PING")
         {
-            await line.WriteLineAsync($"PONG :{heard.Text}", token).ConfigureAwait(false);
+            await connection.WriteLineAsync($"PONG :{message.Text}", cancellationToken).ConfigureAwait(false);
         }
 
-        return heard;
+        return message;
     }
 
-    private Task<IrcLine> Reading() => _reading ??= ReadAsync();
+    private Task<IrcLine> GetPendingRead() => _pendingRead ??= ReadAsync();
 
-    private async Task<IrcLine> ReadAsync() => IrcLine.Parse(await line.ReadLineAsync().ConfigureAwait(false));
+    private async Task<IrcLine> ReadAsync() => IrcLine.Parse(await connection.ReadLineAsync().ConfigureAwait(false));
 
-    /// <summary>Numbers from 400 on are errors; some only mean that there is no message of the day.</summary>
+    /// <summary>Reply codes 400 to 599 are errors, except 422, which only indicates a missing message of the day.</summary>
     private static bool IsError(string command) => command == "ERROR"
         || (int.TryParse(command, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             && number is >= 400 and < 600 and not 422);
 
-    /// <summary>Whether an error names another channel than ours; the first word is our own name.</summary>
-    private static bool IsElsewhere(IrcLine heard, string target) => heard.Words is [_, [('#' or '&' or '+' or '!'), ..] channel, _, ..]
+    /// <summary>Returns true if an error refers to a channel other than the target. The first parameter is the client's nickname.</summary>
+    private static bool IsForOtherChannel(IrcLine message, string target) => message.Parameters is [_, [('#' or '&' or '+' or '!'), ..] channel, _, ..]
         && !channel.Equals(target, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>A secret is one word in a command.</summary>
-    private static string Plain(string secret) => secret.Any(c => char.IsControl(c) || c == ' ')
+    /// <summary>Secrets are sent as a single command parameter, so spaces and control characters are not allowed.</summary>
+    private static string ValidateSecret(string secret) => secret.Any(c => char.IsControl(c) || c == ' ')
         ? throw new SecretException("a password for IRC can't hold spaces or control characters")
         : secret;
 }

@@ -5,11 +5,11 @@ using System.Net.Sockets;
 
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
-/// <summary>A connection that speaks in lines, as IRC does, in the clear or by TLS. Text is UTF-8; lines end with CR LF.</summary>
+/// <summary>A TCP or TLS connection for line-based protocols such as IRC. Lines are UTF-8 and terminated by CRLF.</summary>
 internal sealed class LineConnection : IDisposable
 {
-    /// <summary>More than any line of a protocol in use here: what is longer is an attack or another protocol.</summary>
-    private const int LongestLine = 8_192;
+    /// <summary>Exceeds the line limit of every supported protocol, so a longer line indicates an attack or a protocol mismatch.</summary>
+    private const int MaxLineBytes = 8_192;
 
     private readonly HostPort _server;
     private readonly Stream _stream;
@@ -22,20 +22,20 @@ internal sealed class LineConnection : IDisposable
         _reader = PipeReader.Create(stream);
     }
 
-    /// <param name="trust">Null: in the clear.</param>
-    public static async Task<LineConnection> OpenAsync(HostPort server, TlsTrust? trust, CancellationToken token)
+    /// <param name="trust">The TLS settings, or null for an unencrypted connection.</param>
+    public static async Task<LineConnection> OpenAsync(HostPort server, TlsTrust? trust, CancellationToken cancellationToken)
     {
         var client = new TcpClient { NoDelay = true };
         try
         {
-            await client.ConnectAsync(server.Host, server.Port, token).ConfigureAwait(false);
+            await client.ConnectAsync(server.Host, server.Port, cancellationToken).ConfigureAwait(false);
             if (trust is null)
             {
                 return new LineConnection(server, client.GetStream());
             }
 
             var tls = new SslStream(client.GetStream());
-            await tls.AuthenticateAsClientAsync(trust.Client(server.Host), token).ConfigureAwait(false);
+            await tls.AuthenticateAsClientAsync(trust.CreateClientOptions(server.Host), cancellationToken).ConfigureAwait(false);
             return new LineConnection(server, tls);
         }
         catch
@@ -45,39 +45,39 @@ internal sealed class LineConnection : IDisposable
         }
     }
 
-    /// <summary>The next line, without its end.</summary>
-    /// <exception cref="IOException">The server hung up, or never ends its line.</exception>
+    /// <summary>Reads the next line without its terminator.</summary>
+    /// <exception cref="IOException">The server closed the connection or the line is too long.</exception>
     public async Task<string> ReadLineAsync()
     {
         while (true)
         {
-            var read = await _reader.ReadAsync().ConfigureAwait(false);
-            if (read.Buffer.PositionOf((byte)'\n') is { } end)
+            var result = await _reader.ReadAsync().ConfigureAwait(false);
+            if (result.Buffer.PositionOf((byte)'\n') is { } end)
             {
-                var line = Encoding.UTF8.GetString(read.Buffer.Slice(0, end)).TrimEnd('\r');
-                _reader.AdvanceTo(read.Buffer.GetPosition(1, end));
+                var line = Encoding.UTF8.GetString(result.Buffer.Slice(0, end)).TrimEnd('\r');
+                _reader.AdvanceTo(result.Buffer.GetPosition(1, end));
                 return line;
             }
 
-            if (read.IsCompleted || read.Buffer.Length > LongestLine)
+            if (result.IsCompleted || result.Buffer.Length > MaxLineBytes)
             {
-                throw new IOException(read.IsCompleted ? $"{_server} hung up" : $"{_server} sends lines without end");
+                throw new IOException(result.IsCompleted ? $"{_server} hung up" : $"{_server} sends lines without end");
             }
 
-            _reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+            _reader.AdvanceTo(result.Buffer.Start, result.Buffer.End);
         }
     }
 
-    /// <exception cref="ArgumentException">It is more than one, or holds a NUL: somebody forgot to make it harmless.</exception>
-    public async Task WriteLineAsync(string line, CancellationToken token)
+    /// <exception cref="ArgumentException">The line contains a CR, LF or NUL character.</exception>
+    public async Task WriteLineAsync(string line, CancellationToken cancellationToken)
     {
         if (line.AsSpan().ContainsAny('\r', '\n', '\0'))
         {
             throw new ArgumentException("a line of a protocol holds a line end", nameof(line));
         }
 
-        await _stream.WriteAsync(Encoding.UTF8.GetBytes(line + "\r\n"), token).ConfigureAwait(false);
-        await _stream.FlushAsync(token).ConfigureAwait(false);
+        await _stream.WriteAsync(Encoding.UTF8.GetBytes(line + "\r\n"), cancellationToken).ConfigureAwait(false);
+        await _stream.FlushAsync(cancellationToken).ConfigureAwait(false);
     }
 
     public void Dispose() => _stream.Dispose();

@@ -4,84 +4,86 @@ using ClusterMonitor.Seed.Alerts.Notify.Words;
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 /// <summary>
-/// Push messages by ntfy, published as JSON (docs.ntfy.sh/publish/#publish-as-json), so that no text of ours ever is a header.
+/// Sends push notifications through ntfy. Messages are published as JSON (docs.ntfy.sh/publish/#publish-as-json), so that alert text never
+/// appears in HTTP headers.
 /// </summary>
 internal sealed partial record NtfyChannel(
     WebAddress Server,
     string Topic,
     Secret? Token,
     TlsTrust Tls,
-    ChannelDependencies Needs) : IChannel
+    ChannelDependencies Dependencies) : IChannel
 {
-    /// <summary>ntfy makes an attachment of what is longer than 4096 bytes.</summary>
-    private const int LongestMessage = 3_900;
+    /// <summary>ntfy converts messages longer than 4096 bytes into attachments.</summary>
+    private const int MaxMessageBytes = 3_900;
 
     /// <summary>
-    /// A longer body is refused with 413 (twice the message's limit, server/server.go of binwiederhier/ntfy). Escapes count.
+    /// ntfy rejects larger payloads with 413. The limit is twice the message limit and includes JSON escapes (server/server.go in
+    /// binwiederhier/ntfy).
     /// </summary>
-    private const int LongestBody = 8_192;
-    private const int LongestTitle = 240;
-    private const int Named = 45;
+    private const int MaxPayloadBytes = 8_192;
+    private const int MaxTitleBytes = 240;
+    private const int MaxListedAlerts = 45;
 
     /// <summary>
-    /// ntfy has a code for each error (server/errors.go); these are about the topic, which is a setting: invalid, not allowed.
+    /// Codes 40009 and 40010 indicate an invalid or disallowed topic (server/errors.go), which is a configuration error and is retried.
     /// </summary>
-    private static readonly HttpService Service = new("ntfy", (status, said) =>
+    private static readonly HttpService Service = new("ntfy", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
-        || (status == HttpStatusCode.BadRequest && HttpService.Says(said, "code", code => code is not ("40009" or "40010"))));
+        || (status == HttpStatusCode.BadRequest && HttpService.JsonValueMatches(responseBody, "code", code => code is not ("40009" or "40010"))));
 
-    public string Where => $"ntfy topic {Topic} at {Server.Shown}";
+    public string Destination => $"ntfy topic {Topic} at {Server.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) => new NtfyChannel(
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new NtfyChannel(
         fields.Address("url", "https://ntfy.sh"),
-        fields.Text("topic", t => TopicName().IsMatch(t) ? null : "must be up to 64 letters, digits, - or _"),
+        fields.Text("topic", t => TopicNameRegex().IsMatch(t) ? null : "must be up to 64 letters, digits, - or _"),
         fields.OptionalSecret("token"),
         TlsTrust.Read(fields),
-        needs);
+        dependencies);
 
-    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        using var content = HttpPost.Json(Body(notification));
-        using var request = HttpPost.Request(Server.Reveal(vault), notification, content);
+        using var content = HttpPost.CreateJsonContent(CreatePayload(notification));
+        using var request = HttpPost.CreateRequest(Server.Resolve(redactor), notification, content);
         if (Token is not null)
         {
-            request.Headers.TryAddWithoutValidation("Authorization", $"Bearer {vault.Reveal(Token)}");
+            request.Headers.TryAddWithoutValidation("Authorization", $"Bearer {redactor.Resolve(Token)}");
         }
 
-        return await HttpPost.SendAsync(request, Service, Tls, Needs, vault, token).ConfigureAwait(false);
+        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
     }
 
-    public byte[] Body(Notification notification)
+    public byte[] CreatePayload(Notification notification)
     {
-        var most = LongestMessage;
-        var body = Body(notification, most);
-        while (body.Length > LongestBody)
+        var maxMessageBytes = MaxMessageBytes;
+        var body = CreatePayload(notification, maxMessageBytes);
+        while (body.Length > MaxPayloadBytes)
         {
-            most -= most / 4;
-            body = Body(notification, most);
+            maxMessageBytes -= maxMessageBytes / 4;
+            body = CreatePayload(notification, maxMessageBytes);
         }
 
         return body;
     }
 
-    private byte[] Body(Notification notification, int most) => NotificationJson.WriteShort(json =>
+    private byte[] CreatePayload(Notification notification, int maxMessageBytes) => NotificationJson.WriteCompact(json =>
     {
         json.WriteString("topic", Topic);
-        json.WriteString("title", TextSanitizer.ShortUtf8(NotificationText.Subject(notification), LongestTitle));
-        json.WriteString("message", TextSanitizer.ShortUtf8(NotificationText.Body(notification, Named), most));
-        json.WriteNumber("priority", Priority(notification));
+        json.WriteString("title", TextSanitizer.TruncateUtf8(NotificationText.FormatSubject(notification), MaxTitleBytes));
+        json.WriteString("message", TextSanitizer.TruncateUtf8(NotificationText.FormatBody(notification, MaxListedAlerts), maxMessageBytes));
+        json.WriteNumber("priority", GetPriority(notification));
         if (notification.Link.Length > 0)
         {
             json.WriteString("click", notification.Link);
         }
 
         json.WriteStartArray("tags");
-        json.WriteStringValue(Tag(notification));
+        json.WriteStringValue(GetTag(notification));
         json.WriteEndArray();
     });
 
-    /// <summary>1 to 5; 5 makes a phone ring in its quiet mode.</summary>
-    private static int Priority(Notification notification) =>
+    /// <summary>Returns a priority from 1 to 5. Priority 5 overrides the phone's do-not-disturb mode.</summary>
+    private static int GetPriority(Notification notification) =>
         notification.Kind is NotificationKind.Resolved or NotificationKind.Test ? 3 : notification.Severity switch
         {
             Severity.Critical => 5,
@@ -89,8 +91,8 @@ internal sealed partial record NtfyChannel(
             _ => 2,
         };
 
-    /// <summary>ntfy shows these words as a picture.</summary>
-    private static string Tag(Notification notification) => notification.Kind switch
+    /// <summary>ntfy renders these tags as emoji.</summary>
+    private static string GetTag(Notification notification) => notification.Kind switch
     {
         NotificationKind.Resolved => "white_check_mark",
         NotificationKind.Test => "test_tube",
@@ -98,5 +100,5 @@ internal sealed partial record NtfyChannel(
     };
 
     [GeneratedRegex("^[-_A-Za-z0-9]{1,64}$")]
-    private static partial Regex TopicName();
+    private static partial Regex TopicNameRegex();
 }

@@ -4,34 +4,34 @@ using ClusterMonitor.Seed.Alerts.Notify.Words;
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 /// <summary>
-/// Events for PagerDuty (developer.pagerduty.com, Events API v2). A trigger with a known <c>dedup_key</c> only adds a log entry, so an
-/// incident gets another key each time its severity rises. All of its keys are resolved at the end.
+/// Sends events to the PagerDuty Events API v2 (developer.pagerduty.com). A trigger with an existing <c>dedup_key</c> only adds a log
+/// entry, so a new key is used whenever the severity rises. All keys are resolved when the alert group resolves.
 /// </summary>
-internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust Tls, ChannelDependencies Needs) : IChannel
+internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust Tls, ChannelDependencies Dependencies) : IChannel
 {
-    private const int LongestSummary = 1_024;
-    private const int LongestDetails = 8_000;
+    private const int MaxSummaryLength = 1_024;
+    private const int MaxDetailsLength = 8_000;
 
-    /// <summary>A wrong key is answered with 400 too, and named.</summary>
-    private static readonly HttpService Service = new("PagerDuty", (status, said) =>
+    /// <summary>An invalid routing key also returns 400, but is a configuration error and is retried.</summary>
+    private static readonly HttpService Service = new("PagerDuty", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
-        || (status == HttpStatusCode.BadRequest && !said.Contains("routing", StringComparison.OrdinalIgnoreCase)));
+        || (status == HttpStatusCode.BadRequest && !responseBody.Contains("routing", StringComparison.OrdinalIgnoreCase)));
 
-    public string Where => $"PagerDuty by {Server.Shown}";
+    public string Destination => $"PagerDuty by {Server.DisplayText}";
 
     public bool TracksIncidents => true;
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) => new PagerDutyChannel(
-        fields.Address("url", "https://events.pagerduty.com"), fields.Secret("key"), TlsTrust.Read(fields), needs);
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new PagerDutyChannel(
+        fields.Address("url", "https://events.pagerduty.com"), fields.Secret("key"), TlsTrust.Read(fields), dependencies);
 
-    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        var delivery = Delivery.Delivered();
-        foreach (var dedupKey in DedupKeys(notification))
+        var delivery = DeliveryResult.Delivered();
+        foreach (var dedupKey in GetDedupKeys(notification))
         {
-            using var content = HttpPost.Json(Body(notification, vault.Reveal(Key), dedupKey));
-            using var request = HttpPost.Request(Server.Reveal(vault, "v2/enqueue"), notification, content);
-            delivery = await HttpPost.SendAsync(request, Service, Tls, Needs, vault, token).ConfigureAwait(false);
+            using var content = HttpPost.CreateJsonContent(CreatePayload(notification, redactor.Resolve(Key), dedupKey));
+            using var request = HttpPost.CreateRequest(Server.Resolve(redactor, "v2/enqueue"), notification, content);
+            delivery = await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
             if (delivery.Outcome != DeliveryOutcome.Delivered)
             {
                 break;
@@ -41,33 +41,33 @@ internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust 
         return delivery;
     }
 
-    private static string[] DedupKeys(Notification notification)
+    private static string[] GetDedupKeys(Notification notification)
     {
-        var earlier = notification.EarlierSeverities;
-        string[] open = [notification.Thread, .. earlier.Skip(1).Select(KeyOf)];
-        return notification.Kind == NotificationKind.Resolved ? open
-            : earlier is [.., var highest] && notification.Severity > highest ? [KeyOf(notification.Severity)]
-            : [open[^1]];
+        var previousSeverities = notification.PreviousSeverities;
+        string[] openKeys = [notification.ThreadId, .. previousSeverities.Skip(1).Select(GetSeverityKey)];
+        return notification.Kind == NotificationKind.Resolved ? openKeys
+            : previousSeverities is [.., var highest] && notification.Severity > highest ? [GetSeverityKey(notification.Severity)]
+            : [openKeys[^1]];
 
-        string KeyOf(Severity severity) => $"{notification.Thread}-{severity.Word()}";
+        string GetSeverityKey(Severity severity) => $"{notification.ThreadId}-{severity.Word()}";
     }
 
-    private static JsonObject Body(Notification notification, string key, string dedupKey)
+    private static JsonObject CreatePayload(Notification notification, string routingKey, string dedupKey)
     {
-        var isOver = notification.Kind == NotificationKind.Resolved;
-        var node = notification.Alerts is [var cause, ..] ? NotificationText.Node(cause) : "";
+        var isResolved = notification.Kind == NotificationKind.Resolved;
+        var node = notification.Alerts is [var firstAlert, ..] ? NotificationText.FormatNodeName(firstAlert) : "";
         var body = new JsonObject
         {
-            ["routing_key"] = key,
-            ["event_action"] = isOver ? "resolve" : "trigger",
+            ["routing_key"] = routingKey,
+            ["event_action"] = isResolved ? "resolve" : "trigger",
             ["dedup_key"] = dedupKey,
             ["payload"] = new JsonObject
             {
-                ["summary"] = TextSanitizer.Short(NotificationText.Title(notification), LongestSummary),
+                ["summary"] = TextSanitizer.Truncate(NotificationText.FormatTitle(notification), MaxSummaryLength),
                 ["source"] = node.Length == 0 ? "ClusterMonitor" : node,
                 ["severity"] = notification.Severity.Word(),
-                ["timestamp"] = notification.At.ToString("O", CultureInfo.InvariantCulture),
-                ["custom_details"] = new JsonObject { ["alerts"] = ChatText.WithoutSubject(notification, LongestDetails) },
+                ["timestamp"] = notification.Timestamp.ToString("O", CultureInfo.InvariantCulture),
+                ["custom_details"] = new JsonObject { ["alerts"] = ChatText.FormatWithoutSubject(notification, MaxDetailsLength) },
             },
         };
         if (notification.Link.Length > 0)
@@ -75,7 +75,7 @@ internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust 
             body["links"] = new JsonArray(new JsonObject
             {
                 ["href"] = notification.Link,
-                ["text"] = NotificationText.LinkLabel(notification),
+                ["text"] = NotificationText.GetLinkLabel(notification),
             });
         }
 

@@ -3,62 +3,64 @@ using ClusterMonitor.Seed.Alerts.Notify.Words;
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 /// <summary>
-/// Push messages by Pushover (pushover.net/api). In an emergency a phone rings each minute until somebody acknowledges there, or the alerts
-/// are over.
+/// Sends push notifications through Pushover (pushover.net/api). Emergency notifications repeat every minute until they are acknowledged in
+/// Pushover or the alerts resolve.
 /// </summary>
 internal sealed record PushoverChannel(
-    WebAddress Server, Secret Token, Secret User, string? Device, bool HasEmergencies, TlsTrust Tls, ChannelDependencies Needs) : IChannel
+    WebAddress Server, Secret Token, Secret User, string? Device, bool UseEmergencyPriority, TlsTrust Tls, ChannelDependencies Dependencies) : IChannel
 {
-    private const int Longest = 1_024;
-    private const int LongestTitle = 250;
-    private const int LongestLink = 512;
+    private const int MaxMessageLength = 1_024;
+    private const int MaxTitleLength = 250;
+    private const int MaxUrlLength = 512;
 
-    /// <summary>400 names the wrong fields as keys of the answer; the others are settings.</summary>
-    private static readonly HttpService Service = new("Pushover", (status, said) =>
+    /// <summary>
+    /// A 400 response lists the invalid fields as keys. All fields except the message are configuration errors and are retried.
+    /// </summary>
+    private static readonly HttpService Service = new("Pushover", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
-        || (status == HttpStatusCode.BadRequest && HttpService.Find(said, "message") is not null));
+        || (status == HttpStatusCode.BadRequest && HttpService.GetJsonValue(responseBody, "message") is not null));
 
-    public string Where => $"Pushover by {Server.Shown}";
+    public string Destination => $"Pushover by {Server.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) => new PushoverChannel(
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new PushoverChannel(
         fields.Address("url", "https://api.pushover.net"),
         fields.Secret("token"),
         fields.Secret("user"),
-        fields.OptionalText("device"),
-        fields.Flag("emergency", ifAbsent: false),
+        fields.GetOptionalString("device"),
+        fields.GetBoolean("emergency", defaultValue: false),
         TlsTrust.Read(fields),
-        needs);
+        dependencies);
 
-    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        var key = vault.Reveal(Token);
-        if (HasEmergencies && notification.Kind == NotificationKind.Resolved)
+        var apiToken = redactor.Resolve(Token);
+        if (UseEmergencyPriority && notification.Kind == NotificationKind.Resolved)
         {
-            var cancelled = await PostAsync($"receipts/cancel_by_tag/{notification.Thread}.json", []).ConfigureAwait(false);
-            if (cancelled.Outcome == DeliveryOutcome.Retry)
+            var cancelResult = await PostAsync($"receipts/cancel_by_tag/{notification.ThreadId}.json", []).ConfigureAwait(false);
+            if (cancelResult.Outcome == DeliveryOutcome.Retry)
             {
-                return cancelled;
+                return cancelResult;
             }
         }
 
-        return await PostAsync("messages.json", Form(notification, vault.Reveal(User))).ConfigureAwait(false);
+        return await PostAsync("messages.json", CreateForm(notification, redactor.Resolve(User))).ConfigureAwait(false);
 
-        async Task<Delivery> PostAsync(string path, IEnumerable<KeyValuePair<string, string>> form)
+        async Task<DeliveryResult> PostAsync(string path, IEnumerable<KeyValuePair<string, string>> form)
         {
-            using var content = new FormUrlEncodedContent(form.Prepend(new("token", key)));
-            using var request = HttpPost.Request(Server.Reveal(vault, $"1/{path}"), notification, content);
-            return await HttpPost.SendAsync(request, Service, Tls, Needs, vault, token).ConfigureAwait(false);
+            using var content = new FormUrlEncodedContent(form.Prepend(new("token", apiToken)));
+            using var request = HttpPost.CreateRequest(Server.Resolve(redactor, $"1/{path}"), notification, content);
+            return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private Dictionary<string, string> Form(Notification notification, string user)
+    private Dictionary<string, string> CreateForm(Notification notification, string user)
     {
         var form = new Dictionary<string, string>
         {
             ["user"] = user,
-            ["title"] = TextSanitizer.Short(NotificationText.Subject(notification), LongestTitle),
-            ["message"] = ChatText.WithoutSubject(notification with { Link = "" }, Longest),
-            ["timestamp"] = notification.At.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture),
+            ["title"] = TextSanitizer.Truncate(NotificationText.FormatSubject(notification), MaxTitleLength),
+            ["message"] = ChatText.FormatWithoutSubject(notification with { Link = "" }, MaxMessageLength),
+            ["timestamp"] = notification.Timestamp.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture),
             ["priority"] = "0",
         };
         if (Device is not null)
@@ -66,18 +68,18 @@ internal sealed record PushoverChannel(
             form["device"] = Device;
         }
 
-        if (notification.Link.Length is > 0 and <= LongestLink)
+        if (notification.Link.Length is > 0 and <= MaxUrlLength)
         {
             form["url"] = notification.Link;
-            form["url_title"] = NotificationText.LinkLabel(notification);
+            form["url_title"] = NotificationText.GetLinkLabel(notification);
         }
 
         if (notification is { Severity: Severity.Critical, Kind: not (NotificationKind.Resolved or NotificationKind.Test) })
         {
-            form["priority"] = HasEmergencies ? "2" : "1";
-            form["retry"] = "60"; // s
-            form["expire"] = "10800"; // s, the longest
-            form["tags"] = notification.Thread;
+            form["priority"] = UseEmergencyPriority ? "2" : "1";
+            form["retry"] = "60"; // Seconds.
+            form["expire"] = "10800"; // Seconds; the API maximum.
+            form["tags"] = notification.ThreadId;
         }
 
         return form;

@@ -1,43 +1,43 @@
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 /// <summary>
-/// Remembers which of several recipients already have a notification, so that an attempt repeated for the sake of one does not reach the
-/// others twice. In memory only: after a restart the notification's key protects them.
+/// Tracks which recipients have received a notification, so that a retry only targets the remaining ones. The state is not persisted, so
+/// after a restart deduplication relies on the notification key.
 /// </summary>
 internal sealed class Recipients(ImmutableArray<string> all)
 {
-    private const int MostPages = 200;
+    private const int MaxTrackedNotifications = 200;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, ImmutableHashSet<string>> _done = new(StringComparer.Ordinal);
-    private readonly Queue<string> _order = new();
+    private readonly Dictionary<string, ImmutableHashSet<string>> _completed = new(StringComparer.Ordinal);
+    private readonly Queue<string> _evictionQueue = new();
 
     public ImmutableArray<string> All => all;
 
-    public ImmutableArray<string> Missing(Notification notification)
+    public ImmutableArray<string> GetPending(Notification notification)
     {
         lock (_lock)
         {
-            return _done.TryGetValue(notification.Key, out var done) ? [.. all.Where(r => !done.Contains(r))] : all;
+            return _completed.TryGetValue(notification.Key, out var completed) ? [.. all.Where(r => !completed.Contains(r))] : all;
         }
     }
 
-    /// <summary>These have it, or will never take it.</summary>
-    public void Settle(Notification notification, IEnumerable<string> recipients)
+    /// <summary>Excludes the given recipients from further attempts to deliver the notification.</summary>
+    public void MarkCompleted(Notification notification, IEnumerable<string> recipients)
     {
         lock (_lock)
         {
-            if (!_done.TryGetValue(notification.Key, out var done))
+            if (!_completed.TryGetValue(notification.Key, out var completed))
             {
-                done = [];
-                _order.Enqueue(notification.Key);
-                if (_order.Count > MostPages)
+                completed = [];
+                _evictionQueue.Enqueue(notification.Key);
+                if (_evictionQueue.Count > MaxTrackedNotifications)
                 {
-                    _done.Remove(_order.Dequeue());
+                    _completed.Remove(_evictionQueue.Dequeue());
                 }
             }
 
-            _done[notification.Key] = done.Union(recipients);
+            _completed[notification.Key] = completed.Union(recipients);
         }
     }
 }

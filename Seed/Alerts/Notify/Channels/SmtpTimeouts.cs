@@ -3,69 +3,69 @@ using MailKit;
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 /// <summary>
-/// Gives each step of a conversation with a mail server its own time limit, as RFC 5321 (4.5.3.2) wants. MailKit passes each line to a
-/// logger, which shows when a step starts; nothing is logged. At the end of the mail the server needs up to ten minutes: a client that
-/// hangs up earlier sends it twice.
+/// Applies a separate timeout to each SMTP command, as required by RFC 5321, section 4.5.3.2. This type implements the MailKit protocol
+/// logger only to detect the start of each command and does not log anything. The server may take up to ten minutes to accept the message
+/// data, and a client that disconnects earlier causes duplicate delivery.
 /// </summary>
 internal sealed class SmtpTimeouts : IProtocolLogger
 {
-    private static readonly TimeSpan ToConnect = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan ToTakeOver = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DataTerminationTimeout = TimeSpan.FromMinutes(10);
 
-    /// <summary>Larger than any server's answer.</summary>
-    private const int LongestAnswer = 1 << 20;
+    /// <summary>The maximum response size in bytes, well above any valid SMTP response.</summary>
+    private const int MaxResponseBytes = 1 << 20;
 
-    private readonly TimeSpan _step;
-    private readonly CancellationTokenSource _time;
-    private TimeSpan _now;
-    private bool _asksForData;
-    private bool _handsOver;
-    private int _heard;
+    private readonly TimeSpan _commandTimeout;
+    private readonly CancellationTokenSource _timeoutCts;
+    private TimeSpan _currentTimeout;
+    private bool _isDataCommandPending;
+    private bool _isSendingData;
+    private int _responseBytes;
 
-    /// <param name="step">For each answer until the mail is handed over.</param>
-    public SmtpTimeouts(TimeSpan step, TimeProvider clock)
+    /// <param name="commandTimeout">The timeout for each response before the message data is sent.</param>
+    public SmtpTimeouts(TimeSpan commandTimeout, TimeProvider clock)
     {
-        _step = step;
-        _now = step < ToConnect ? step : ToConnect;
-        _time = new CancellationTokenSource(_now, clock);
+        _commandTimeout = commandTimeout;
+        _currentTimeout = commandTimeout < ConnectTimeout ? commandTimeout : ConnectTimeout;
+        _timeoutCts = new CancellationTokenSource(_currentTimeout, clock);
     }
 
     public IAuthenticationSecretDetector? AuthenticationSecretDetector { get; set; }
 
-    public CancellationToken Token => _time.Token;
+    public CancellationToken Token => _timeoutCts.Token;
 
-    public string TooLate =>
-        $"no answer within {_now.TotalSeconds:0.#} s"
-            + (_handsOver ? ", though the server was given the whole mail: it may arrive twice" : "");
+    public string TimeoutMessage =>
+        $"no answer within {_currentTimeout.TotalSeconds:0.#} s"
+            + (_isSendingData ? ", though the server was given the whole mail: it may arrive twice" : "");
 
-    public void LogConnect(Uri uri) => Next();
+    public void LogConnect(Uri uri) => ResetTimeout();
 
     public void LogClient(byte[] buffer, int offset, int count)
     {
-        var said = buffer.AsSpan(offset, count);
-        _asksForData = said.SequenceEqual("DATA\r\n"u8);
-        _handsOver = (_handsOver || said.StartsWith("BDAT "u8)) && !said.SequenceEqual("RSET\r\n"u8);
-        _heard = 0;
-        Next();
+        var command = buffer.AsSpan(offset, count);
+        _isDataCommandPending = command.SequenceEqual("DATA\r\n"u8);
+        _isSendingData = (_isSendingData || command.StartsWith("BDAT "u8)) && !command.SequenceEqual("RSET\r\n"u8);
+        _responseBytes = 0;
+        ResetTimeout();
     }
 
     public void LogServer(byte[] buffer, int offset, int count)
     {
-        _handsOver |= _asksForData;
-        _heard += count;
-        if (_heard > LongestAnswer)
+        _isSendingData |= _isDataCommandPending;
+        _responseBytes += count;
+        if (_responseBytes > MaxResponseBytes)
         {
             throw new IOException("this is no mail server: it talks without end");
         }
 
-        Next();
+        ResetTimeout();
     }
 
-    public void Dispose() => _time.Dispose();
+    public void Dispose() => _timeoutCts.Dispose();
 
-    private void Next()
+    private void ResetTimeout()
     {
-        _now = _handsOver ? ToTakeOver : _step;
-        _time.CancelAfter(_now);
+        _currentTimeout = _isSendingData ? DataTerminationTimeout : _commandTimeout;
+        _timeoutCts.CancelAfter(_currentTimeout);
     }
 }

@@ -4,41 +4,43 @@ using ClusterMonitor.Seed.Alerts.Notify.Words;
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 /// <summary>
-/// Adaptive Cards for a workflow of Microsoft Teams that starts with "When a Teams webhook request is received"
-/// (learn.microsoft.com/connectors/teams). Such a workflow names no message, so that none can be answered.
+/// Sends Adaptive Cards to a Microsoft Teams workflow with the "When a Teams webhook request is received" trigger
+/// (learn.microsoft.com/connectors/teams). The workflow does not return a message ID, so notifications cannot be threaded.
 /// </summary>
-internal sealed record TeamsChannel(WebAddress Address, TlsTrust Tls, ChannelDependencies Needs) : IChannel
+internal sealed record TeamsChannel(WebAddress Address, TlsTrust Tls, ChannelDependencies Dependencies) : IChannel
 {
-    /// <summary>A message may have 28 KB; a line takes 100 bytes more, and some letters six.</summary>
-    private const int Longest = 3_500;
+    /// <summary>Teams limits a message to 28 KB. Each line adds 100 bytes of overhead, and an escaped character takes six bytes.</summary>
+    private const int MaxTextLength = 3_500;
 
-    /// <summary>Everything else, such as a workflow that was deleted or switched off, is a setting.</summary>
+    /// <summary>
+    /// Any status other than 413, such as the response for a deleted or disabled workflow, is treated as a configuration error.
+    /// </summary>
     private static readonly HttpService Service = new("Teams", (status, _) => status == HttpStatusCode.RequestEntityTooLarge)
     {
-        Reason = "error.message",
+        ErrorMessagePath = "error.message",
     };
 
-    public string Where => $"Teams by {Address.Shown}";
+    public string Destination => $"Teams by {Address.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) =>
-        new TeamsChannel(fields.Address("url"), TlsTrust.Read(fields), needs);
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) =>
+        new TeamsChannel(fields.Address("url"), TlsTrust.Read(fields), dependencies);
 
-    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken token)
     {
-        using var content = HttpPost.Json(Body(notification));
-        using var request = HttpPost.Request(Address.Reveal(vault), notification, content);
-        return await HttpPost.SendAsync(request, Service, Tls, Needs, vault, token).ConfigureAwait(false);
+        using var content = HttpPost.CreateJsonContent(CreatePayload(notification));
+        using var request = HttpPost.CreateRequest(Address.Resolve(redactor), notification, content);
+        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, token).ConfigureAwait(false);
     }
 
-    private static JsonObject Body(Notification notification)
+    private static JsonObject CreatePayload(Notification notification)
     {
-        var lines = ChatText.Of(notification with { Link = "" }, Longest).Split('\n');
+        var lines = ChatText.Format(notification with { Link = "" }, MaxTextLength).Split('\n');
         var card = new JsonObject
         {
             ["$schema"] = "http://adaptivecards.io/schemas/adaptive-card.json",
             ["type"] = "AdaptiveCard",
             ["version"] = "1.4",
-            ["body"] = new JsonArray([.. lines.Select((line, i) => Line(line, isBold: i == 0))]),
+            ["body"] = new JsonArray([.. lines.Select((line, i) => CreateTextBlock(line, isBold: i == 0))]),
             ["msteams"] = new JsonObject { ["width"] = "Full" },
         };
         if (notification.Link.Length > 0)
@@ -46,7 +48,7 @@ internal sealed record TeamsChannel(WebAddress Address, TlsTrust Tls, ChannelDep
             card["actions"] = new JsonArray(new JsonObject
             {
                 ["type"] = "Action.OpenUrl",
-                ["title"] = NotificationText.LinkLabel(notification),
+                ["title"] = NotificationText.GetLinkLabel(notification),
                 ["url"] = notification.Link,
             });
         }
@@ -55,8 +57,8 @@ internal sealed record TeamsChannel(WebAddress Address, TlsTrust Tls, ChannelDep
         return new JsonObject { ["type"] = "message", ["attachments"] = new JsonArray(attachment) };
     }
 
-    /// <summary>A TextRun is shown as it is; a TextBlock would read Markdown.</summary>
-    private static JsonObject Line(string text, bool isBold) => new()
+    /// <summary>Uses a TextRun because a TextBlock would interpret the text as Markdown.</summary>
+    private static JsonObject CreateTextBlock(string text, bool isBold) => new()
     {
         ["type"] = "RichTextBlock",
         ["inlines"] = new JsonArray(new JsonObject

@@ -5,75 +5,76 @@ using ClusterMonitor.Seed.Alerts.Notify.Words;
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 /// <summary>
-/// Messages by a Telegram bot (core.telegram.org/bots/api#sendmessage). Each answers the first one about its incident.
+/// Sends notifications through a Telegram bot (core.telegram.org/bots/api#sendmessage). Follow-up notifications are sent as replies to the
+/// first message of the alert group.
 /// </summary>
 internal sealed partial record TelegramChannel(
     WebAddress Server,
     Secret Token,
     string Chat,
-    int Topic,
+    int TopicId,
     TlsTrust Tls,
-    ChannelDependencies Needs) : IChannel
+    ChannelDependencies Dependencies) : IChannel
 {
-    public const string PublicServer = "https://api.telegram.org";
-    private const int Longest = 4_096;
+    public const string DefaultApiUrl = "https://api.telegram.org";
+    private const int MaxTextLength = 4_096;
 
-    /// <summary>Telegram answers 400 to an unknown chat too.</summary>
-    private static readonly HttpService Service = new("Telegram", (status, said) =>
+    /// <summary>Telegram also returns 400 for an unknown chat, so the error description must be checked.</summary>
+    private static readonly HttpService Service = new("Telegram", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
-        || (status == HttpStatusCode.BadRequest && HttpService.Says(said, "description", text =>
+        || (status == HttpStatusCode.BadRequest && HttpService.JsonValueMatches(responseBody, "description", text =>
             text.Contains("is too long", StringComparison.Ordinal) || text.Contains("is empty", StringComparison.Ordinal))))
     {
-        MessageId = "result.message_id",
-        Reason = "description",
+        MessageIdPath = "result.message_id",
+        ErrorMessagePath = "description",
     };
 
-    public string Where => $"Telegram chat {Chat} by {Server.Shown}";
+    public string Destination => $"Telegram chat {Chat} by {Server.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) => new TelegramChannel(
-        fields.Address("url", PublicServer),
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new TelegramChannel(
+        fields.Address("url", DefaultApiUrl),
         fields.Secret("token"),
-        fields.Text("chat", c => ChatId().IsMatch(c) ? null : "must be the number of a chat, such as -1001234567890, or a channel's @name"),
-        fields.Integer("topic", 0, 0, int.MaxValue),
+        fields.Text("chat", c => ChatIdRegex().IsMatch(c) ? null : "must be the number of a chat, such as -1001234567890, or a channel's @name"),
+        fields.GetInt32("topic", 0, 0, int.MaxValue),
         TlsTrust.Read(fields),
-        needs);
+        dependencies);
 
-    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken token)
     {
-        using var content = HttpPost.Json(Body(notification));
-        using var request = HttpPost.Request(Server.Reveal(vault, $"bot{vault.Reveal(Token)}/sendMessage"), notification, content);
-        return await HttpPost.SendAsync(request, Service, Tls, Needs, vault, token).ConfigureAwait(false);
+        using var content = HttpPost.CreateJsonContent(CreatePayload(notification));
+        using var request = HttpPost.CreateRequest(Server.Resolve(redactor, $"bot{redactor.Resolve(Token)}/sendMessage"), notification, content);
+        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, token).ConfigureAwait(false);
     }
 
-    private JsonObject Body(Notification notification)
+    private JsonObject CreatePayload(Notification notification)
     {
-        // Telegram refuses the whole message for a button to a host without a dot.
+        // Telegram rejects the entire message if a button links to a host name without a dot.
         var hasButton = Uri.TryCreate(notification.Link, UriKind.Absolute, out var link)
             && link.Host.Contains('.', StringComparison.Ordinal);
-        var see = hasButton || notification.Link.Length == 0 ? "" : $"\n{notification.Link}";
-        var text = ChatText.Of(notification with { Link = "" }, Longest - see.Length);
+        var linkSuffix = hasButton || notification.Link.Length == 0 ? "" : $"\n{notification.Link}";
+        var text = ChatText.Format(notification with { Link = "" }, MaxTextLength - linkSuffix.Length);
         var body = new JsonObject
         {
             ["chat_id"] = Chat,
-            ["text"] = text + see,
+            ["text"] = text + linkSuffix,
 
-            // In code nothing becomes a command (/var), a mention or a link.
+            // Format the text as code to prevent Telegram from detecting commands (such as /var), mentions and links.
             ["entities"] = new JsonArray(new JsonObject { ["type"] = "code", ["offset"] = 0, ["length"] = text.Length }),
             ["link_preview_options"] = new JsonObject { ["is_disabled"] = true },
         };
-        if (Topic > 0)
+        if (TopicId > 0)
         {
-            body["message_thread_id"] = Topic;
+            body["message_thread_id"] = TopicId;
         }
 
-        if (int.TryParse(notification.FirstMessage, CultureInfo.InvariantCulture, out var first))
+        if (int.TryParse(notification.FirstMessageId, CultureInfo.InvariantCulture, out var firstMessageId))
         {
-            body["reply_parameters"] = new JsonObject { ["message_id"] = first, ["allow_sending_without_reply"] = true };
+            body["reply_parameters"] = new JsonObject { ["message_id"] = firstMessageId, ["allow_sending_without_reply"] = true };
         }
 
         if (hasButton)
         {
-            var button = new JsonObject { ["text"] = NotificationText.LinkLabel(notification), ["url"] = notification.Link };
+            var button = new JsonObject { ["text"] = NotificationText.GetLinkLabel(notification), ["url"] = notification.Link };
             body["reply_markup"] = new JsonObject { ["inline_keyboard"] = new JsonArray(new JsonArray(button)) };
         }
 
@@ -81,5 +82,5 @@ internal sealed partial record TelegramChannel(
     }
 
     [GeneratedRegex("^(-?[0-9]{1,19}|@[A-Za-z][A-Za-z0-9_]{3,31})$")]
-    private static partial Regex ChatId();
+    private static partial Regex ChatIdRegex();
 }

@@ -3,25 +3,25 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
-/// <summary>Which servers are trusted: those whom the system trusts, or those of one authority, for servers of one's own.</summary>
-/// <param name="AuthorityFile">Certificates in PEM; null = the system's.</param>
-internal sealed record TlsTrust(string? AuthorityFile)
+/// <summary>Specifies whether server certificates are validated against the system trust store or a private CA.</summary>
+/// <param name="CaFile">The path of a PEM file with CA certificates, or null to use the system trust store.</param>
+internal sealed record TlsTrust(string? CaFile)
 {
     public static TlsTrust Read(ReceiverFields fields) => new(fields.OptionalPath("tls-ca"));
 
-    /// <summary>For a connection to this host. The name is always checked; there is no key to turn that off.</summary>
-    /// <exception cref="IOException">The file can't be read.</exception>
-    public SslClientAuthenticationOptions Client(string host)
+    /// <summary>Creates the TLS options for a connection to the given host. Host name validation cannot be disabled.</summary>
+    /// <exception cref="IOException">The CA file cannot be read.</exception>
+    public SslClientAuthenticationOptions CreateClientOptions(string host)
     {
         var options = new SslClientAuthenticationOptions { TargetHost = host };
-        if (AuthorityFile is not null)
+        if (CaFile is not null)
         {
             var policy = new X509ChainPolicy
             {
                 TrustMode = X509ChainTrustMode.CustomRootTrust,
                 RevocationMode = X509RevocationMode.NoCheck,
             };
-            policy.CustomTrustStore.ImportFromPemFile(AuthorityFile);
+            policy.CustomTrustStore.ImportFromPemFile(CaFile);
             options.CertificateChainPolicy = policy;
         }
 

@@ -4,8 +4,8 @@ using ClusterMonitor.Seed.Alerts.Notify.Words;
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 /// <summary>
-/// Short messages by Twilio's HTTP API: POST /2010-04-01/Accounts/SID/Messages.json, a form with To, Body and From or MessagingServiceSid,
-/// basic authentication (www.twilio.com/docs/messaging/api/message-resource). One request for each number.
+/// Sends SMS messages through the Twilio REST API (www.twilio.com/docs/messaging/api/message-resource). Each recipient requires a separate
+/// form POST to /2010-04-01/Accounts/SID/Messages.json with basic authentication.
 /// </summary>
 internal sealed partial record TwilioChannel(
     WebAddress Address,
@@ -14,90 +14,91 @@ internal sealed partial record TwilioChannel(
     Secret Token,
     string From,
     Recipients To,
-    int Longest,
+    int MaxLength,
     TlsTrust Tls,
-    ChannelDependencies Needs) : IChannel
+    ChannelDependencies Dependencies) : IChannel
 {
     /// <summary>
-    /// Twilio answers 400 to wrong settings too: a sender that is not the account's, a country that is not switched on. These codes are
-    /// about the text (none, too long) or the recipient (no valid number, unsubscribed, no mobile phone); see twilio.com/docs/api/errors.
+    /// Twilio also returns 400 for configuration errors, such as a sender from another account or a disabled country. The listed codes
+    /// indicate a problem with the text (empty or too long) or the recipient (invalid, unsubscribed or not a mobile number). See
+    /// twilio.com/docs/api/errors.
     /// </summary>
-    private static readonly HttpService Service = new("Twilio", (status, said) =>
+    private static readonly HttpService Service = new("Twilio", (status, responseBody) =>
         status == HttpStatusCode.BadRequest
-        && HttpService.Says(said, "code", code => code is "21602" or "21617" or "21211" or "21610" or "21614"))
+        && HttpService.JsonValueMatches(responseBody, "code", code => code is "21602" or "21617" or "21211" or "21610" or "21614"))
     {
-        Reason = "message",
+        ErrorMessagePath = "message",
     };
 
-    public string Where => $"SMS to {string.Join(", ", To.All)} by {Address.Shown}";
+    public string Destination => $"SMS to {string.Join(", ", To.All)} by {Address.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs)
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
     {
-        var account = fields.Text("account", a => AccountSid().IsMatch(a) ? null : "must be an account SID: AC and 32 hexadecimal digits");
+        var account = fields.Text("account", a => AccountSidRegex().IsMatch(a) ? null : "must be an account SID: AC and 32 hexadecimal digits");
         return new TwilioChannel(
             fields.Address("url", "https://api.twilio.com"),
             account,
-            fields.OptionalText("key") ?? account,
+            fields.GetOptionalString("key") ?? account,
             fields.Secret("token"),
             fields.Text(
                 "from",
-                f => Sender().IsMatch(f)
+                f => SenderRegex().IsMatch(f)
                     ? null
                     : "must be a number such as +4930123456, a sender's name of up to 11 letters, or a messaging service SID"),
             new Recipients(fields.Texts(
-                "to", n => Number().IsMatch(n) ? null : "must be a number in international form, such as +4930123456")),
-            fields.Integer("max-length", 2 * SmsFormatter.Part, 70, 1_600),
+                "to", n => PhoneNumberRegex().IsMatch(n) ? null : "must be a number in international form, such as +4930123456")),
+            fields.GetInt32("max-length", 2 * SmsFormatter.GsmSegmentLength, 70, 1_600),
             TlsTrust.Read(fields),
-            needs);
+            dependencies);
     }
 
-    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken token)
     {
-        var authorization = HttpPost.Basic(User, vault.Reveal(Token), vault);
-        var uri = new Uri(Address.Reveal(vault), $"/2010-04-01/Accounts/{Account}/Messages.json");
-        var delivery = Delivery.Delivered();
-        var again = (Delivery?)null;
-        foreach (var number in To.Missing(notification))
+        var authorization = HttpPost.CreateBasicAuthHeader(User, redactor.Resolve(Token), redactor);
+        var uri = new Uri(Address.Resolve(redactor), $"/2010-04-01/Accounts/{Account}/Messages.json");
+        var delivery = DeliveryResult.Delivered();
+        var firstRetry = (DeliveryResult?)null;
+        foreach (var number in To.GetPending(notification))
         {
-            using var content = new FormUrlEncodedContent(Form(notification, number));
-            using var request = HttpPost.Request(uri, notification with { Key = $"{notification.Key}:{number}" }, content);
+            using var content = new FormUrlEncodedContent(CreateFormFields(notification, number));
+            using var request = HttpPost.CreateRequest(uri, notification with { Key = $"{notification.Key}:{number}" }, content);
             request.Headers.TryAddWithoutValidation("Authorization", authorization);
-            var one = await HttpPost.SendAsync(request, Service, Tls, Needs, vault, token).ConfigureAwait(false);
-            one = one.Outcome == DeliveryOutcome.Delivered ? one : one with { Why = $"{number}: {one.Why}" };
-            if (one.Outcome != DeliveryOutcome.Retry)
+            var result = await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, token).ConfigureAwait(false);
+            result = result.Outcome == DeliveryOutcome.Delivered ? result : result with { Reason = $"{number}: {result.Reason}" };
+            if (result.Outcome != DeliveryOutcome.Retry)
             {
-                To.Settle(notification, [number]);
-                delivery = one.Outcome == DeliveryOutcome.Rejected ? one : delivery;
+                To.MarkCompleted(notification, [number]);
+                delivery = result.Outcome == DeliveryOutcome.Rejected ? result : delivery;
                 continue;
             }
 
-            // The error may be about this number alone, unless Twilio asks to wait.
-            again ??= one;
-            if (one.NotBefore is not null)
+            // The error may affect only this number, so continue with the remaining numbers unless Twilio requested a delay.
+            firstRetry ??= result;
+            if (result.RetryAfter is not null)
             {
-                return one;
+                return result;
             }
         }
 
-        return again ?? delivery;
+        return firstRetry ?? delivery;
     }
 
-    public IEnumerable<KeyValuePair<string, string>> Form(Notification notification, string number) =>
+    public IEnumerable<KeyValuePair<string, string>> CreateFormFields(Notification notification, string number) =>
     [
         new("To", number),
-        new(MessagingService().IsMatch(From) ? "MessagingServiceSid" : "From", From),
-        new("Body", SmsFormatter.Of(notification, Longest)),
+        new(MessagingServiceSidRegex().IsMatch(From) ? "MessagingServiceSid" : "From", From),
+        new("Body", SmsFormatter.Format(notification, MaxLength)),
     ];
 
     [GeneratedRegex("^AC[0-9a-fA-F]{32}$")]
-    private static partial Regex AccountSid();
+    private static partial Regex AccountSidRegex();
 
     [GeneratedRegex("^MG[0-9a-fA-F]{32}$")]
-    private static partial Regex MessagingService();
+    private static partial Regex MessagingServiceSidRegex();
 
     [GeneratedRegex(@"^(\+[1-9][0-9]{4,14}|MG[0-9a-fA-F]{32}|[A-Za-z0-9 ]{1,11})$")]
-    private static partial Regex Sender();
+    private static partial Regex SenderRegex();
 
     [GeneratedRegex(@"^\+[1-9][0-9]{4,14}$")]
-    private static partial Regex Number();
+    private static partial Regex PhoneNumberRegex();
 }

@@ -3,71 +3,74 @@ using ClusterMonitor.Seed.Alerts.Notify.Words;
 namespace ClusterMonitor.Seed.Alerts.Notify.Channels;
 
 /// <summary>
-/// Posts to an address of the web: our own JSON, or the form that Slack's incoming webhooks and those of Mattermost take (<c>{"text":
-/// …}</c>, docs.slack.dev/messaging/sending-messages-using-incoming-webhooks, developers.mattermost.com/integrate/webhooks/incoming).
+/// Posts notifications to a URL, either in the native JSON format or in the incoming webhook format of Slack
+/// (docs.slack.dev/messaging/sending-messages-using-incoming-webhooks) and Mattermost
+/// (developers.mattermost.com/integrate/webhooks/incoming).
 /// </summary>
 internal sealed record WebhookChannel(
     WebAddress Address,
     string Format,
     Secret? Authorization,
     TlsTrust Tls,
-    ChannelDependencies Needs) : IChannel
+    ChannelDependencies Dependencies) : IChannel
 {
     public const string Slack = "slack";
     public const string Mattermost = "mattermost";
-    private const string OwnFormat = "json";
+    private const string JsonFormat = "json";
 
-    /// <summary>Chats cut longer messages, or refuse them.</summary>
-    private const int LongestChat = 3_500;
-
-    /// <summary>Slack answers a word (api.slack.com/changelog/2016-05-17-changes-to-errors-for-incoming-webhooks).</summary>
-    private static readonly HttpService SlackService = new("Slack", (status, said) =>
-        status == HttpStatusCode.RequestEntityTooLarge
-        || (status == HttpStatusCode.BadRequest
-            && (said.StartsWith("invalid_payload", StringComparison.Ordinal) || said.StartsWith("no_text", StringComparison.Ordinal))));
+    /// <summary>Chat services truncate or reject longer messages.</summary>
+    private const int MaxChatTextLength = 3_500;
 
     /// <summary>
-    /// Mattermost answers 400 to a webhook that was deleted as well. Only these ids are about the message (HandleIncomingWebhook in
-    /// server/channels/app/webhook.go); recent versions say <c>general</c> for all, which may be either.
+    /// Slack returns a plain-text error code (api.slack.com/changelog/2016-05-17-changes-to-errors-for-incoming-webhooks).
     /// </summary>
-    private static readonly HttpService MattermostService = new("Mattermost", (status, said) =>
+    private static readonly HttpService SlackService = new("Slack", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
         || (status == HttpStatusCode.BadRequest
-            && HttpService.Says(said, "id", id => id is "web.incoming_webhook.parse.app_error" or "web.incoming_webhook.decode.app_error"
+            && (responseBody.StartsWith("invalid_payload", StringComparison.Ordinal) || responseBody.StartsWith("no_text", StringComparison.Ordinal))));
+
+    /// <summary>
+    /// Mattermost also returns 400 for a deleted webhook. Only the listed error IDs indicate an invalid message (see HandleIncomingWebhook
+    /// in server/channels/app/webhook.go). Recent versions return the ambiguous ID <c>general</c> for all errors.
+    /// </summary>
+    private static readonly HttpService MattermostService = new("Mattermost", (status, responseBody) =>
+        status == HttpStatusCode.RequestEntityTooLarge
+        || (status == HttpStatusCode.BadRequest
+            && HttpService.JsonValueMatches(responseBody, "id", id => id is "web.incoming_webhook.parse.app_error" or "web.incoming_webhook.decode.app_error"
                 or "web.incoming_webhook.text.app_error")));
 
-    private HttpService Service => Format switch { Slack => SlackService, Mattermost => MattermostService, _ => HttpService.Any };
+    private HttpService Service => Format switch { Slack => SlackService, Mattermost => MattermostService, _ => HttpService.Generic };
 
-    public string Where => $"{Format} to {Address.Shown}";
+    public string Destination => $"{Format} to {Address.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs) =>
-        Read(fields, needs, fields.Word("format", OwnFormat, OwnFormat, Slack, Mattermost));
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) =>
+        Read(fields, dependencies, fields.GetChoice("format", JsonFormat, JsonFormat, Slack, Mattermost));
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies needs, string format) => new WebhookChannel(
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies, string format) => new WebhookChannel(
         fields.Address("url"),
         format,
         fields.OptionalSecret("authorization"),
         TlsTrust.Read(fields),
-        needs);
+        dependencies);
 
-    public async Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken token)
     {
-        using var content = HttpPost.Json(Body(notification));
-        using var request = HttpPost.Request(Address.Reveal(vault), notification, content);
-        if (Authorization is not null && !request.Headers.TryAddWithoutValidation("Authorization", vault.Reveal(Authorization)))
+        using var content = HttpPost.CreateJsonContent(CreatePayload(notification));
+        using var request = HttpPost.CreateRequest(Address.Resolve(redactor), notification, content);
+        if (Authorization is not null && !request.Headers.TryAddWithoutValidation("Authorization", redactor.Resolve(Authorization)))
         {
-            return Delivery.Retry($"{Authorization.Place} holds no value of an Authorization header, such as: Bearer …");
+            return DeliveryResult.Retry($"{Authorization.Reference} holds no value of an Authorization header, such as: Bearer …");
         }
 
-        return await HttpPost.SendAsync(request, Service, Tls, Needs, vault, token).ConfigureAwait(false);
+        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, token).ConfigureAwait(false);
     }
 
-    public byte[] Body(Notification notification) => Format switch
+    public byte[] CreatePayload(Notification notification) => Format switch
     {
-        Slack => Chat(ChatText.Of(notification, LongestChat, SlackText.Escape, bold: "*")),
-        Mattermost => Chat(ChatText.Of(notification, LongestChat, Markdown.Escape, bold: "**")),
-        _ => NotificationJson.Of(notification),
+        Slack => CreateChatPayload(ChatText.Format(notification, MaxChatTextLength, SlackText.Escape, boldMarker: "*")),
+        Mattermost => CreateChatPayload(ChatText.Format(notification, MaxChatTextLength, Markdown.Escape, boldMarker: "**")),
+        _ => NotificationJson.Serialize(notification),
     };
 
-    private static byte[] Chat(string text) => NotificationJson.Write(json => json.WriteString("text", text));
+    private static byte[] CreateChatPayload(string text) => NotificationJson.Write(json => json.WriteString("text", text));
 }

@@ -3,167 +3,171 @@ namespace ClusterMonitor.Seed.Alerts.Notify.Sending;
 internal sealed record Attempt(Receiver Receiver, Notification Notification);
 
 /// <summary>
-/// All notifications that this process has to deliver, a lane for each receiver, and the results of the latest ones. It outlives the actor
-/// that uses it, so an actor that fails and restarts sends nothing twice. Pure: time and random numbers are passed in; times are of the
-/// steady clock.
+/// Holds the pending notifications of this process in one queue per receiver, along with recent delivery results. The instance outlives the
+/// sender actor, so an actor restart does not cause duplicates. The caller supplies monotonic timestamps and random numbers.
 /// </summary>
-internal sealed class NotificationQueue(RetryPolicy plan)
+internal sealed class NotificationQueue(RetryPolicy retryPolicy)
 {
-    /// <summary>Number of ended notifications that are remembered, so that they are not sent when they are repeated.</summary>
-    public const int MostEnded = 20_000;
+    /// <summary>The maximum number of completed notifications retained for deduplication.</summary>
+    public const int MaxCompletedEntries = 20_000;
 
-    private readonly Dictionary<string, ReceiverQueue> _lanes = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _waiting = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, NotificationEnded> _ended = new(StringComparer.Ordinal);
-    private readonly Queue<string> _endedOrder = new();
-    private readonly Dictionary<string, string> _firstMessages = new(StringComparer.Ordinal); // by thread
-    private List<DeliveryEvent> _news = [];
+    private readonly Dictionary<string, ReceiverQueue> _receiverQueues = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _pendingKeys = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, NotificationEnded> _completed = new(StringComparer.Ordinal);
+    private readonly Queue<string> _completionOrder = new();
+    private readonly Dictionary<string, string> _firstMessageIds = new(StringComparer.Ordinal); // Keyed by thread.
+    private List<DeliveryEvent> _events = [];
     private ReceiverSet _receivers = ReceiverSet.Empty;
-    private bool _sends;
+    private bool _isSending;
 
-    public bool IsEmpty => _waiting.Count == 0;
+    public bool IsEmpty => _pendingKeys.Count == 0;
 
-    public IReadOnlyList<DeliveryEvent> TakeNews()
+    public IReadOnlyList<DeliveryEvent> DrainEvents()
     {
-        var news = _news;
-        _news = [];
-        return news;
-    }
-
-    /// <summary>Adds a notification. For one that has ended, the end is reported again: the report may have been lost.</summary>
-    public void Add(Notification notification, TimeSpan now)
-    {
-        if (_ended.TryGetValue(notification.Key, out var ended))
-        {
-            _news.Add(ended);
-        }
-        else if (_waiting.Add(notification.Key) && Lane(notification.Receiver).Add(notification, now) is { } oldest)
-        {
-            End(new NotificationEnded(
-                oldest.Key, oldest.Receiver, false, $"more than {ReceiverQueue.MostPages} messages wait for {oldest.Receiver}"));
-        }
+        var events = _events;
+        _events = [];
+        return events;
     }
 
     /// <summary>
-    /// Uses the receivers of the file that was read. A receiver with the same definition stays, with its open connection.
+    /// Enqueues a notification. If the notification has already completed, the completion event is raised again because the original event
+    /// may have been lost.
     /// </summary>
-    /// <returns>Receivers that are no longer used.</returns>
-    public IReadOnlyList<Receiver> Use(ReceiverSet read)
+    public void Add(Notification notification, TimeSpan now)
     {
-        var before = _receivers.ByName;
-        _sends = true;
-        _receivers = new ReceiverSet(read.ByName.ToImmutableSortedDictionary(
-            r => r.Key,
-            r => before.GetValueOrDefault(r.Key) is { } old && old.Definition == r.Value.Definition ? old : r.Value,
-            StringComparer.Ordinal));
-        foreach (var (name, lane) in _lanes)
+        if (_completed.TryGetValue(notification.Key, out var completion))
         {
-            var now = _receivers.ByName.GetValueOrDefault(name);
-            if (now is null)
+            _events.Add(completion);
+        }
+        else if (_pendingKeys.Add(notification.Key) && GetOrCreateQueue(notification.Receiver).Add(notification, now) is { } oldest)
+        {
+            Complete(new NotificationEnded(
+                oldest.Key, oldest.Receiver, false, $"more than {ReceiverQueue.MaxPendingNotifications} messages wait for {oldest.Receiver}"));
+        }
+    }
+
+    /// <summary>Applies a reloaded receiver configuration. Unchanged receivers are reused so that their connections stay open.</summary>
+    /// <returns>The receivers that are no longer in use.</returns>
+    public IReadOnlyList<Receiver> UpdateReceivers(ReceiverSet receivers)
+    {
+        var previous = _receivers.ByName;
+        _isSending = true;
+        _receivers = new ReceiverSet(receivers.ByName.ToImmutableSortedDictionary(
+            r => r.Key,
+            r => previous.GetValueOrDefault(r.Key) is { } old && old.Definition == r.Value.Definition ? old : r.Value,
+            StringComparer.Ordinal));
+        foreach (var (name, queue) in _receiverQueues)
+        {
+            var current = _receivers.ByName.GetValueOrDefault(name);
+            if (current is null)
             {
-                Note(lane.Forget(name));
+                AddEvent(queue.ClearFailure(name));
             }
-            else if (now != before.GetValueOrDefault(name))
+            else if (current != previous.GetValueOrDefault(name))
             {
-                lane.TryAtOnce();
+                queue.ResetBackoff();
             }
         }
 
-        return [.. before.Values.Except(_receivers.ByName.Values)];
+        return [.. previous.Values.Except(_receivers.ByName.Values)];
     }
 
-    /// <summary>Another seed delivers the waiting notifications. An attempt in progress is not repeated.</summary>
-    /// <returns>Number of dropped notifications.</returns>
+    /// <summary>
+    /// Stops sending and drops pending notifications so that another seed can deliver them. Attempts in progress are not retried.
+    /// </summary>
+    /// <returns>The number of dropped notifications.</returns>
     public int Stop()
     {
-        _sends = false;
-        var dropped = _lanes.Values.SelectMany(lane => lane.Clear()).ToList();
-        dropped.ForEach(notification => _waiting.Remove(notification.Key));
+        _isSending = false;
+        var dropped = _receiverQueues.Values.SelectMany(queue => queue.Clear()).ToList();
+        dropped.ForEach(notification => _pendingKeys.Remove(notification.Key));
         return dropped.Count;
     }
 
-    /// <summary>The attempts to make now; each is in progress until <see cref="Ended"/>.</summary>
-    public IReadOnlyList<Attempt> Next(TimeSpan now)
+    /// <summary>Returns the attempts that are due. Each attempt remains in progress until <see cref="CompleteAttempt"/> is called.</summary>
+    public IReadOnlyList<Attempt> StartDueAttempts(TimeSpan now)
     {
         var attempts = new List<Attempt>();
-        foreach (var (name, lane) in _sends ? _lanes.ToList() : [])
+        foreach (var (name, queue) in _isSending ? _receiverQueues.ToList() : [])
         {
             if (!_receivers.ByName.TryGetValue(name, out var receiver))
             {
-                foreach (var notification in lane.Clear())
+                foreach (var notification in queue.Clear())
                 {
-                    End(new NotificationEnded(notification.Key, name, false, $"there is no receiver {name}"));
+                    Complete(new NotificationEnded(notification.Key, name, false, $"there is no receiver {name}"));
                 }
             }
-            else if (lane.Next(now) is { } notification)
+            else if (queue.StartNextAttempt(now) is { } notification)
             {
-                attempts.Add(new Attempt(receiver, Answering(notification)));
+                attempts.Add(new Attempt(receiver, WithReplyTarget(notification)));
             }
 
-            if (lane.IsEmpty && lane.Broken is null)
+            if (queue.IsEmpty && queue.Failure is null)
             {
-                _lanes.Remove(name);
+                _receiverQueues.Remove(name);
             }
         }
 
         return attempts;
     }
 
-    /// <returns>Whether the notification will be tried again.</returns>
-    public bool Ended(string receiver, Delivery delivery, TimeSpan now, DateTimeOffset wall, double die)
+    /// <returns>True if the notification will be retried.</returns>
+    public bool CompleteAttempt(string receiver, DeliveryResult delivery, TimeSpan now, DateTimeOffset utcNow, double jitter)
     {
-        var verdict = _lanes[receiver].Ended(delivery, now, wall, die);
-        Note(verdict.News);
-        if (verdict.Settled is { } notification)
+        var result = _receiverQueues[receiver].CompleteAttempt(delivery, now, utcNow, jitter);
+        AddEvent(result.Event);
+        if (result.Completed is { } notification)
         {
-            End(new NotificationEnded(notification.Key, receiver, verdict.Delivered, verdict.Why) { MessageId = delivery.MessageId });
+            Complete(new NotificationEnded(notification.Key, receiver, result.Delivered, result.Reason) { MessageId = delivery.MessageId });
             return false;
         }
 
-        if (!_sends)
+        if (!_isSending)
         {
             Stop();
         }
 
-        return _sends;
+        return _isSending;
     }
 
-    private void End(NotificationEnded ended)
+    private void Complete(NotificationEnded completion)
     {
-        _waiting.Remove(ended.Key);
-        _news.Add(ended);
-        _ended[ended.Key] = ended;
-        _endedOrder.Enqueue(ended.Key);
-        _ = ended.MessageId.Length > 0 && _firstMessages.TryAdd(Notification.ThreadOf(ended.Key), ended.MessageId);
-        if (_endedOrder.Count > MostEnded)
+        _pendingKeys.Remove(completion.Key);
+        _events.Add(completion);
+        _completed[completion.Key] = completion;
+        _completionOrder.Enqueue(completion.Key);
+        _ = completion.MessageId.Length > 0 && _firstMessageIds.TryAdd(Notification.GetThreadId(completion.Key), completion.MessageId);
+        if (_completionOrder.Count > MaxCompletedEntries)
         {
-            var oldest = _endedOrder.Dequeue();
-            _ended.Remove(oldest);
-            _firstMessages.Remove(Notification.ThreadOf(oldest));
+            var oldest = _completionOrder.Dequeue();
+            _completed.Remove(oldest);
+            _firstMessageIds.Remove(Notification.GetThreadId(oldest));
         }
     }
 
-    /// <summary>One that was planned before the first message was delivered doesn't know yet what it answers.</summary>
-    private Notification Answering(Notification notification) =>
-        notification.FirstMessage.Length == 0 && _firstMessages.TryGetValue(notification.Thread, out var first)
-            ? notification with { FirstMessage = first }
+    /// <summary>
+    /// Fills in the message ID to reply to for notifications that were created before the first message of the thread was delivered.
+    /// </summary>
+    private Notification WithReplyTarget(Notification notification) =>
+        notification.FirstMessageId.Length == 0 && _firstMessageIds.TryGetValue(notification.ThreadId, out var firstMessageId)
+            ? notification with { FirstMessageId = firstMessageId }
             : notification;
 
-    private void Note(DeliveryEvent? news)
+    private void AddEvent(DeliveryEvent? deliveryEvent)
     {
-        if (news is not null)
+        if (deliveryEvent is not null)
         {
-            _news.Add(news);
+            _events.Add(deliveryEvent);
         }
     }
 
-    private ReceiverQueue Lane(string receiver)
+    private ReceiverQueue GetOrCreateQueue(string receiver)
     {
-        if (!_lanes.TryGetValue(receiver, out var lane))
+        if (!_receiverQueues.TryGetValue(receiver, out var queue))
         {
-            _lanes.Add(receiver, lane = new ReceiverQueue(plan));
+            _receiverQueues.Add(receiver, queue = new ReceiverQueue(retryPolicy));
         }
 
-        return lane;
+        return queue;
     }
 }

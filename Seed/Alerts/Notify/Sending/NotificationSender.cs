@@ -1,51 +1,51 @@
 namespace ClusterMonitor.Seed.Alerts.Notify.Sending;
 
-/// <param name="Channels">The surroundings of channels; its clock is the sender's too.</param>
-/// <param name="Dice">For the jitter of pauses; used by the sender alone.</param>
-internal sealed record NotificationSenderDependencies(ICanTell Alerts, ChannelDependencies Channels, Random Dice)
+/// <param name="Channels">The channel dependencies, which also provide the sender's clock.</param>
+/// <param name="Random">The source of retry jitter. Must not be shared with other components.</param>
+internal sealed record NotificationSenderDependencies(ICanTell Alerts, ChannelDependencies Channels, Random Random)
 {
-    /// <summary>Interval of checks for the end of pauses, while a notification waits.</summary>
-    public TimeSpan TickEvery { get; init; } = TimeSpan.FromMilliseconds(500);
+    /// <summary>The interval at which pending notifications are checked for expired retry delays.</summary>
+    public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 }
 
 /// <summary>
-/// Delivers notifications to people: tries, waits, tries again, and reports the result of each to alerts. It writes nothing: notifications
-/// that are not delivered when the process ends are in the book of alerts, and the next process gets them again.
+/// Delivers notifications with retries and reports each result to the alerts actor. This actor persists nothing. Undelivered notifications
+/// remain in the alert state and are resubmitted after a process restart.
 /// </summary>
 internal sealed class NotificationSender : ReceiveActor, IWithTimers
 {
     private readonly NotificationQueue _queue;
-    private readonly NotificationSenderDependencies _needs;
+    private readonly NotificationSenderDependencies _dependencies;
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
-    /// <param name="queue">The notifications; the same object when this actor fails and restarts.</param>
-    public NotificationSender(NotificationQueue queue, NotificationSenderDependencies needs)
+    /// <param name="queue">The notification queue. The same instance is reused across actor restarts.</param>
+    public NotificationSender(NotificationQueue queue, NotificationSenderDependencies dependencies)
     {
         _queue = queue;
-        _needs = needs;
+        _dependencies = dependencies;
         Receive<SendNotification>(send =>
         {
             _queue.Add(send.Notification, Now);
-            GoOn();
+            ProcessQueue();
         });
         Receive<UseReceivers>(use =>
         {
-            foreach (var gone in _queue.Use(use.Receivers))
+            foreach (var removed in _queue.UpdateReceivers(use.Receivers))
             {
-                _ = gone.Channel.LeaveAsync();
+                _ = removed.Channel.DisconnectAsync();
             }
 
-            GoOn();
+            ProcessQueue();
         });
         Receive<StopSending>(_ =>
         {
-            if (_queue.Stop() is > 0 and var left)
+            if (_queue.Stop() is > 0 and var droppedCount)
             {
-                _log.Info("Left to the seed that speaks to people now: {Count} messages", left);
+                _log.Info("Left to the seed that speaks to people now: {Count} messages", droppedCount);
             }
         });
-        Receive<AttemptEnded>(Take);
-        Receive<Tick>(_ => GoOn());
+        Receive<AttemptEnded>(HandleAttemptEnded);
+        Receive<Tick>(_ => ProcessQueue());
     }
 
     private enum Tick
@@ -55,37 +55,37 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private TimeProvider Clock => _needs.Channels.Clock;
+    private TimeProvider Clock => _dependencies.Channels.Clock;
 
     private TimeSpan Now => Clock.GetElapsedTime(0);
 
-    protected override void PreStart() => GoOn();
+    protected override void PreStart() => ProcessQueue();
 
-    private void Take(AttemptEnded ended)
+    private void HandleAttemptEnded(AttemptEnded ended)
     {
-        if (_queue.Ended(ended.Receiver, ended.Delivery, Now, Clock.GetUtcNow(), _needs.Dice.NextDouble()))
+        if (_queue.CompleteAttempt(ended.Receiver, ended.Delivery, Now, Clock.GetUtcNow(), _dependencies.Random.NextDouble()))
         {
-            _log.Info("{Receiver} could not be reached, will be tried again: {Why}", ended.Receiver, ended.Delivery.Why);
+            _log.Info("{Receiver} could not be reached, will be tried again: {Why}", ended.Receiver, ended.Delivery.Reason);
         }
 
-        GoOn();
+        ProcessQueue();
     }
 
-    private void GoOn()
+    private void ProcessQueue()
     {
-        foreach (var (receiver, notification) in _queue.Next(Now))
+        foreach (var (receiver, notification) in _queue.StartDueAttempts(Now))
         {
-            receiver.TryAsync(notification, _needs.Channels).PipeTo(
+            receiver.TrySendAsync(notification, _dependencies.Channels).PipeTo(
                 Self,
                 Self,
                 delivery => new AttemptEnded(receiver.Name, delivery),
-                e => new AttemptEnded(receiver.Name, Delivery.Retry(e.Message)));
+                e => new AttemptEnded(receiver.Name, DeliveryResult.Retry(e.Message)));
         }
 
-        foreach (var news in _queue.TakeNews())
+        foreach (var deliveryEvent in _queue.DrainEvents())
         {
-            Log(news);
-            _needs.Alerts.Tell(news, Self);
+            LogDeliveryEvent(deliveryEvent);
+            _dependencies.Alerts.Tell(deliveryEvent, Self);
         }
 
         if (_queue.IsEmpty)
@@ -94,21 +94,21 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
         }
         else if (!Timers.IsTimerActive(Tick.Instance))
         {
-            Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, _needs.TickEvery);
+            Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, _dependencies.TickInterval);
         }
     }
 
-    private void Log(DeliveryEvent news)
+    private void LogDeliveryEvent(DeliveryEvent deliveryEvent)
     {
-        if (news is NotificationEnded { Delivered: false } lost)
+        if (deliveryEvent is NotificationEnded { Delivered: false } failed)
         {
-            _log.Error("Message {Key} to {Receiver} was not delivered: {Why}", lost.Key, lost.Receiver, lost.Remark);
+            _log.Error("Message {Key} to {Receiver} was not delivered: {Why}", failed.Key, failed.Receiver, failed.Detail);
         }
-        else if (news is NotificationEnded { Remark.Length: > 0 } remarked)
+        else if (deliveryEvent is NotificationEnded { Detail.Length: > 0 } delivered)
         {
-            _log.Warning("Message {Key} to {Receiver} was delivered, {Remark}", remarked.Key, remarked.Receiver, remarked.Remark);
+            _log.Warning("Message {Key} to {Receiver} was delivered, {Remark}", delivered.Key, delivered.Receiver, delivered.Detail);
         }
     }
 
-    private sealed record AttemptEnded(string Receiver, Delivery Delivery);
+    private sealed record AttemptEnded(string Receiver, DeliveryResult Delivery);
 }

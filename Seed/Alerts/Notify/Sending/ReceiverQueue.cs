@@ -1,32 +1,32 @@
 namespace ClusterMonitor.Seed.Alerts.Notify.Sending;
 
 /// <summary>
-/// The state of one receiver since this process started: its failures, the end of its pause, and the failures of each of its
-/// notifications. One attempt at a time, so that notifications arrive in order. Times are of the steady clock.
+/// Tracks the pending notifications, failure counts and retry delay of one receiver. Only one attempt runs at a time to preserve delivery
+/// order. Timestamps are monotonic.
 /// </summary>
-internal sealed class ReceiverQueue(RetryPolicy plan)
+internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
 {
-    public const int MostPages = 10_000;
+    public const int MaxPendingNotifications = 10_000;
 
-    private readonly List<Waiting> _notifications = [];
-    private int _failures;
-    private DateTimeOffset _since;
-    private string? _told;
+    private readonly List<PendingNotification> _notifications = [];
+    private int _consecutiveFailures;
+    private DateTimeOffset _failingSince;
+    private string? _reportedError;
     private TimeSpan _notBefore = TimeSpan.MinValue;
-    private bool _isOutdated;
+    private bool _isAttemptStale;
 
     public Notification? InFlight { get; private set; }
 
     public bool IsEmpty => _notifications.Count == 0;
 
-    /// <summary>The reported failure of the receiver; null while it works.</summary>
-    public ReceiverFailed? Broken { get; private set; }
+    /// <summary>The last reported failure, or null if the receiver is healthy.</summary>
+    public ReceiverFailed? Failure { get; private set; }
 
-    /// <returns>The oldest notification, which is given up when there are too many; else null.</returns>
+    /// <returns>The oldest notification if it was dropped because the queue is full; otherwise, null.</returns>
     public Notification? Add(Notification notification, TimeSpan now)
     {
-        _notifications.Add(new Waiting(notification, now));
-        if (_notifications.Count <= MostPages)
+        _notifications.Add(new PendingNotification(notification, now));
+        if (_notifications.Count <= MaxPendingNotifications)
         {
             return null;
         }
@@ -37,119 +37,123 @@ internal sealed class ReceiverQueue(RetryPolicy plan)
     }
 
     /// <summary>
-    /// Its settings were changed: a failed notification may work now, and the result of an attempt with the old ones doesn't count.
+    /// Clears the retry delay after a configuration change. A failed attempt that used the previous configuration does not start a new
+    /// delay.
     /// </summary>
-    public void TryAtOnce()
+    public void ResetBackoff()
     {
         _notBefore = TimeSpan.MinValue;
-        _isOutdated = InFlight is not null;
+        _isAttemptStale = InFlight is not null;
     }
 
-    /// <summary>The next notification to try now, or null. It is in flight until <see cref="Ended"/>.</summary>
-    public Notification? Next(TimeSpan now)
+    /// <summary>
+    /// Returns the next notification that is due, or null if there is none. The notification is in flight until <see cref="CompleteAttempt"/> is
+    /// called.
+    /// </summary>
+    public Notification? StartNextAttempt(TimeSpan now)
     {
         if (InFlight is not null || now < _notBefore)
         {
             return null;
         }
 
-        return InFlight = Choose()?.Notification;
+        return InFlight = SelectNext()?.Notification;
     }
 
-    /// <param name="die">A random number from 0 to 1, for the spread.</param>
-    public AttemptResult Ended(Delivery delivery, TimeSpan now, DateTimeOffset wall, double die)
+    /// <param name="jitter">A random number between 0 and 1 used for jitter.</param>
+    public AttemptResult CompleteAttempt(DeliveryResult delivery, TimeSpan now, DateTimeOffset utcNow, double jitter)
     {
-        var at = _notifications.FindIndex(w => ReferenceEquals(w.Notification, InFlight));
-        var waiting = _notifications[at];
-        var isOutdated = _isOutdated;
+        var index = _notifications.FindIndex(w => ReferenceEquals(w.Notification, InFlight));
+        var pending = _notifications[index];
+        var isStale = _isAttemptStale;
         InFlight = null;
-        _isOutdated = false;
+        _isAttemptStale = false;
         if (delivery.Outcome == DeliveryOutcome.Delivered)
         {
-            _notifications.RemoveAt(at);
-            return new AttemptResult(waiting.Notification, true, delivery.Why, Mend(waiting.Notification.Receiver));
+            _notifications.RemoveAt(index);
+            return new AttemptResult(pending.Notification, true, delivery.Reason, MarkRecovered(pending.Notification.Receiver));
         }
 
-        _since = _failures == 0 ? wall : _since;
-        _failures++;
-        waiting.Failures++;
-        var tooOld = now - waiting.Since >= plan.GiveUpAfter;
-        if (delivery.Outcome == DeliveryOutcome.Rejected || tooOld)
+        _failingSince = _consecutiveFailures == 0 ? utcNow : _failingSince;
+        _consecutiveFailures++;
+        pending.Failures++;
+        var isExpired = now - pending.EnqueuedAt >= retryPolicy.MaxRetryDuration;
+        if (delivery.Outcome == DeliveryOutcome.Rejected || isExpired)
         {
-            // The next one may pass: what was wrong was wrong with this.
-            _notifications.RemoveAt(at);
-            var why = tooOld ? $"given up: {delivery.Why}" : delivery.Why;
-            return new AttemptResult(waiting.Notification, false, why, Break(waiting.Notification.Receiver, delivery.Why, now: true));
+            // The failure is specific to this notification, so the next one is attempted without a delay.
+            _notifications.RemoveAt(index);
+            var reason = isExpired ? $"given up: {delivery.Reason}" : delivery.Reason;
+            return new AttemptResult(pending.Notification, false, reason, MarkFailed(pending.Notification.Receiver, delivery.Reason, immediately: true));
         }
 
-        var pause = plan.Pause(_failures, die);
-        _notBefore = isOutdated ? TimeSpan.MinValue : now + (delivery.NotBefore is { } wanted && wanted > pause ? wanted : pause);
-        return new AttemptResult(null, false, delivery.Why, Break(waiting.Notification.Receiver, delivery.Why, now: delivery.IsConfigError));
+        var delay = retryPolicy.GetDelay(_consecutiveFailures, jitter);
+        _notBefore = isStale ? TimeSpan.MinValue : now + (delivery.RetryAfter is { } retryAfter && retryAfter > delay ? retryAfter : delay);
+        return new AttemptResult(null, false, delivery.Reason, MarkFailed(pending.Notification.Receiver, delivery.Reason, immediately: delivery.IsConfigError));
     }
 
-    /// <summary>The receiver was removed, so it is not broken either.</summary>
-    public ReceiverRecovered? Forget(string receiver) => Mend(receiver);
+    /// <summary>Clears the failure state of a receiver that was removed from the configuration.</summary>
+    public ReceiverRecovered? ClearFailure(string receiver) => MarkRecovered(receiver);
 
-    /// <summary>Removes all notifications that are not in flight: the receiver was removed.</summary>
+    /// <summary>Removes and returns all notifications that are not in flight.</summary>
     public IReadOnlyList<Notification> Clear()
     {
-        var gone = _notifications.Where(w => !ReferenceEquals(w.Notification, InFlight)).Select(w => w.Notification).ToList();
+        var removed = _notifications.Where(w => !ReferenceEquals(w.Notification, InFlight)).Select(w => w.Notification).ToList();
         _notifications.RemoveAll(w => !ReferenceEquals(w.Notification, InFlight));
-        return gone;
+        return removed;
     }
 
     /// <summary>
-    /// The oldest of those that failed least: one that never passes must not block the others. But messages about an alert
-    /// stay in order, so a notification that shares an alert with one before it waits for that.
+    /// Selects the oldest notification with the fewest failures, so that a permanently failing notification does not block the queue.
+    /// Notifications that share an alert are always delivered in order.
     /// </summary>
-    private Waiting? Choose()
+    private PendingNotification? SelectNext()
     {
-        Waiting? best = null;
-        var before = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var waiting in _notifications)
+        PendingNotification? best = null;
+        var earlierAlertIds = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var pending in _notifications)
         {
-            if (!waiting.Notification.Alerts.Any(a => before.Contains(a.Id)) && (best is null || waiting.Failures < best.Failures))
+            if (!pending.Notification.Alerts.Any(a => earlierAlertIds.Contains(a.Id)) && (best is null || pending.Failures < best.Failures))
             {
-                best = waiting;
+                best = pending;
                 if (best.Failures == 0)
                 {
                     break;
                 }
             }
 
-            before.UnionWith(waiting.Notification.Alerts.Select(a => a.Id));
+            earlierAlertIds.UnionWith(pending.Notification.Alerts.Select(a => a.Id));
         }
 
         return best;
     }
 
-    private ReceiverRecovered? Mend(string receiver)
+    private ReceiverRecovered? MarkRecovered(string receiver)
     {
-        _failures = 0;
-        _told = null;
+        _consecutiveFailures = 0;
+        _reportedError = null;
         _notBefore = TimeSpan.MinValue;
-        var wasBroken = Broken is not null;
-        Broken = null;
-        return wasBroken ? new ReceiverRecovered(receiver) : null;
+        var wasFailing = Failure is not null;
+        Failure = null;
+        return wasFailing ? new ReceiverRecovered(receiver) : null;
     }
 
-    private ReceiverFailed? Break(string receiver, string why, bool now)
+    private ReceiverFailed? MarkFailed(string receiver, string reason, bool immediately)
     {
-        if ((!now && _failures < plan.BrokenAfter) || why == _told)
+        if ((!immediately && _consecutiveFailures < retryPolicy.FailureThreshold) || reason == _reportedError)
         {
             return null;
         }
 
-        _told = why;
-        return Broken = new ReceiverFailed(receiver, why, _since);
+        _reportedError = reason;
+        return Failure = new ReceiverFailed(receiver, reason, _failingSince);
     }
 
-    private sealed record Waiting(Notification Notification, TimeSpan Since)
+    private sealed record PendingNotification(Notification Notification, TimeSpan EnqueuedAt)
     {
         public int Failures { get; set; }
     }
 }
 
-/// <param name="Settled">The notification that is settled, or null if it will be retried.</param>
-/// <param name="News">The receiver has failed or recovered; null when that is unchanged.</param>
-internal sealed record AttemptResult(Notification? Settled, bool Delivered, string Why, DeliveryEvent? News);
+/// <param name="Completed">The completed notification, or null if it will be retried.</param>
+/// <param name="Event">The receiver failure or recovery event, or null if the receiver state is unchanged.</param>
+internal sealed record AttemptResult(Notification? Completed, bool Delivered, string Reason, DeliveryEvent? Event);

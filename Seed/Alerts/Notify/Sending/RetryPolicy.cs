@@ -1,18 +1,23 @@
 namespace ClusterMonitor.Seed.Alerts.Notify.Sending;
 
-/// <summary>When to try again, and when a receiver counts as broken. Pure: dice are handed in.</summary>
-/// <param name="First">After the first failure.</param>
-/// <param name="Longest">Never longer than that.</param>
-/// <param name="BrokenAfter">Failures in a row; the first may be a greylisting or a restart on the other side.</param>
-/// <param name="GiveUpAfter">How long a notification is tried, in time of this process: what is older helps nobody.</param>
-internal sealed record RetryPolicy(TimeSpan First, TimeSpan Longest, int BrokenAfter, TimeSpan GiveUpAfter)
+/// <summary>Defines the retry backoff and the threshold at which a receiver is reported as failing.</summary>
+/// <param name="InitialDelay">The delay after the first failure.</param>
+/// <param name="MaxDelay">The maximum delay before jitter is applied.</param>
+/// <param name="FailureThreshold">
+/// The number of consecutive failures before the receiver is reported as failing. A single failure may be caused by greylisting or a remote
+/// restart.
+/// </param>
+/// <param name="MaxRetryDuration">How long this process retries a notification before dropping it as stale.</param>
+internal sealed record RetryPolicy(TimeSpan InitialDelay, TimeSpan MaxDelay, int FailureThreshold, TimeSpan MaxRetryDuration)
 {
-    private const double Spread = 0.2;
+    private const double JitterFactor = 0.2;
 
-    /// <summary>5 s, doubled to 10 min; broken at the third failure; a notification is given up after three days.</summary>
+    /// <summary>
+    /// Backs off from 5 seconds to 10 minutes, reports a receiver after three failures, and drops a notification after three days.
+    /// </summary>
     public static RetryPolicy Default { get; } = new(TimeSpan.FromSeconds(5), TimeSpan.FromMinutes(10), 3, TimeSpan.FromDays(3));
 
-    /// <summary>Doubled with each failure, 20 % more or less, so that many senders do not come back as one.</summary>
-    /// <param name="die">A random number from 0 to 1, for the spread.</param>
-    public TimeSpan Pause(int failures, double die) => new ExponentialBackoff(First, Longest).After(failures) * (1 + (Spread * ((2 * die) - 1)));
+    /// <summary>Returns a delay that doubles with each failure, with 20% jitter to prevent senders from retrying simultaneously.</summary>
+    /// <param name="jitter">A random number between 0 and 1 used for jitter.</param>
+    public TimeSpan GetDelay(int failures, double jitter) => new ExponentialBackoff(InitialDelay, MaxDelay).GetDelay(failures) * (1 + (JitterFactor * ((2 * jitter) - 1)));
 }

@@ -1,31 +1,30 @@
 namespace ClusterMonitor.Seed.Alerts.Notify.Sending;
 
-// Messages between alerts and the sender of notifications.
 
-/// <summary>alerts -> sender: deliver this notification. Its key identifies it: repeated, it is sent once.</summary>
+/// <summary>Requests delivery of a notification. Requests are deduplicated by notification key.</summary>
 internal sealed record SendNotification(Notification Notification);
 
-/// <summary>alerts -> sender: these are the receivers from now on. Until it hears of receivers, the sender sends nothing.</summary>
+/// <summary>Replaces the set of receivers. The sender does not deliver any notifications until it receives this message.</summary>
 internal sealed record UseReceivers(ReceiverSet Receivers);
 
-/// <summary>alerts -> sender: another seed sends notifications from now on, also those that wait here.</summary>
+/// <summary>Stops delivery because another seed has taken over, including the notifications that are pending on this seed.</summary>
 internal sealed record StopSending;
 
-/// <summary>sender -> alerts: what became of a notification or of a receiver.</summary>
+/// <summary>The base type for notification and receiver events that the sender reports to the alerts actor.</summary>
 internal abstract record DeliveryEvent;
 
-/// <summary>The notification will not be tried again.</summary>
-/// <param name="Remark">Why it was not delivered, or what the receiver's server remarked; may be empty.</param>
-internal sealed record NotificationEnded(string Key, string Receiver, bool Delivered, string Remark) : DeliveryEvent
+/// <summary>Indicates that a notification was delivered or dropped and will not be retried.</summary>
+/// <param name="Detail">The failure reason or a warning from the remote server. May be empty.</param>
+internal sealed record NotificationEnded(string Key, string Receiver, bool Delivered, string Detail) : DeliveryEvent
 {
-    /// <summary>As in <see cref="Delivery.MessageId"/>.</summary>
+    /// <summary>The message ID from <see cref="DeliveryResult.MessageId"/>.</summary>
     public string MessageId { get; init; } = "";
 }
 
-/// <summary>Nothing reaches this receiver. Said once, and again when the error changes.</summary>
-/// <param name="Error">One line without secrets.</param>
-/// <param name="Since">Time of the first of its failures in a row.</param>
+/// <summary>Indicates that deliveries to a receiver are failing. Raised once, and again whenever the error changes.</summary>
+/// <param name="Error">A single-line error message with secrets redacted.</param>
+/// <param name="Since">The time of the first consecutive failure.</param>
 internal sealed record ReceiverFailed(string Receiver, string Error, DateTimeOffset Since) : DeliveryEvent;
 
-/// <summary>A broken receiver works again, or was removed from the rules' file.</summary>
+/// <summary>Indicates that a failing receiver has recovered or was removed from the rules file.</summary>
 internal sealed record ReceiverRecovered(string Receiver) : DeliveryEvent;

@@ -1,49 +1,49 @@
 namespace ClusterMonitor.Seed.Alerts.Notify.Words;
 
 /// <summary>
-/// A notification as a text of limited length: the subject, as many alerts as fit in a line each, the number of the others, and how to
-/// acknowledge them.
+/// Formats a notification as length-limited text with the subject, one line for each alert that fits, the number of omitted alerts, and the
+/// acknowledge command.
 /// </summary>
 internal static class ChatText
 {
-    private const int MostNamed = 45;
+    private const int MaxListedAlerts = 45;
 
-    /// <summary>For the line that counts the others.</summary>
-    private const int RoomForMore = 24;
+    /// <summary>The space reserved for the line that reports the number of omitted alerts.</summary>
+    private const int OverflowLineLength = 24;
 
-    /// <param name="most">UTF-16 units of the whole text.</param>
-    /// <param name="encode">Takes the service's syntax out of a line; null: it has none.</param>
-    /// <param name="bold">Stands on both sides of the subject.</param>
-    public static string Of(Notification notification, int most, Func<string, string>? encode = null, string bold = "")
+    /// <param name="maxLength">The maximum length of the text in UTF-16 code units.</param>
+    /// <param name="escape">Escapes the markup of the chat service, or null for plain text.</param>
+    /// <param name="boldMarker">The marker placed before and after the subject.</param>
+    public static string Format(Notification notification, int maxLength, Func<string, string>? escape = null, string boldMarker = "")
     {
-        encode ??= line => line;
-        var subject = $"{bold}{encode(NotificationText.Subject(notification))}{bold}";
-        return subject + Below(notification, most - subject.Length, encode, NotificationText.SubjectSaysAll(notification) ? 1 : 0);
+        escape ??= line => line;
+        var subject = $"{boldMarker}{escape(NotificationText.FormatSubject(notification))}{boldMarker}";
+        return subject + FormatBody(notification, maxLength - subject.Length, escape, NotificationText.SubjectContainsAlertText(notification) ? 1 : 0);
     }
 
-    /// <summary>The same for services that show the subject as a title; never empty.</summary>
-    public static string WithoutSubject(Notification notification, int most) =>
-        Below(notification, most, line => line, named: 0) is { Length: > 0 } text ? text[1..] : NotificationText.Title(notification);
+    /// <summary>Formats a notification for services that display the subject as a separate title. The result is never empty.</summary>
+    public static string FormatWithoutSubject(Notification notification, int maxLength) =>
+        FormatBody(notification, maxLength, line => line, listedCount: 0) is { Length: > 0 } text ? text[1..] : NotificationText.FormatTitle(notification);
 
-    private static string Below(Notification notification, int most, Func<string, string> encode, int named)
+    private static string FormatBody(Notification notification, int maxLength, Func<string, string> escape, int listedCount)
     {
-        var end = NotificationText.Acknowledge(notification) is { } acknowledge ? $"\n{encode(acknowledge)}" : "";
+        var footer = NotificationText.FormatAcknowledgeHint(notification) is { } acknowledgeHint ? $"\n{escape(acknowledgeHint)}" : "";
 
-        // Chats make a link of it as it is. Escaped signs would break it.
-        end += NotificationText.See(notification) is { } see ? $"\n{see}" : "";
+        // The URL is not escaped because escaping would break automatic link detection.
+        footer += NotificationText.FormatLinkLine(notification) is { } linkLine ? $"\n{linkLine}" : "";
         var text = new StringBuilder();
-        foreach (var alert in notification.Alerts.Skip(named).Take(MostNamed))
+        foreach (var alert in notification.Alerts.Skip(listedCount).Take(MaxListedAlerts))
         {
-            var line = encode(TextSanitizer.Short(NotificationText.AlertLine(alert), most / 4));
-            if (text.Length + line.Length + end.Length + RoomForMore > most)
+            var line = escape(TextSanitizer.Truncate(NotificationText.FormatAlertLine(alert), maxLength / 4));
+            if (text.Length + line.Length + footer.Length + OverflowLineLength > maxLength)
             {
                 break;
             }
 
             text.Append("\n• ").Append(line);
-            named++;
+            listedCount++;
         }
 
-        return text.Append(NotificationText.More(notification, named) is { } more ? $"\n{encode(more)}" : "").Append(end).ToString();
+        return text.Append(NotificationText.FormatOmittedCount(notification, listedCount) is { } overflowLine ? $"\n{escape(overflowLine)}" : "").Append(footer).ToString();
     }
 }

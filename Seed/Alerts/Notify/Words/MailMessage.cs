@@ -7,100 +7,96 @@ internal enum MailSubject
 {
     Title,
 
-    /// <summary>The incident, and so the same in all mails about it.</summary>
+    /// <summary>Uses the alert group ID, so all emails about the group have the same subject.</summary>
     Incident,
 }
 
-/// <summary>A notification as a mail: plain text and HTML. Nothing in a name can end a header, as MimeKit encodes them.</summary>
+/// <summary>Builds a plain-text and HTML email from a notification. MimeKit encodes the headers, which prevents header injection.</summary>
 internal static class MailMessage
 {
-    /// <summary>More would make a mail that nobody reads; the others are counted.</summary>
-    private const int Named = 500;
+    /// <summary>Keeps emails readable. Additional alerts are reported only as a count.</summary>
+    private const int MaxListedAlerts = 500;
 
-    public static MimeMessage Of(Notification notification, string from, IEnumerable<string> to, MailSubject subject = MailSubject.Title)
+    public static MimeMessage Create(Notification notification, string from, IEnumerable<string> to, MailSubject subject = MailSubject.Title)
     {
         if (notification.Report is { } report)
         {
-            return Report(notification, report, from, to);
+            return CreateReportMessage(notification, report, from, to);
         }
 
         var domain = from[(from.IndexOf('@', StringComparison.Ordinal) + 1)..];
         var mail = new MimeMessage
         {
-            Subject = Plain(subject == MailSubject.Title
-                ? NotificationText.Subject(notification)
-                : $"Alert {TextSanitizer.Line(IncidentOf(notification), 40)}"),
-            Date = notification.At,
+            Subject = EscapeEncodedWords(subject == MailSubject.Title
+                ? NotificationText.FormatSubject(notification)
+                : $"Alert {TextSanitizer.ToSingleLine(GetAlertGroupId(notification), 40)}"),
+            Date = notification.Timestamp,
             MessageId = $"{Hash(notification.Key)}@{domain}",
-            Body = Body(
+            Body = CreateBody(
                 notification,
-                $"{NotificationText.Subject(notification)}\n{NotificationText.Time(notification.At)}\n\n"
-                    + NotificationText.Body(notification, Named),
-                NotificationHtml.Of(notification, Named)),
+                $"{NotificationText.FormatSubject(notification)}\n{NotificationText.FormatTime(notification.Timestamp)}\n\n"
+                    + NotificationText.FormatBody(notification, MaxListedAlerts),
+                NotificationHtml.Render(notification, MaxListedAlerts)),
         };
-        Address(mail, from, to);
+        SetHeaders(mail, from, to);
 
-        // All mails about an incident answer one that was never sent, so mail programs show them as a thread.
-        var thread = $"incident.{Hash(ThreadOf(notification))}@{domain}";
-        mail.InReplyTo = thread;
-        mail.References.Add(thread);
+        // All emails for an alert group reference the same synthetic message ID so that mail clients display them as one thread.
+        var threadId = $"incident.{Hash(GetThreadId(notification))}@{domain}";
+        mail.InReplyTo = threadId;
+        mail.References.Add(threadId);
         return mail;
     }
 
-    private static MimeMessage Report(Notification notification, WrittenReport report, string from, IEnumerable<string> to)
+    private static MimeMessage CreateReportMessage(Notification notification, RenderedReport report, string from, IEnumerable<string> to)
     {
-        var body = new Multipart("mixed") { Body(notification, report.Text, report.Html) };
+        var body = new Multipart("mixed") { CreateBody(notification, report.Text, report.Html) };
         body.Boundary = $"=_{Hash(notification.Key)}-sheets";
-        foreach (var sheet in report.Sheets)
+        foreach (var attachment in report.Attachments)
         {
             body.Add(new MimePart("text", "csv")
             {
-                Content = new MimeContent(new MemoryStream(sheet.Csv)),
+                Content = new MimeContent(new MemoryStream(attachment.Csv)),
                 ContentDisposition = new ContentDisposition(ContentDisposition.Attachment),
                 ContentTransferEncoding = ContentEncoding.Base64,
                 ContentType = { Charset = "utf-8" },
-                FileName = sheet.Name,
+                FileName = attachment.Name,
             });
         }
 
         var mail = new MimeMessage
         {
-            Subject = Plain(report.Subject),
-            Date = notification.At,
+            Subject = EscapeEncodedWords(report.Subject),
+            Date = notification.Timestamp,
             MessageId = $"{Hash(notification.Key)}@{from[(from.IndexOf('@', StringComparison.Ordinal) + 1)..]}",
             Body = body,
         };
-        Address(mail, from, to);
+        SetHeaders(mail, from, to);
         return mail;
     }
 
-    private static MultipartAlternative Body(Notification notification, string text, string html) =>
-        new(Part("plain", text), Part("html", html)) { Boundary = $"=_{Hash(notification.Key)}" };
+    private static MultipartAlternative CreateBody(Notification notification, string text, string html) =>
+        new(CreateTextPart("plain", text), CreateTextPart("html", html)) { Boundary = $"=_{Hash(notification.Key)}" };
 
-    private static void Address(MimeMessage mail, string from, IEnumerable<string> to)
+    private static void SetHeaders(MimeMessage mail, string from, IEnumerable<string> to)
     {
         mail.From.Add(new MailboxAddress("ClusterMonitor", from));
         mail.To.AddRange(to.Select(a => new MailboxAddress("", a)));
         mail.Headers.Add(HeaderId.AutoSubmitted, "auto-generated");
     }
 
-    /// <summary>
-    /// A plain text that looks like an encoded word (RFC 2047) would be decoded; with a space without width it does not.
-    /// </summary>
-    private static string Plain(string subject) => subject.Replace("=?", "=\u200b?", StringComparison.Ordinal);
+    /// <summary>Inserts a zero-width space so that text resembling an RFC 2047 encoded word is not decoded.</summary>
+    private static string EscapeEncodedWords(string subject) => subject.Replace("=?", "=\u200b?", StringComparison.Ordinal);
 
-    private static string IncidentOf(Notification notification) =>
-        notification.Incident.Length > 0 ? notification.Incident : notification.Alerts is [var cause, ..] ? cause.Id : notification.Key;
+    private static string GetAlertGroupId(Notification notification) =>
+        notification.GroupId.Length > 0 ? notification.GroupId : notification.Alerts is [var firstAlert, ..] ? firstAlert.Id : notification.Key;
 
-    /// <summary>
-    /// Numbers of incidents start over with a new data folder; the part of a notification's key before the receiver does not.
-    /// </summary>
-    private static string ThreadOf(Notification notification) =>
-        notification.Key.IndexOf('/', StringComparison.Ordinal) is > 0 and var end ? notification.Key[..end] : IncidentOf(notification);
+    /// <summary>Uses the prefix of the notification key, because alert group IDs restart when the data directory is recreated.</summary>
+    private static string GetThreadId(Notification notification) =>
+        notification.Key.IndexOf('/', StringComparison.Ordinal) is > 0 and var end ? notification.Key[..end] : GetAlertGroupId(notification);
 
-    private static TextPart Part(string subtype, string text) =>
+    private static TextPart CreateTextPart(string subtype, string text) =>
         new(subtype) { Text = text, ContentTransferEncoding = ContentEncoding.QuotedPrintable };
 
-    /// <summary>An id is any text; its hash is safe in a header.</summary>
+    /// <summary>Hashes an ID because it may contain characters that are not valid in a header.</summary>
     private static string Hash(string id) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)).AsSpan(0, 16));
 }

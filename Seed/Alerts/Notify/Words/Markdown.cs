@@ -1,35 +1,35 @@
 namespace ClusterMonitor.Seed.Alerts.Notify.Words;
 
-/// <summary>The Markdown of Mattermost and Discord.</summary>
+/// <summary>Escapes text for the Markdown dialects of Mattermost and Discord.</summary>
 internal static class Markdown
 {
-    /// <summary>Signs whose meaning a backslash takes away; before others Mattermost would show it.</summary>
-    private const string Escaped = "\\`*_{}[]()>#+-.!|~";
-
     /// <summary>
-    /// Signs that mean something only together with what follows: a mention, an emoji, a link, a tag, an entity, a formula.
+    /// The characters that can be escaped with a backslash. Mattermost displays a backslash before any other character literally.
     /// </summary>
-    private const string Beginnings = "@:<&$";
+    private const string EscapableChars = "\\`*_{}[]()>#+-.!|~";
+
+    /// <summary>The characters that start a mention, emoji, link, tag, entity or formula.</summary>
+    private const string PrefixChars = "@:<&$";
 
     /// <summary>
-    /// Text that is shown as it is: signs that mean something get a backslash, or a space without width behind them.
+    /// Escapes special characters with a leading backslash or a trailing zero-width space so that the text is displayed literally.
     /// </summary>
     public static string Escape(string text)
     {
-        var to = new StringBuilder(text.Length + 16);
+        var builder = new StringBuilder(text.Length + 16);
         for (var i = 0; i < text.Length; i++)
         {
-            // A backslash before a letter is one already.
+            // A backslash before a letter or digit is already literal.
             var next = i + 1 < text.Length ? text[i + 1] : ' ';
-            var isEscaped = Escaped.Contains(text[i], StringComparison.Ordinal) && !(text[i] == '\\' && char.IsAsciiLetterOrDigit(next));
-            _ = isEscaped ? to.Append('\\') : to;
-            to.Append(text[i]);
-            if (Beginnings.Contains(text[i], StringComparison.Ordinal) && next != ' ')
+            var shouldEscape = EscapableChars.Contains(text[i], StringComparison.Ordinal) && !(text[i] == '\\' && char.IsAsciiLetterOrDigit(next));
+            _ = shouldEscape ? builder.Append('\\') : builder;
+            builder.Append(text[i]);
+            if (PrefixChars.Contains(text[i], StringComparison.Ordinal) && next != ' ')
             {
-                to.Append('\u200b');
+                builder.Append('\u200b');
             }
         }
 
-        return to.ToString();
+        return builder.ToString();
     }
 }

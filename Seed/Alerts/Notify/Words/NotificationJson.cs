@@ -6,25 +6,25 @@ using ClusterMonitor.Seed.Alerts.Evaluation;
 namespace ClusterMonitor.Seed.Alerts.Notify.Words;
 
 /// <summary>
-/// A notification for programs: webhooks and commands. Texts are as they came from the nodes, since JSON has no way to be
-/// broken by them; who shows them must make them harmless.
+/// Serializes notifications for webhook and command receivers. Text from nodes is not sanitized, so consumers must escape it before
+/// display.
 /// </summary>
 internal static class NotificationJson
 {
-    /// <summary>Grows when a field changes its meaning or goes; new fields come without.</summary>
+    /// <summary>The payload version. Incremented when a field is removed or changes meaning, but not when a field is added.</summary>
     public const int Version = 1;
 
-    /// <summary>UTF-8, one object. Its fields are described in docs/RECEIVERS.md.</summary>
-    public static byte[] Of(Notification notification) => Write(json =>
+    /// <summary>Serializes a notification as a UTF-8 JSON object. The fields are documented in docs/RECEIVERS.md.</summary>
+    public static byte[] Serialize(Notification notification) => Write(json =>
     {
         json.WriteNumber("version", Version);
         json.WriteString("key", notification.Key);
         json.WriteString("receiver", notification.Receiver);
-        json.WriteString("kind", Word(notification.Kind));
+        json.WriteString("kind", FormatKind(notification.Kind));
         json.WriteString("severity", notification.Severity.Word());
         json.WriteString("title", notification.Title);
-        json.WriteString("text", NotificationText.Subject(notification));
-        json.WriteString("time", Time(notification.At));
+        json.WriteString("text", NotificationText.FormatSubject(notification));
+        json.WriteString("time", FormatTime(notification.Timestamp));
         json.WriteStartArray("alerts");
         foreach (var alert in notification.Alerts)
         {
@@ -32,22 +32,21 @@ internal static class NotificationJson
         }
 
         json.WriteEndArray();
-        json.WriteNumber("left_out", notification.LeftOut);
-        json.WriteString("incident", notification.Incident);
+        json.WriteNumber("left_out", notification.TruncatedAlerts);
+        json.WriteString("incident", notification.GroupId);
         json.WriteString("link", notification.Link);
     });
 
     /// <summary>
-    /// One object of any fields, UTF-8. What HTML could take for a tag, and all beyond ASCII, is escaped: whoever puts it into a
-    /// notification is safe.
+    /// Writes a UTF-8 JSON object. HTML-sensitive and non-ASCII characters are escaped so that the output is safe to embed.
     /// </summary>
-    public static byte[] Write(Action<Utf8JsonWriter> fields) => Write(fields, default);
+    public static byte[] Write(Action<Utf8JsonWriter> writeProperties) => Write(writeProperties, default);
 
-    /// <summary>The same in fewer bytes, for services that count them: letters are not escaped.</summary>
-    public static byte[] WriteShort(Action<Utf8JsonWriter> fields) =>
-        Write(fields, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
+    /// <summary>Writes a JSON object without escaping non-ASCII characters, for services that limit the payload size in bytes.</summary>
+    public static byte[] WriteCompact(Action<Utf8JsonWriter> writeProperties) =>
+        Write(writeProperties, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
 
-    public static byte[] Short(JsonObject fields) => WriteShort(json =>
+    public static byte[] SerializeCompact(JsonObject fields) => WriteCompact(json =>
     {
         foreach (var (key, value) in fields)
         {
@@ -56,20 +55,20 @@ internal static class NotificationJson
         }
     });
 
-    private static byte[] Write(Action<Utf8JsonWriter> fields, JsonWriterOptions options)
+    private static byte[] Write(Action<Utf8JsonWriter> writeProperties, JsonWriterOptions options)
     {
-        using var to = new MemoryStream();
-        using (var json = new Utf8JsonWriter(to, options))
+        using var stream = new MemoryStream();
+        using (var json = new Utf8JsonWriter(stream, options))
         {
             json.WriteStartObject();
-            fields(json);
+            writeProperties(json);
             json.WriteEndObject();
         }
 
-        return to.ToArray();
+        return stream.ToArray();
     }
 
-    public static string Word(NotificationKind kind) => kind switch
+    public static string FormatKind(NotificationKind kind) => kind switch
     {
         NotificationKind.Firing => "firing",
         NotificationKind.Resolved => "resolved",
@@ -84,12 +83,12 @@ internal static class NotificationJson
         json.WriteString("id", alert.Id);
         json.WriteString("rule", alert.Rule);
         json.WriteString("node", alert.NodeId == AlertKey.SeedNode ? "" : alert.Node);
-        json.WriteString("state", NotificationText.State(alert));
+        json.WriteString("state", NotificationText.FormatState(alert));
         json.WriteString("severity", alert.Severity.Word());
         json.WriteString("text", alert.Text);
         WriteMap(json, "labels", alert.Labels);
         WriteMap(json, "attributes", alert.Attributes);
-        json.WriteString("since", Time(Common.TimestampFormat.Instant(alert.SinceMs)));
+        json.WriteString("since", FormatTime(Common.TimestampFormat.ToDateTimeOffset(alert.SinceMs)));
         json.WriteEndObject();
     }
 
@@ -104,6 +103,6 @@ internal static class NotificationJson
         json.WriteEndObject();
     }
 
-    private static string Time(DateTimeOffset time) =>
+    private static string FormatTime(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 }

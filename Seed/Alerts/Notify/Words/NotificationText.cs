@@ -2,53 +2,55 @@ using ClusterMonitor.Seed.Alerts.Evaluation;
 
 namespace ClusterMonitor.Seed.Alerts.Notify.Words;
 
-/// <summary>A notification in plain words. All of it is made harmless here, so that channels need only see to their own syntax.</summary>
+/// <summary>Formats notifications as plain text. The text is sanitized here, so channels only need to escape their own markup.</summary>
 internal static class NotificationText
 {
     public const string TimeFormat = "yyyy-MM-dd HH:mm:ss 'UTC'";
-    private const int LongestSubject = 200;
-    private const int LongestText = 500;
-    private const int LongestName = 80;
+    private const int MaxSubjectLength = 200;
+    private const int MaxTextLength = 500;
+    private const int MaxNameLength = 80;
 
-    /// <summary>Up to this many alerts are written in detail; more become a list of one line each.</summary>
-    private const int InDetail = 5;
+    /// <summary>The maximum number of alerts for which details are shown. Larger notifications list one line per alert.</summary>
+    private const int MaxDetailedAlerts = 5;
 
-    /// <summary>The event in one line: <c>CRITICAL: web-1: /var is 93 % full</c>; of a late message with its time.</summary>
-    public static string Subject(Notification notification) =>
-        $"{Headword(notification)}: {Title(notification)}{(notification.IsLate ? $" ({Time(notification.At)})" : "")}";
+    /// <summary>
+    /// Formats a one-line summary such as <c>CRITICAL: web-1: /var is 93% full</c>. Delayed notifications include the event time.
+    /// </summary>
+    public static string FormatSubject(Notification notification) =>
+        $"{FormatPrefix(notification)}: {FormatTitle(notification)}{(notification.IsLate ? $" ({FormatTime(notification.Timestamp)})" : "")}";
 
-    /// <summary>Whether the subject has all words of the only alert, so that a chat need not repeat them.</summary>
-    public static bool SubjectSaysAll(Notification notification) =>
-        notification is { LeftOut: 0, Alerts: [var only] } && Title(notification).Contains(TextSanitizer.Line(only.Text), StringComparison.Ordinal);
+    /// <summary>Returns true if the notification has a single alert and the subject already contains the alert text.</summary>
+    public static bool SubjectContainsAlertText(Notification notification) =>
+        notification is { TruncatedAlerts: 0, Alerts: [var alert] } && FormatTitle(notification).Contains(TextSanitizer.ToSingleLine(alert.Text), StringComparison.Ordinal);
 
-    /// <summary>The title without the first word of the subject.</summary>
-    public static string Title(Notification notification)
+    /// <summary>Returns the title without the severity or status prefix.</summary>
+    public static string FormatTitle(Notification notification)
     {
-        var title = TextSanitizer.Line(notification.Title, LongestSubject);
-        var mark = $"{Headword(notification)}: ";
-        return title.StartsWith(mark, StringComparison.OrdinalIgnoreCase) ? title[mark.Length..] : title;
+        var title = TextSanitizer.ToSingleLine(notification.Title, MaxSubjectLength);
+        var prefix = $"{FormatPrefix(notification)}: ";
+        return title.StartsWith(prefix, StringComparison.OrdinalIgnoreCase) ? title[prefix.Length..] : title;
     }
 
-    public static string Headword(Notification notification) => notification.Kind switch
+    public static string FormatPrefix(Notification notification) => notification.Kind switch
     {
-        NotificationKind.Firing => Loud(notification.Severity),
+        NotificationKind.Firing => FormatSeverity(notification.Severity),
         NotificationKind.Resolved => "RESOLVED",
-        NotificationKind.Reminder => $"STILL {Loud(notification.Severity)}",
-        NotificationKind.Escalation => $"UNANSWERED, {Loud(notification.Severity)}",
+        NotificationKind.Reminder => $"STILL {FormatSeverity(notification.Severity)}",
+        NotificationKind.Escalation => $"UNANSWERED, {FormatSeverity(notification.Severity)}",
         NotificationKind.Report => "REPORT",
         _ => "TEST",
     };
 
-    /// <summary>The whole notification, as mail and chat show it. Lines end with a line feed.</summary>
-    public static string Body(Notification notification, int most)
+    /// <summary>Formats the notification body for email and chat. Each line ends with a line feed.</summary>
+    public static string FormatBody(Notification notification, int maxAlerts)
     {
         var text = new StringBuilder();
-        foreach (var line in Lines(notification, most))
+        foreach (var line in FormatLines(notification, maxAlerts))
         {
             text.Append(line).Append('\n');
         }
 
-        foreach (var hint in new[] { Acknowledge(notification), See(notification) }.OfType<string>())
+        foreach (var hint in new[] { FormatAcknowledgeHint(notification), FormatLinkLine(notification) }.OfType<string>())
         {
             text.Append('\n').Append(hint).Append('\n');
         }
@@ -56,54 +58,57 @@ internal static class NotificationText
         return text.ToString();
     }
 
-    /// <summary>One line per alert, few with their attributes, labels and rule below.</summary>
-    public static IEnumerable<string> Lines(Notification notification, int most)
+    /// <summary>
+    /// Returns one line per alert. For small notifications, each alert is followed by a line with its state, rule and labels.
+    /// </summary>
+    public static IEnumerable<string> FormatLines(Notification notification, int maxAlerts)
     {
-        var detailed = notification.Alerts.Length <= InDetail;
-        foreach (var alert in notification.Alerts.Take(most))
+        var includeDetails = notification.Alerts.Length <= MaxDetailedAlerts;
+        foreach (var alert in notification.Alerts.Take(maxAlerts))
         {
-            yield return AlertLine(alert);
-            if (detailed)
+            yield return FormatAlertLine(alert);
+            if (includeDetails)
             {
-                yield return $"  {Footnote(alert)}";
+                yield return $"  {FormatAlertDetails(alert)}";
             }
         }
 
-        if (More(notification, most) is { } more)
+        if (FormatOmittedCount(notification, maxAlerts) is { } overflowLine)
         {
-            yield return more;
+            yield return overflowLine;
         }
     }
 
     /// <summary>
-    /// An alert in one line: <c>web-1: /var is 93 % full (mountpoint=/var)</c>. A text that names the node is not given its name again.
+    /// Formats an alert as one line, such as <c>web-1: /var is 93% full (mountpoint=/var)</c>. The node prefix is omitted if the alert text
+    /// already contains the node name.
     /// </summary>
-    public static string AlertLine(AlertInfo alert)
+    public static string FormatAlertLine(AlertInfo alert)
     {
-        var text = TextSanitizer.Line(alert.Text, LongestText);
-        var node = Node(alert);
-        var attributes = Pairs(alert.Attributes);
+        var text = TextSanitizer.ToSingleLine(alert.Text, MaxTextLength);
+        var node = FormatNodeName(alert);
+        var attributes = FormatPairs(alert.Attributes);
         return (node.Length == 0 || text.Contains(node, StringComparison.Ordinal) ? text : $"{node}: {text}")
             + (attributes.Length == 0 ? "" : $" ({attributes})");
     }
 
-    public static string Footnote(AlertInfo alert)
+    public static string FormatAlertDetails(AlertInfo alert)
     {
-        var labels = Pairs(alert.Labels);
-        var since = Time(Common.TimestampFormat.Instant(alert.SinceMs));
-        return $"{State(alert)}{(alert.State == AlertState.Resolved ? ", began" : " since")} {since}, "
-            + $"rule {TextSanitizer.Line(alert.Rule, LongestName)}, alert {TextSanitizer.Line(alert.Id, LongestName)}"
+        var labels = FormatPairs(alert.Labels);
+        var since = FormatTime(Common.TimestampFormat.ToDateTimeOffset(alert.SinceMs));
+        return $"{FormatState(alert)}{(alert.State == AlertState.Resolved ? ", began" : " since")} {since}, "
+            + $"rule {TextSanitizer.ToSingleLine(alert.Rule, MaxNameLength)}, alert {TextSanitizer.ToSingleLine(alert.Id, MaxNameLength)}"
             + (labels.Length == 0 ? "" : $", {labels}");
     }
 
-    public static string? More(Notification notification, int named)
+    public static string? FormatOmittedCount(Notification notification, int listedCount)
     {
-        var more = notification.LeftOut + Math.Max(0, notification.Alerts.Length - named);
-        return more == 0 ? null : $"and {more:N0} more";
+        var omittedCount = notification.TruncatedAlerts + Math.Max(0, notification.Alerts.Length - listedCount);
+        return omittedCount == 0 ? null : $"and {omittedCount:N0} more";
     }
 
-    /// <summary>The command that acknowledges all of it, or null when there is nothing to acknowledge.</summary>
-    public static string? Command(Notification notification)
+    /// <summary>Returns the command that acknowledges all alerts in the notification, or null if there is nothing to acknowledge.</summary>
+    public static string? FormatAcknowledgeCommand(Notification notification)
     {
         if (notification.Kind is not (NotificationKind.Firing or NotificationKind.Reminder or NotificationKind.Escalation)
             || notification.Id.Length == 0)
@@ -111,32 +116,32 @@ internal static class NotificationText
             return null;
         }
 
-        return $"Tui ack {TextSanitizer.Line(notification.Id, LongestName)}";
+        return $"Tui ack {TextSanitizer.ToSingleLine(notification.Id, MaxNameLength)}";
     }
 
-    public static string? Acknowledge(Notification notification) =>
-        Command(notification) is { } command ? $"To take it on: {command}" : null;
+    public static string? FormatAcknowledgeHint(Notification notification) =>
+        FormatAcknowledgeCommand(notification) is { } command ? $"To take it on: {command}" : null;
 
-    public static string? See(Notification notification) => notification.Link.Length == 0 ? null : $"To see it: {notification.Link}";
+    public static string? FormatLinkLine(Notification notification) => notification.Link.Length == 0 ? null : $"To see it: {notification.Link}";
 
-    /// <summary>For a button or link that leads to the page of its alerts.</summary>
-    public static string LinkLabel(Notification notification) =>
-        Command(notification) is null ? "See it in the browser" : "See or acknowledge it";
+    /// <summary>Returns the label for a button or link that opens the alerts in the web UI.</summary>
+    public static string GetLinkLabel(Notification notification) =>
+        FormatAcknowledgeCommand(notification) is null ? "See it in the browser" : "See or acknowledge it";
 
-    public static string Node(AlertInfo alert) => alert.NodeId == AlertKey.SeedNode ? "" : TextSanitizer.Line(alert.Node, LongestName);
+    public static string FormatNodeName(AlertInfo alert) => alert.NodeId == AlertKey.SeedNode ? "" : TextSanitizer.ToSingleLine(alert.Node, MaxNameLength);
 
-    /// <summary><c>firing</c>, <c>resolved</c>, …; that of a test message has no state.</summary>
-    public static string State(AlertInfo alert) => alert.State == AlertState.Unspecified ? "test" : alert.State.Word();
+    /// <summary>Returns the state name, such as <c>firing</c> or <c>resolved</c>, or <c>test</c> for a test notification.</summary>
+    public static string FormatState(AlertInfo alert) => alert.State == AlertState.Unspecified ? "test" : alert.State.Word();
 
-    public static string Time(DateTimeOffset time) => time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
+    public static string FormatTime(DateTimeOffset time) => time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
 
-    /// <summary><c>a=b, c=d</c>.</summary>
-    public static string Pairs(IEnumerable<KeyValuePair<string, string>> pairs) =>
-        TextSanitizer.Line(
+    /// <summary>Formats key-value pairs as <c>a=b, c=d</c>, sorted by key.</summary>
+    public static string FormatPairs(IEnumerable<KeyValuePair<string, string>> pairs) =>
+        TextSanitizer.ToSingleLine(
             string.Join(", ", pairs
                 .OrderBy(p => p.Key, StringComparer.Ordinal)
-                .Select(p => $"{TextSanitizer.Line(p.Key, LongestName)}={TextSanitizer.Line(p.Value, LongestName)}")),
-            LongestText);
+                .Select(p => $"{TextSanitizer.ToSingleLine(p.Key, MaxNameLength)}={TextSanitizer.ToSingleLine(p.Value, MaxNameLength)}")),
+            MaxTextLength);
 
-    private static string Loud(Severity severity) => severity.Word().ToUpperInvariant();
+    private static string FormatSeverity(Severity severity) => severity.Word().ToUpperInvariant();
 }

@@ -1,47 +1,47 @@
 namespace ClusterMonitor.Seed.Alerts.Notify.Words;
 
 /// <summary>
-/// A notification as an SMS. Phones write 160 characters of GSM 7-bit (3GPP TS 23.038, 6.2.1) into one message, or 153 into each part of a
-/// longer one; a single letter of another alphabet makes that 70 and 67. So signs that only look better are replaced by plain ones.
+/// Formats a notification as an SMS. A message holds 160 GSM 7-bit characters (3GPP TS 23.038, 6.2.1), or 153 per segment of a multipart
+/// message. A single non-GSM character reduces these limits to 70 and 67, so typographic characters are replaced with plain equivalents.
 /// </summary>
 internal static class SmsFormatter
 {
-    /// <summary>Characters in each part of a message that has several.</summary>
-    public const int Part = 153;
+    /// <summary>The number of GSM 7-bit characters in each segment of a multipart message.</summary>
+    public const int GsmSegmentLength = 153;
 
-    private const int WidePart = 67;
-    private const string Cut = "...";
-    private const string Basic =
+    private const int UnicodeSegmentLength = 67;
+    private const string Ellipsis = "...";
+    private const string GsmBasicChars =
         "@£$¥èéùìòÇ\nØø\rÅåΔ_ΦΓΛΩΠΨΣΘΞÆæßÉ "
             + "!\"#¤%&'()*+,-./0123456789:;<=>?¡ABCDEFGHIJKLMNOPQRSTUVWXYZÄÖÑÜ§¿abcdefghijklmnopqrstuvwxyzäöñüà";
 
-    /// <summary>These take two places.</summary>
-    private const string Extended = "^{}\\[~]|€";
+    /// <summary>Each of these characters is encoded as two septets.</summary>
+    private const string GsmExtendedChars = "^{}\\[~]|€";
 
-    /// <summary>The subject and as much of the rest as fits, in one line.</summary>
-    /// <param name="most">Places in GSM 7-bit; in another alphabet the message has as many parts, and so fewer letters.</param>
-    public static string Of(Notification notification, int most)
+    /// <summary>Formats the subject and as many alerts as fit on a single line.</summary>
+    /// <param name="maxLength">The maximum length in GSM 7-bit septets. Non-GSM text is limited to the same number of segments.</param>
+    public static string Format(Notification notification, int maxLength)
     {
-        var text = Join(notification, most, Places);
-        return IsGsm(text) ? text : Join(notification, most <= 160 ? 70 : (most + Part - 1) / Part * WidePart, t => t.Length);
+        var text = BuildText(notification, maxLength, CountSeptets);
+        return IsGsm(text) ? text : BuildText(notification, maxLength <= 160 ? 70 : (maxLength + GsmSegmentLength - 1) / GsmSegmentLength * UnicodeSegmentLength, t => t.Length);
     }
 
-    private static string Join(Notification notification, int most, Func<string, int> places)
+    private static string BuildText(Notification notification, int maxLength, Func<string, int> measure)
     {
-        var text = Shorten(Plain(NotificationText.Subject(notification)), most, places);
-        var title = Plain(TextSanitizer.Line(notification.Title));
+        var text = Truncate(ReplaceTypographicChars(NotificationText.FormatSubject(notification)), maxLength, measure);
+        var title = ReplaceTypographicChars(TextSanitizer.ToSingleLine(notification.Title));
         for (var i = 0; i < notification.Alerts.Length; i++)
         {
-            var line = Plain(NotificationText.AlertLine(notification.Alerts[i]));
+            var line = ReplaceTypographicChars(NotificationText.FormatAlertLine(notification.Alerts[i]));
             if (title.Contains(line, StringComparison.Ordinal))
             {
                 continue;
             }
 
-            if (places(text) + places(line) + 2 > most)
+            if (measure(text) + measure(line) + 2 > maxLength)
             {
-                var more = $" +{notification.Alerts.Length - i + notification.LeftOut}";
-                return places(text) + more.Length <= most ? text + more : text;
+                var overflowSuffix = $" +{notification.Alerts.Length - i + notification.TruncatedAlerts}";
+                return measure(text) + overflowSuffix.Length <= maxLength ? text + overflowSuffix : text;
             }
 
             text += "; " + line;
@@ -50,52 +50,52 @@ internal static class SmsFormatter
         return text;
     }
 
-    private static string Shorten(string text, int most, Func<string, int> places)
+    private static string Truncate(string text, int maxLength, Func<string, int> measure)
     {
-        if (places(text) <= most)
+        if (measure(text) <= maxLength)
         {
             return text;
         }
 
-        var to = new StringBuilder();
-        var left = most - Cut.Length;
+        var builder = new StringBuilder();
+        var remaining = maxLength - Ellipsis.Length;
         foreach (var rune in text.EnumerateRunes())
         {
-            var letter = rune.ToString();
-            if ((left -= places(letter)) < 0)
+            var character = rune.ToString();
+            if ((remaining -= measure(character)) < 0)
             {
                 break;
             }
 
-            to.Append(letter);
+            builder.Append(character);
         }
 
-        return to.Append(Cut).ToString();
+        return builder.Append(Ellipsis).ToString();
     }
 
     private static bool IsGsm(string text) =>
-        text.All(c => Basic.Contains(c, StringComparison.Ordinal) || Extended.Contains(c, StringComparison.Ordinal));
+        text.All(c => GsmBasicChars.Contains(c, StringComparison.Ordinal) || GsmExtendedChars.Contains(c, StringComparison.Ordinal));
 
-    private static int Places(string text) => text.Length + text.Count(c => Extended.Contains(c, StringComparison.Ordinal));
+    private static int CountSeptets(string text) => text.Length + text.Count(c => GsmExtendedChars.Contains(c, StringComparison.Ordinal));
 
-    private static string Plain(string text)
+    private static string ReplaceTypographicChars(string text)
     {
-        var to = new StringBuilder(text.Length);
+        var builder = new StringBuilder(text.Length);
         foreach (var c in text)
         {
             _ = c switch
             {
-                '…' => to.Append(Cut),
-                '“' or '”' or '„' or '«' or '»' => to.Append('"'),
-                '‘' or '’' or '‚' or '`' or '´' => to.Append('\''),
-                '–' or '—' or '−' or '‑' => to.Append('-'),
-                '\u00a0' or '\u202f' or '\u2009' => to.Append(' '),
-                '•' or '·' or '×' => to.Append('*'),
-                '°' => to.Append("deg "),
-                _ => to.Append(c),
+                '…' => builder.Append(Ellipsis),
+                '“' or '”' or '„' or '«' or '»' => builder.Append('"'),
+                '‘' or '’' or '‚' or '`' or '´' => builder.Append('\''),
+                '–' or '—' or '−' or '‑' => builder.Append('-'),
+                '\u00a0' or '\u202f' or '\u2009' => builder.Append(' '),
+                '•' or '·' or '×' => builder.Append('*'),
+                '°' => builder.Append("deg "),
+                _ => builder.Append(c),
             };
         }
 
-        return to.ToString();
+        return builder.ToString();
     }
 }

@@ -1,56 +1,56 @@
 namespace ClusterMonitor.Seed.Alerts.Notify.Words;
 
-/// <summary>Text from outside (names, labels, the words of a server) on its way into a message.</summary>
+/// <summary>Sanitizes untrusted text, such as names, labels and server responses, for use in notifications.</summary>
 internal static class TextSanitizer
 {
-    private const string Cut = "…";
+    private const string Ellipsis = "…";
 
     /// <summary>
-    /// One line: what controls a terminal, a protocol or the direction of writing becomes a space, lone surrogates U+FFFD;
-    /// what is longer than <paramref name="most"/> UTF-16 units is cut, never inside a character.
+    /// Replaces control and formatting characters with spaces and lone surrogates with U+FFFD. The result is truncated to
+    /// <paramref name="maxLength"/> UTF-16 code units without splitting a surrogate pair.
     /// </summary>
-    public static string Line(string text, int most = int.MaxValue)
+    public static string ToSingleLine(string text, int maxLength = int.MaxValue)
     {
-        var to = new StringBuilder(Math.Min(text.Length, most));
+        var builder = new StringBuilder(Math.Min(text.Length, maxLength));
         foreach (var rune in text.EnumerateRunes())
         {
-            // A server may send a long text: the part after the cut is not processed.
-            if (to.Length > most)
+            // Server responses can be very long, so stop at the length limit.
+            if (builder.Length > maxLength)
             {
                 break;
             }
 
-            to.Append(IsHarmless(rune) ? rune.ToString() : " ");
+            builder.Append(IsPrintable(rune) ? rune.ToString() : " ");
         }
 
-        return Short(to.ToString(), most);
+        return Truncate(builder.ToString(), maxLength);
     }
 
-    /// <summary>At most so many UTF-16 units, with a mark where it was cut.</summary>
-    public static string Short(string text, int most)
+    /// <summary>Truncates text to the given number of UTF-16 code units, including a trailing ellipsis.</summary>
+    public static string Truncate(string text, int maxLength)
     {
-        if (text.Length <= most)
+        if (text.Length <= maxLength)
         {
             return text;
         }
 
-        var end = Math.Max(0, most - Cut.Length);
-        return (end > 0 && char.IsHighSurrogate(text[end - 1]) ? text[..(end - 1)] : text[..end]) + Cut;
+        var end = Math.Max(0, maxLength - Ellipsis.Length);
+        return (end > 0 && char.IsHighSurrogate(text[end - 1]) ? text[..(end - 1)] : text[..end]) + Ellipsis;
     }
 
-    /// <summary>Shortens a text to this many bytes of UTF-8, with a mark at the cut.</summary>
-    public static string ShortUtf8(string text, int mostBytes)
+    /// <summary>Truncates text to the given number of UTF-8 bytes, including a trailing ellipsis.</summary>
+    public static string TruncateUtf8(string text, int maxBytes)
     {
-        if (Encoding.UTF8.GetByteCount(text) <= mostBytes)
+        if (Encoding.UTF8.GetByteCount(text) <= maxBytes)
         {
             return text;
         }
 
-        var bytes = Encoding.UTF8.GetByteCount(Cut);
+        var bytes = Encoding.UTF8.GetByteCount(Ellipsis);
         var end = 0;
         foreach (var rune in text.EnumerateRunes())
         {
-            if ((bytes += rune.Utf8SequenceLength) > mostBytes)
+            if ((bytes += rune.Utf8SequenceLength) > maxBytes)
             {
                 break;
             }
@@ -58,10 +58,10 @@ internal static class TextSanitizer
             end += rune.Utf16SequenceLength;
         }
 
-        return text[..end] + Cut;
+        return text[..end] + Ellipsis;
     }
 
-    private static bool IsHarmless(Rune rune) => Rune.GetUnicodeCategory(rune) is not (UnicodeCategory.Control or UnicodeCategory.Format
+    private static bool IsPrintable(Rune rune) => Rune.GetUnicodeCategory(rune) is not (UnicodeCategory.Control or UnicodeCategory.Format
         or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator or UnicodeCategory.PrivateUse
         or UnicodeCategory.OtherNotAssigned);
 }

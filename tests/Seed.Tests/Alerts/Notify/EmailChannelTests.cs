@@ -5,137 +5,137 @@ using ClusterMonitor.Seed.Alerts.Notify.Words;
 
 namespace ClusterMonitor.Seed.Tests.Alerts.Notify;
 
-/// <summary>Mail: to a real server, and to ones that refuse, stall and hang up in the middle.</summary>
+/// <summary>Tests email delivery against a real SMTP server and against fake servers that reject, stall or disconnect.</summary>
 public sealed class EmailChannelTests
 {
-    private const string Server = "MONITOR_TEST_SMTP";
+    private const string SmtpServerVariable = "MONITOR_TEST_SMTP";
 
-    private readonly ConcurrentQueue<string> _heard = new();
-    private readonly ConcurrentQueue<string> _mails = new();
+    private readonly ConcurrentQueue<string> _receivedCommands = new();
+    private readonly ConcurrentQueue<string> _receivedMessages = new();
 
-    [FactWith(Server)]
-    public async Task A_real_server_takes_a_mail_by_STARTTLS_and_login()
+    [FactWith(SmtpServerVariable)]
+    public async Task Delivers_to_a_real_server_with_STARTTLS_and_authentication()
     {
-        var notification = Pages.HostileNotification() with { Key = Unique() };
+        var notification = NotificationTestData.CreateWithInjectionPayload() with { Key = CreateUniqueKey() };
 
-        var delivery = await Real("\"ops@mail.test\", \"boss@mail.test\"").TryAsync(notification, Login());
+        var delivery = await CreateRealServerReceiver("\"ops@mail.test\", \"boss@mail.test\"").TrySendAsync(notification, CreateDependencies());
 
-        Assert.Equal(Delivery.Delivered(), delivery);
-        var id = IdOf(notification);
-        var mail = await ArrivedAsync(id);
-        Assert.StartsWith("CRITICAL: web  Bcc: victim@example.org", mail.Header("Subject"), StringComparison.Ordinal);
-        Assert.DoesNotContain("Bcc", mail.Fields);
-        Assert.DoesNotContain("<script", mail.Html, StringComparison.Ordinal);
+        Assert.Equal(DeliveryResult.Delivered(), delivery);
+        var id = GetMessageId(notification);
+        var mail = await WaitForMessageAsync(id);
+        Assert.StartsWith("CRITICAL: web  Bcc: victim@example.org", mail.GetHeader("Subject"), StringComparison.Ordinal);
+        Assert.DoesNotContain("Bcc", mail.HeaderNames);
+        Assert.DoesNotContain("<script", mail.HtmlBody, StringComparison.Ordinal);
     }
 
-    [FactWith(Server)]
-    public async Task A_real_server_that_puts_off_one_of_two_gets_only_that_one_again()
+    [FactWith(SmtpServerVariable)]
+    public async Task Retries_only_the_recipient_that_a_real_server_deferred()
     {
-        var receiver = Real("\"ops@mail.test\", \"later@mail.test\"");
-        var notification = Pages.Of(Unique());
+        var receiver = CreateRealServerReceiver("\"ops@mail.test\", \"later@mail.test\"");
+        var notification = NotificationTestData.Create(CreateUniqueKey());
 
-        var first = await receiver.TryAsync(notification, Login());
-        var second = await receiver.TryAsync(notification, Login());
+        var first = await receiver.TrySendAsync(notification, CreateDependencies());
+        var second = await receiver.TrySendAsync(notification, CreateDependencies());
 
         Assert.Equal(DeliveryOutcome.Retry, first.Outcome);
-        Assert.Contains("later@mail.test: 451 come back later", first.Why, StringComparison.Ordinal);
+        Assert.Contains("later@mail.test: 451 come back later", first.Reason, StringComparison.Ordinal);
         Assert.Equal(DeliveryOutcome.Retry, second.Outcome);
-        var id = IdOf(notification);
-        await ArrivedAsync(id);
-        Assert.Single(Mailbox(), m => m.Header("Message-ID") == id);
+        var id = GetMessageId(notification);
+        await WaitForMessageAsync(id);
+        Assert.Single(ReadMailbox(), m => m.GetHeader("Message-ID") == id);
     }
 
-    [FactWith(Server)]
-    public async Task A_real_server_says_who_does_not_exist()
+    [FactWith(SmtpServerVariable)]
+    public async Task Reports_recipients_that_a_real_server_rejects_as_unknown()
     {
-        var all = await Real("\"nobody@mail.test\"").TryAsync(Pages.Of(Unique()), Login());
-        var one = await Real("\"nobody@mail.test\", \"ops@mail.test\"").TryAsync(Pages.Of(Unique()), Login());
+        var allRejected = await CreateRealServerReceiver("\"nobody@mail.test\"").TrySendAsync(NotificationTestData.Create(CreateUniqueKey()), CreateDependencies());
+        var partiallyRejected = await CreateRealServerReceiver("\"nobody@mail.test\", \"ops@mail.test\"").TrySendAsync(NotificationTestData.Create(CreateUniqueKey()), CreateDependencies());
 
-        Assert.Equal(DeliveryOutcome.Rejected, all.Outcome);
-        Assert.Contains("nobody@mail.test: 550 there is no such user", all.Why, StringComparison.Ordinal);
-        Assert.Equal(DeliveryOutcome.Delivered, one.Outcome);
-        Assert.Contains("but not to nobody@mail.test", one.Why, StringComparison.Ordinal);
+        Assert.Equal(DeliveryOutcome.Rejected, allRejected.Outcome);
+        Assert.Contains("nobody@mail.test: 550 there is no such user", allRejected.Reason, StringComparison.Ordinal);
+        Assert.Equal(DeliveryOutcome.Delivered, partiallyRejected.Outcome);
+        Assert.Contains("but not to nobody@mail.test", partiallyRejected.Reason, StringComparison.Ordinal);
     }
 
-    [FactWith(Server)]
-    public async Task A_real_server_that_wants_a_login_gets_the_mail_when_somebody_has_set_one()
+    [FactWith(SmtpServerVariable)]
+    public async Task Retries_when_a_real_server_requires_authentication()
     {
-        var parts = FactWithAttribute.PartsOf(Server);
-        var open = $"type = email, server = \"{parts[0]}\", from = \"monitor@mail.test\", to = \"ops@mail.test\", tls-ca = \"{parts[1]}\"";
+        var parts = FactWithAttribute.GetServerSettings(SmtpServerVariable);
+        var anonymousConfig = $"type = email, server = \"{parts[0]}\", from = \"monitor@mail.test\", to = \"ops@mail.test\", tls-ca = \"{parts[1]}\"";
 
-        var delivery = await Pages.TryAsync(open, Login(), Pages.Of(Unique()));
+        var delivery = await NotificationTestData.TrySendAsync(anonymousConfig, CreateDependencies(), NotificationTestData.Create(CreateUniqueKey()));
 
-        Assert.Equal(Delivery.Retry("the server refused ops@mail.test: 550 log in first"), delivery);
+        Assert.Equal(DeliveryResult.Retry("the server refused ops@mail.test: 550 log in first"), delivery);
     }
 
-    [FactWith(Server)]
-    public async Task A_wrong_password_and_a_strange_certificate_are_told_and_tried_again()
+    [FactWith(SmtpServerVariable)]
+    public async Task Reports_and_retries_a_wrong_password_or_an_untrusted_certificate()
     {
-        var wrong = await Real("\"ops@mail.test\"").TryAsync(Pages.Of(), Pages.World(("PASSWORD", "not sesame")));
-        var strange = await Pages.TryAsync(Block(FactWithAttribute.PartsOf(Server)[0], "\"ops@mail.test\""), Login());
+        var wrongPassword = await CreateRealServerReceiver("\"ops@mail.test\"").TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies(("PASSWORD", "not sesame")));
+        var untrustedCertificate = await NotificationTestData.TrySendAsync(FormatConfig(FactWithAttribute.GetServerSettings(SmtpServerVariable)[0], "\"ops@mail.test\""), CreateDependencies());
 
-        Assert.Equal(DeliveryOutcome.Retry, wrong.Outcome);
-        Assert.Contains("refused the login: 535", wrong.Why, StringComparison.Ordinal);
-        Assert.DoesNotContain("sesame", wrong.Why, StringComparison.Ordinal);
-        Assert.Equal(DeliveryOutcome.Retry, strange.Outcome);
-        Assert.Contains("certificate", strange.Why, StringComparison.Ordinal);
+        Assert.Equal(DeliveryOutcome.Retry, wrongPassword.Outcome);
+        Assert.Contains("refused the login: 535", wrongPassword.Reason, StringComparison.Ordinal);
+        Assert.DoesNotContain("sesame", wrongPassword.Reason, StringComparison.Ordinal);
+        Assert.Equal(DeliveryOutcome.Retry, untrustedCertificate.Outcome);
+        Assert.Contains("certificate", untrustedCertificate.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_server_without_STARTTLS_gets_no_password()
+    public async Task Does_not_send_the_password_to_a_server_without_STARTTLS()
     {
-        await using var server = new ScriptedServer(t => SmtpAsync(t));
+        await using var server = new ScriptedServer(t => ServeSmtpAsync(t));
 
-        var delivery = await Pages.TryAsync(Block($"127.0.0.1:{server.Port}", "\"ops@x.y\""), Login());
+        var delivery = await NotificationTestData.TrySendAsync(FormatConfig($"127.0.0.1:{server.Port}", "\"ops@x.y\""), CreateDependencies());
 
         Assert.Equal(DeliveryOutcome.Retry, delivery.Outcome);
-        Assert.Contains("offers no STARTTLS", delivery.Why, StringComparison.Ordinal);
-        Assert.All(_heard, line => Assert.StartsWith("EHLO [", line, StringComparison.Ordinal));
+        Assert.Contains("offers no STARTTLS", delivery.Reason, StringComparison.Ordinal);
+        Assert.All(_receivedCommands, line => Assert.StartsWith("EHLO [", line, StringComparison.Ordinal));
     }
 
     [Theory]
     [InlineData("", true)]
     [InlineData(", user = monitor, password = \"env:PASSWORD\"", false)]
-    public async Task A_self_signed_certificate_suggests_tls_none_unless_there_is_a_login(string login, bool hasHint)
+    public async Task Self_signed_certificate_error_suggests_tls_none_only_without_credentials(string login, bool hasHint)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var certificate = new CertificateRequest("CN=relay", key, HashAlgorithmName.SHA256)
             .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
         await using var server = new ScriptedServer(async t =>
         {
-            await t.SayAsync("220 hello\r\n");
-            await t.HearAsync();
-            await t.SayAsync("250-relay\r\n250 STARTTLS\r\n");
-            await t.HearAsync();
-            await t.SayAsync("220 ready\r\n");
-            await t.OfferTlsAsync(certificate);
+            await t.SendAsync("220 hello\r\n");
+            await t.ReceiveAsync();
+            await t.SendAsync("250-relay\r\n250 STARTTLS\r\n");
+            await t.ReceiveAsync();
+            await t.SendAsync("220 ready\r\n");
+            await t.PerformTlsHandshakeAsync(certificate);
         });
 
-        var delivery = await Pages.TryAsync(
-            $"type = email, server = \"127.0.0.1:{server.Port}\", from = \"monitor@mail.test\", to = \"ops@mail.test\"{login}", Login());
+        var delivery = await NotificationTestData.TrySendAsync(
+            $"type = email, server = \"127.0.0.1:{server.Port}\", from = \"monitor@mail.test\", to = \"ops@mail.test\"{login}", CreateDependencies());
 
-        Assert.Contains("the certificate of the server", delivery.Why, StringComparison.Ordinal);
-        Assert.Equal(hasHint, delivery.Why.Contains("--tls none", StringComparison.Ordinal));
+        Assert.Contains("the certificate of the server", delivery.Reason, StringComparison.Ordinal);
+        Assert.Equal(hasHint, delivery.Reason.Contains("--tls none", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task Words_that_come_before_TLS_was_agreed_are_not_believed()
+    public async Task Ignores_responses_injected_before_the_TLS_handshake()
     {
         await using var server = new ScriptedServer(async t =>
         {
-            await t.SayAsync("220 hello\r\n");
-            await t.HearAsync();
-            await t.SayAsync("250-x\r\n250 STARTTLS\r\n");
-            _heard.Enqueue(await t.HearAsync());
-            await t.SayAsync("220 go\r\n250 AUTH PLAIN\r\n235 welcome\r\n");
-            _heard.Enqueue(await t.HearAsync());
+            await t.SendAsync("220 hello\r\n");
+            await t.ReceiveAsync();
+            await t.SendAsync("250-x\r\n250 STARTTLS\r\n");
+            _receivedCommands.Enqueue(await t.ReceiveAsync());
+            await t.SendAsync("220 go\r\n250 AUTH PLAIN\r\n235 welcome\r\n");
+            _receivedCommands.Enqueue(await t.ReceiveAsync());
         });
 
-        var delivery = await Pages.TryAsync(Block($"127.0.0.1:{server.Port}", "\"ops@x.y\"") + ", timeout = 2s", Login());
+        var delivery = await NotificationTestData.TrySendAsync(FormatConfig($"127.0.0.1:{server.Port}", "\"ops@x.y\"") + ", timeout = 2s", CreateDependencies());
 
         Assert.Equal(DeliveryOutcome.Retry, delivery.Outcome);
-        Assert.Equal("STARTTLS", _heard.First());
-        Assert.DoesNotContain(_heard, line => line.Contains("AUTH", StringComparison.Ordinal));
+        Assert.Equal("STARTTLS", _receivedCommands.First());
+        Assert.DoesNotContain(_receivedCommands, line => line.Contains("AUTH", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -159,26 +159,26 @@ public sealed class EmailChannelTests
     [InlineData("end", "cut", DeliveryOutcome.Retry)]
     [InlineData("RCPT", "cut", DeliveryOutcome.Retry)]
     [InlineData("EHLO", "stall", DeliveryOutcome.Retry)]
-    public async Task What_a_server_says_at_each_step_means(string step, string answer, object outcome)
+    public async Task Maps_the_response_at_each_SMTP_step_to_a_delivery_outcome(string step, string response, object outcome)
     {
-        var odd = new Dictionary<string, string> { ["EHLO"] = "250-mail.test\r\n250 ENHANCEDSTATUSCODES", [step] = answer };
-        await using var server = new ScriptedServer(t => SmtpAsync(t, odd));
+        var responseOverrides = new Dictionary<string, string> { ["EHLO"] = "250-mail.test\r\n250 ENHANCEDSTATUSCODES", [step] = response };
+        await using var server = new ScriptedServer(t => ServeSmtpAsync(t, responseOverrides));
 
-        var delivery = await Plain(server, answer == "stall" ? "1s" : "30s").TryAsync(Pages.Of(), Pages.World());
+        var delivery = await CreatePlaintextReceiver(server, response == "stall" ? "1s" : "30s").TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies());
 
         Assert.Equal(outcome, delivery.Outcome);
-        Assert.NotEmpty(delivery.Why);
+        Assert.NotEmpty(delivery.Reason);
     }
 
     [Fact]
-    public void Each_step_has_its_own_time_and_a_server_that_has_the_mail_ten_minutes()
+    public void Applies_a_timeout_per_step_and_ten_minutes_for_the_message_data()
     {
-        var clock = new NotedTimes();
-        using var steps = new SmtpTimeouts(EmailChannel.UsualStep, clock);
-        Assert.Equal(0.5, clock.Minutes);
-        steps.LogConnect(new Uri("smtp://mx"));
-        Assert.Equal(5, clock.Minutes);
-        foreach (var (says, text, minutes) in new[]
+        var clock = new RecordingTimeProvider();
+        using var timeouts = new SmtpTimeouts(EmailChannel.DefaultStepTimeout, clock);
+        Assert.Equal(0.5, clock.DueTimeMinutes);
+        timeouts.LogConnect(new Uri("smtp://mx"));
+        Assert.Equal(5, clock.DueTimeMinutes);
+        foreach (var (sender, text, minutes) in new[]
         {
             ("server", "220 hello\r\n", 5), ("client", "RCPT TO:<a@b>\r\n", 5), ("server", "250 fine\r\n", 5), ("client", "DATA\r\n", 5),
             ("server", "354 go on\r\n", 10),
@@ -187,121 +187,121 @@ public sealed class EmailChannelTests
         })
         {
             var bytes = Encoding.ASCII.GetBytes(text);
-            (says == "client" ? (Action<byte[], int, int>)steps.LogClient : steps.LogServer)(bytes, 0, bytes.Length);
-            Assert.Equal((text, minutes), (text, clock.Minutes));
+            (sender == "client" ? (Action<byte[], int, int>)timeouts.LogClient : timeouts.LogServer)(bytes, 0, bytes.Length);
+            Assert.Equal((text, minutes), (text, clock.DueTimeMinutes));
         }
 
-        Assert.Equal("no answer within 600 s, though the server was given the whole mail: it may arrive twice", steps.TooLate);
+        Assert.Equal("no answer within 600 s, though the server was given the whole mail: it may arrive twice", timeouts.TimeoutMessage);
     }
 
     [Fact]
-    public async Task A_mail_that_was_cut_off_is_sent_again_under_the_same_id()
+    public async Task Resends_an_interrupted_message_with_the_same_message_ID()
     {
-        await using var server = new ScriptedServer(t => SmtpAsync(t, t.Visit == 1 ? new() { ["end"] = "cut" } : null));
-        var receiver = Plain(server);
+        await using var server = new ScriptedServer(t => ServeSmtpAsync(t, t.ConnectionNumber == 1 ? new() { ["end"] = "cut" } : null));
+        var receiver = CreatePlaintextReceiver(server);
 
-        var first = await receiver.TryAsync(Pages.Of(), Pages.World());
-        var second = await receiver.TryAsync(Pages.Of(), Pages.World());
+        var first = await receiver.TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies());
+        var second = await receiver.TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies());
 
         Assert.Equal((DeliveryOutcome.Retry, DeliveryOutcome.Delivered), (first.Outcome, second.Outcome));
-        Assert.Equal(2, _mails.Count);
-        Assert.Single(_mails.Select(m => Mail.Read(Encoding.ASCII.GetBytes(m)).Header("Message-ID")).Distinct());
+        Assert.Equal(2, _receivedMessages.Count);
+        Assert.Single(_receivedMessages.Select(m => ParsedMail.Parse(Encoding.ASCII.GetBytes(m)).GetHeader("Message-ID")).Distinct());
     }
 
     [Theory]
     [InlineData("x", "no mail server")]
     [InlineData("220-more\r\n", "without end")]
-    public async Task Endless_lines_and_endless_answers_are_cut(string text, string why)
+    public async Task Aborts_on_an_unbounded_line_or_multiline_response(string text, string expectedError)
     {
         await using var server = new ScriptedServer(async t =>
         {
             while (true)
             {
-                await t.SayAsync(string.Concat(Enumerable.Repeat(text, 1_000)));
+                await t.SendAsync(string.Concat(Enumerable.Repeat(text, 1_000)));
             }
         });
 
-        Assert.Contains(why, (await Plain(server).TryAsync(Pages.Of(), Pages.World())).Why, StringComparison.Ordinal);
+        Assert.Contains(expectedError, (await CreatePlaintextReceiver(server).TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies())).Reason, StringComparison.Ordinal);
     }
 
-    /// <summary>A server that takes everything, but says what it is told to at one step.</summary>
-    private async Task SmtpAsync(ScriptedServer.Talk talk, Dictionary<string, string>? odd = null)
+    /// <summary>Runs an SMTP session that accepts every command, except for steps that have a response override.</summary>
+    private async Task ServeSmtpAsync(ScriptedServer.ScriptedConnection session, Dictionary<string, string>? responseOverrides = null)
     {
-        odd ??= [];
+        responseOverrides ??= [];
 
-        Task AnswerAsync(string step, string usual) => odd.GetValueOrDefault(step, usual) switch
+        Task RespondAsync(string step, string defaultResponse) => responseOverrides.GetValueOrDefault(step, defaultResponse) switch
         {
-            "stall" => talk.StallAsync(),
+            "stall" => session.StallAsync(),
             "cut" => throw new IOException("the test hangs up"),
-            var answer => talk.SayAsync(answer + "\r\n"),
+            var response => session.SendAsync(response + "\r\n"),
         };
 
-        await AnswerAsync("greeting", "220 hello");
+        await RespondAsync("greeting", "220 hello");
         while (true)
         {
-            var line = await talk.HearAsync();
-            _heard.Enqueue(line);
-            await AnswerAsync(line.Split(' ')[0], line == "DATA" ? "354 go on" : "250 fine");
-            if (line == "DATA" && !odd.ContainsKey("DATA"))
+            var line = await session.ReceiveAsync();
+            _receivedCommands.Enqueue(line);
+            await RespondAsync(line.Split(' ')[0], line == "DATA" ? "354 go on" : "250 fine");
+            if (line == "DATA" && !responseOverrides.ContainsKey("DATA"))
             {
                 var mail = new List<string>();
-                while (await talk.HearAsync() is var text && text != ".")
+                while (await session.ReceiveAsync() is var text && text != ".")
                 {
                     mail.Add(text.StartsWith('.') ? text[1..] : text);
                 }
 
-                _mails.Enqueue(string.Join("\n", mail));
-                await AnswerAsync("end", "250 queued");
+                _receivedMessages.Enqueue(string.Join("\n", mail));
+                await RespondAsync("end", "250 queued");
             }
         }
     }
 
-    private static Receiver Plain(ScriptedServer server, string timeout = "30s") => Pages.Receiver(
+    private static Receiver CreatePlaintextReceiver(ScriptedServer server, string timeout = "30s") => NotificationTestData.ParseReceiver(
         $"type = email, tls = none, server = \"127.0.0.1:{server.Port}\", from = \"monitor@mail.test\", to = \"ops@mail.test\", timeout = "
             + $"{timeout}");
 
-    private static string IdOf(Notification notification) =>
-        Mail.Read(MailMessage.Of(notification, "monitor@mail.test", ["x@y"])).Header("Message-ID");
+    private static string GetMessageId(Notification notification) =>
+        ParsedMail.Parse(MailMessage.Create(notification, "monitor@mail.test", ["x@y"])).GetHeader("Message-ID");
 
-    private static Receiver Real(string to)
+    private static Receiver CreateRealServerReceiver(string to)
     {
-        var parts = FactWithAttribute.PartsOf(Server);
-        return Pages.Receiver(Block(parts[0], to, parts[1]), Login());
+        var parts = FactWithAttribute.GetServerSettings(SmtpServerVariable);
+        return NotificationTestData.ParseReceiver(FormatConfig(parts[0], to, parts[1]), CreateDependencies());
     }
 
-    private static string Block(string server, string to, string? ca = null) =>
+    private static string FormatConfig(string server, string to, string? ca = null) =>
         $"type = email, server = \"{server}\", user = monitor, password = \"env:PASSWORD\", from = \"monitor@mail.test\", to = [{to}]"
         + (ca is null ? "" : $", tls-ca = \"{ca}\"");
 
-    private static ChannelDependencies Login() => Pages.World(("PASSWORD", "open sesame"));
+    private static ChannelDependencies CreateDependencies() => NotificationTestData.CreateDependencies(("PASSWORD", "open sesame"));
 
-    private static string Unique() => $"test-{Path.GetRandomFileName()}";
+    private static string CreateUniqueKey() => $"test-{Path.GetRandomFileName()}";
 
-    private static async Task<Mail> ArrivedAsync(string id)
+    private static async Task<ParsedMail> WaitForMessageAsync(string id)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         while (true)
         {
-            if (Mailbox().FirstOrDefault(m => m.Header("Message-ID") == id) is { } mail)
+            if (ReadMailbox().FirstOrDefault(m => m.GetHeader("Message-ID") == id) is { } mail)
             {
                 return mail;
             }
 
-            await tick.WaitForNextTickAsync(patience.Token);
+            await timer.WaitForNextTickAsync(timeout.Token);
         }
     }
 
-    private static IEnumerable<Mail> Mailbox()
+    private static IEnumerable<ParsedMail> ReadMailbox()
     {
-        var folder = Path.Combine(FactWithAttribute.PartsOf(Server)[2], "new");
-        return Directory.Exists(folder) ? Directory.GetFiles(folder).Select(f => Mail.Read(File.ReadAllBytes(f))) : [];
+        var folder = Path.Combine(FactWithAttribute.GetServerSettings(SmtpServerVariable)[2], "new");
+        return Directory.Exists(folder) ? Directory.GetFiles(folder).Select(f => ParsedMail.Parse(File.ReadAllBytes(f))) : [];
     }
 
-    /// <summary>A clock that stands, and tells for how long its only timer was set last.</summary>
-    private sealed class NotedTimes : TimeProvider, ITimer
+    /// <summary>A time provider that records the most recent due time of its single timer and never fires it.</summary>
+    private sealed class RecordingTimeProvider : TimeProvider, ITimer
     {
-        public double Minutes { get; private set; }
+        public double DueTimeMinutes { get; private set; }
 
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
@@ -311,7 +311,7 @@ public sealed class EmailChannelTests
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
-            Minutes = dueTime.TotalMinutes;
+            DueTimeMinutes = dueTime.TotalMinutes;
             return true;
         }
 

@@ -1,44 +1,43 @@
 namespace ClusterMonitor.Seed.Tests.Alerts.Notify;
 
-/// <summary>A way to nobody, which answers as the test wants.</summary>
+/// <summary>An in-memory notification channel with configurable delivery results.</summary>
 internal sealed class FakeChannel : IChannel
 {
-    private readonly ConcurrentQueue<string> _tried = new();
+    private readonly ConcurrentQueue<string> _attempted = new();
     private readonly ConcurrentQueue<string> _delivered = new();
 
-    public Func<Notification, Delivery> Answer { get; init; } = _ => Delivery.Delivered();
+    public Func<Notification, DeliveryResult> Handler { get; init; } = _ => DeliveryResult.Delivered();
 
-    /// <summary>Why each attempt fails for now; null: none does.</summary>
-    public string? Trouble { get; set; }
+    /// <summary>Gets or sets the retryable error that every attempt returns, or null to use the handler.</summary>
+    public string? TransientError { get; set; }
 
-    /// <summary>How each attempt ends, when it is not at once.</summary>
-    public Task<Delivery>? End { get; init; }
+    /// <summary>Gets the task that every attempt returns, or null to complete synchronously.</summary>
+    public Task<DeliveryResult>? PendingResult { get; init; }
 
     public string Definition { get; init; } = "fake";
 
-    /// <summary>Throws when nothing more is to be sent.</summary>
-    public bool FailsToLeave { get; init; }
+    public bool ThrowOnClose { get; init; }
 
-    public IReadOnlyCollection<string> Tried => _tried;
+    public IReadOnlyCollection<string> Attempted => _attempted;
     public IReadOnlyCollection<string> Delivered => _delivered;
-    public string Where => "nowhere";
+    public string Destination => "nowhere";
 
-    public Task LeaveAsync() => FailsToLeave ? throw new InvalidOperationException("as wanted") : Task.CompletedTask;
+    public Task DisconnectAsync() => ThrowOnClose ? throw new InvalidOperationException("as wanted") : Task.CompletedTask;
 
-    public Task<Delivery> SendAsync(Notification notification, SecretRedactor vault, CancellationToken token)
+    public Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken token)
     {
-        _tried.Enqueue(notification.Key);
-        if (End is not null)
+        _attempted.Enqueue(notification.Key);
+        if (PendingResult is not null)
         {
-            return End;
+            return PendingResult;
         }
 
-        var answer = Trouble is { } why ? Delivery.Retry(why) : Answer(notification);
-        if (answer.Outcome == DeliveryOutcome.Delivered)
+        var delivery = TransientError is { } error ? DeliveryResult.Retry(error) : Handler(notification);
+        if (delivery.Outcome == DeliveryOutcome.Delivered)
         {
             _delivered.Enqueue(notification.Key);
         }
 
-        return Task.FromResult(answer);
+        return Task.FromResult(delivery);
     }
 }

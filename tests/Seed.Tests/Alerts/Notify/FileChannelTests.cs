@@ -2,7 +2,7 @@ using System.Xml.Linq;
 
 namespace ClusterMonitor.Seed.Tests.Alerts.Notify;
 
-/// <summary>The feed and the command: what they leave on this machine.</summary>
+/// <summary>Tests the Atom feed and command channels, which deliver notifications on the local host.</summary>
 [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
 public sealed class FileChannelTests : IDisposable
 {
@@ -10,53 +10,53 @@ public sealed class FileChannelTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("channels-").FullName;
 
-    private string Feed => Path.Combine(_folder, "alerts.xml");
+    private string FeedPath => Path.Combine(_folder, "alerts.xml");
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task A_feed_has_the_newest_first_no_more_than_some_and_each_page_once()
+    public async Task Feed_lists_the_newest_entries_first_without_duplicates_up_to_the_limit()
     {
-        var receiver = Pages.Receiver($"type = atom, file = \"{Feed}\", entries = 3");
+        var receiver = NotificationTestData.ParseReceiver($"type = atom, file = \"{FeedPath}\", entries = 3");
         foreach (var key in new[] { "k1", "k2", "k3", "k4", "k4", "k3" })
         {
-            Assert.Equal(Delivery.Delivered(), await receiver.TryAsync(Pages.Of(key, title: key), Pages.World()));
+            Assert.Equal(DeliveryResult.Delivered(), await receiver.TrySendAsync(NotificationTestData.Create(key, title: key), NotificationTestData.CreateDependencies()));
         }
 
-        var feed = XDocument.Load(Feed).Root!;
+        var feed = XDocument.Load(FeedPath).Root!;
         Assert.Equal(Atom + "feed", feed.Name);
         Assert.Equal(["k3", "k4", "k2"], feed.Elements(Atom + "entry").Select(e => e.Element(Atom + "id")!.Value.Split(":page:")[1]));
         Assert.All(["id", "title", "updated", "author"], name => Assert.Single(feed.Elements(Atom + name)));
-        Assert.Equal([Path.GetFileName(Feed)], Directory.GetFiles(_folder).Select(Path.GetFileName));
-        Assert.True(File.GetUnixFileMode(Feed).HasFlag(UnixFileMode.OtherRead));
+        Assert.Equal([Path.GetFileName(FeedPath)], Directory.GetFiles(_folder).Select(Path.GetFileName));
+        Assert.True(File.GetUnixFileMode(FeedPath).HasFlag(UnixFileMode.OtherRead));
     }
 
     [Fact]
-    public async Task Feeds_of_two_monitors_share_no_id_and_one_that_is_there_keeps_its_own()
+    public async Task New_feeds_have_distinct_IDs_and_an_existing_feed_keeps_its_ID()
     {
-        const string Old = "<feed xmlns=\"http://www.w3.org/2005/Atom\"><id>urn:clustermonitor:feed:it</id></feed>";
-        Assert.Empty((await IdsAsync()).Intersect(await IdsAsync()));
-        Assert.Equal(["urn:clustermonitor:feed:it", "urn:clustermonitor:page:k1"], await IdsAsync(Old));
+        const string ExistingFeed = "<feed xmlns=\"http://www.w3.org/2005/Atom\"><id>urn:clustermonitor:feed:it</id></feed>";
+        Assert.Empty((await SendAndReadIdsAsync()).Intersect(await SendAndReadIdsAsync()));
+        Assert.Equal(["urn:clustermonitor:feed:it", "urn:clustermonitor:page:k1"], await SendAndReadIdsAsync(ExistingFeed));
 
-        async Task<List<string>> IdsAsync(string? before = null)
+        async Task<List<string>> SendAndReadIdsAsync(string? existingFeed = null)
         {
-            File.Delete(Feed);
-            if (before is not null)
+            File.Delete(FeedPath);
+            if (existingFeed is not null)
             {
-                await File.WriteAllTextAsync(Feed, before);
+                await File.WriteAllTextAsync(FeedPath, existingFeed);
             }
 
-            await Pages.TryAsync($"type = atom, file = \"{Feed}\"", notification: Pages.Of("k1"));
-            return [.. XDocument.Load(Feed).Descendants(Atom + "id").Select(id => id.Value)];
+            await NotificationTestData.TrySendAsync($"type = atom, file = \"{FeedPath}\"", notification: NotificationTestData.Create("k1"));
+            return [.. XDocument.Load(FeedPath).Descendants(Atom + "id").Select(id => id.Value)];
         }
     }
 
     [Fact]
-    public async Task A_feed_survives_hostile_names()
+    public async Task Feed_escapes_markup_in_names()
     {
-        await Pages.TryAsync($"type = atom, file = \"{Feed}\"", notification: Pages.HostileNotification());
+        await NotificationTestData.TrySendAsync($"type = atom, file = \"{FeedPath}\"", notification: NotificationTestData.CreateWithInjectionPayload());
 
-        var entry = Assert.Single(XDocument.Load(Feed).Root!.Elements(Atom + "entry"));
+        var entry = Assert.Single(XDocument.Load(FeedPath).Root!.Elements(Atom + "entry"));
         Assert.Contains("<script>", entry.Element(Atom + "title")!.Value, StringComparison.Ordinal);
         Assert.Equal("text", entry.Element(Atom + "content")!.Attribute("type")!.Value);
     }
@@ -67,41 +67,41 @@ public sealed class FileChannelTests : IDisposable
     [InlineData(
         "<!DOCTYPE x [<!ENTITY a SYSTEM \"file:///etc/passwd\">]><feed "
             + "xmlns=\"http://www.w3.org/2005/Atom\"><id>urn:clustermonitor:feed:it&a;</id></feed>")]
-    public async Task A_file_that_is_no_feed_of_ours_is_left_alone(string content)
+    public async Task Does_not_overwrite_a_file_that_is_not_a_ClusterMonitor_feed(string content)
     {
-        File.WriteAllText(Feed, content);
+        File.WriteAllText(FeedPath, content);
 
-        var delivery = await Pages.TryAsync($"type = atom, file = \"{Feed}\"");
+        var delivery = await NotificationTestData.TrySendAsync($"type = atom, file = \"{FeedPath}\"");
 
         Assert.Equal(DeliveryOutcome.Retry, delivery.Outcome);
-        Assert.Contains("no feed of this monitor", delivery.Why, StringComparison.Ordinal);
-        Assert.Equal(content, File.ReadAllText(Feed));
+        Assert.Contains("no feed of this monitor", delivery.Reason, StringComparison.Ordinal);
+        Assert.Equal(content, File.ReadAllText(FeedPath));
     }
 
     [Theory]
     [InlineData("type = atom, file")]
     [InlineData("type = command, command")]
-    public async Task A_feed_that_can_not_be_written_and_a_command_that_is_not_there_are_tried_again(string setting)
+    public async Task Retries_when_the_feed_is_not_writable_or_the_command_is_missing(string setting)
     {
-        var delivery = await Pages.TryAsync($"{setting} = \"{_folder}/none/it\"");
+        var delivery = await NotificationTestData.TrySendAsync($"{setting} = \"{_folder}/none/it\"");
 
         Assert.Equal(DeliveryOutcome.Retry, delivery.Outcome);
-        Assert.Contains("none", delivery.Why, StringComparison.Ordinal);
+        Assert.Contains("none", delivery.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_command_gets_the_page_on_stdin_and_the_essentials_in_an_environment_of_its_own()
+    public async Task Command_receives_the_notification_on_stdin_and_an_isolated_environment()
     {
-        var world = Pages.World(("PATH", "/usr/bin:/bin"), ("SECRET_OF_THE_SEED", "x"), ("TOKEN", "t0ken"));
-        var script = Script("cat > $OUT/stdin; env > $OUT/env; printf '%s' \"$1\" > $OUT/argument");
-        var more = $"environment {{ OUT = \"{_folder}\", TOKEN = \"env:TOKEN\" }}";
+        var dependencies = NotificationTestData.CreateDependencies(("PATH", "/usr/bin:/bin"), ("SECRET_OF_THE_SEED", "x"), ("TOKEN", "t0ken"));
+        var script = WriteScript("cat > $OUT/stdin; env > $OUT/env; printf '%s' \"$1\" > $OUT/argument");
+        var extraConfig = $"environment {{ OUT = \"{_folder}\", TOKEN = \"env:TOKEN\" }}";
 
-        var delivery = await Pages.TryAsync(
-            $"type = command, command = [\"/bin/sh\", \"{script}\", \"; rm -rf $HOME\"], {more}", world, Pages.HostileNotification());
+        var delivery = await NotificationTestData.TrySendAsync(
+            $"type = command, command = [\"/bin/sh\", \"{script}\", \"; rm -rf $HOME\"], {extraConfig}", dependencies, NotificationTestData.CreateWithInjectionPayload());
 
-        Assert.Equal(Delivery.Delivered(), delivery);
+        Assert.Equal(DeliveryResult.Delivered(), delivery);
         var notification = JsonDocument.Parse(File.ReadAllText(Path.Combine(_folder, "stdin"))).RootElement;
-        Assert.Equal(Pages.Hostile, notification.GetProperty("title").GetString());
+        Assert.Equal(NotificationTestData.InjectionPayload, notification.GetProperty("title").GetString());
         var variables = File.ReadAllLines(Path.Combine(_folder, "env"));
         Assert.Contains("TOKEN=t0ken", variables);
         Assert.Contains("PAGE_KIND=firing", variables);
@@ -117,18 +117,18 @@ public sealed class FileChannelTests : IDisposable
     [InlineData("sleep 60", DeliveryOutcome.Retry, "no answer within 1 s")]
     [InlineData("yes | head -c 10000000; exit 3", DeliveryOutcome.Retry, "ended with 3: y")]
     [InlineData("sleep 10 & exit 0", DeliveryOutcome.Delivered, "")]
-    public async Task What_a_commands_end_means(string body, object outcome, string why)
+    public async Task Maps_the_command_result_to_a_delivery_outcome(string body, object outcome, string expectedError)
     {
-        var world = Pages.World(("PATH", "/usr/bin:/bin"), ("TOKEN", "t0ken"));
-        var more = $"environment {{ TOKEN = \"env:TOKEN\" }}, timeout = {(body == "sleep 60" ? "1s" : "30s")}";
+        var dependencies = NotificationTestData.CreateDependencies(("PATH", "/usr/bin:/bin"), ("TOKEN", "t0ken"));
+        var extraConfig = $"environment {{ TOKEN = \"env:TOKEN\" }}, timeout = {(body == "sleep 60" ? "1s" : "30s")}";
 
-        var delivery = await Pages.TryAsync($"type = command, command = [\"/bin/sh\", \"{Script(body)}\"], {more}", world, Pages.Big(500));
+        var delivery = await NotificationTestData.TrySendAsync($"type = command, command = [\"/bin/sh\", \"{WriteScript(body)}\"], {extraConfig}", dependencies, NotificationTestData.CreateWithAlerts(500));
 
         Assert.Equal(outcome, delivery.Outcome);
-        Assert.Contains(why, delivery.Why, StringComparison.Ordinal);
+        Assert.Contains(expectedError, delivery.Reason, StringComparison.Ordinal);
     }
 
-    private string Script(string body)
+    private string WriteScript(string body)
     {
         var path = Path.Combine(_folder, "script");
         File.WriteAllText(path, body);

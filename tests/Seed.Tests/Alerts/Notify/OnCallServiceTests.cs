@@ -2,7 +2,10 @@ using ClusterMonitor.Seed.Alerts.Grouping;
 
 namespace ClusterMonitor.Seed.Tests.Alerts.Notify;
 
-/// <summary>From alerts to the requests that PagerDuty and Opsgenie get. Both keep an alert open until it is resolved.</summary>
+/// <summary>
+/// End-to-end tests from alert evaluation to PagerDuty and Opsgenie requests. Both services keep an alert open until it is explicitly
+/// resolved.
+/// </summary>
 public sealed class OnCallServiceTests
 {
     private const string Rules = """
@@ -11,50 +14,50 @@ public sealed class OnCallServiceTests
         grouping { by = [node], interval = 30s, repeat = 0s }
         """;
 
-    private static readonly ChannelDependencies World = Pages.World(("KEY", "s3cret"));
+    private static readonly ChannelDependencies Dependencies = NotificationTestData.CreateDependencies(("KEY", "s3cret"));
 
     [Theory]
     [InlineData("pagerduty")]
     [InlineData("opsgenie")]
-    public void An_open_alert_is_resolved_during_quiet_hours_and_no_summary_follows(string type)
+    public void Resolves_an_open_alert_during_quiet_hours_without_a_later_summary(string type)
     {
-        var s = Begin($"type = {type}, quiet {{ from = \"22:00\", to = \"07:00\" }}").Nodes("x", "y");
-        s.StepClock(new DateTimeOffset(2026, 3, 1, 21, 50, 0, TimeSpan.Zero) - DateTimeOffset.FromUnixTimeMilliseconds(s.WallMs));
-        s.Full("x", 0.95).Pass(900, stepMs: 1000).Full("y", 0.95).Pass(60);
+        var scenario = CreateScenario($"type = {type}, quiet {{ from = \"22:00\", to = \"07:00\" }}").AddNodes("x", "y");
+        scenario.StepClock(new DateTimeOffset(2026, 3, 1, 21, 50, 0, TimeSpan.Zero) - DateTimeOffset.FromUnixTimeMilliseconds(scenario.WallMs));
+        scenario.SetDiskUsage("x", 0.95).Advance(900, stepMs: 1000).SetDiskUsage("y", 0.95).Advance(60);
 
-        s.Full("x", 0.1).Full("y", 0.1).Pass(5);
+        scenario.SetDiskUsage("x", 0.1).SetDiskUsage("y", 0.1).Advance(5);
 
-        Assert.Equal([NotificationKind.Firing, NotificationKind.Resolved], s.Pages.Select(p => (NotificationKind)p.Kind));
-        s.Pass(10 * 3600, stepMs: 60_000);
-        Assert.Equal(2, s.Pages.Count);
-        Assert.Empty(s.Book.Held);
+        Assert.Equal([NotificationKind.Firing, NotificationKind.Resolved], scenario.Notifications.Select(p => (NotificationKind)p.Kind));
+        scenario.Advance(10 * 3600, stepMs: 60_000);
+        Assert.Equal(2, scenario.Notifications.Count);
+        Assert.Empty(scenario.EngineState.DeferredAlerts);
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task PagerDuty_gets_a_new_alert_when_the_severity_rises_and_both_are_resolved(bool fromSnapshot)
+    public async Task PagerDuty_triggers_a_new_alert_on_higher_severity_and_resolves_both(bool fromSnapshot)
     {
-        await using var server = HttpDouble.Always("202 Accepted", "{}");
-        var s = Begin($"type = pagerduty, url = \"{server.Url}\"").Nodes("x");
-        s.Full("x", 0.95).Pass(5).State("x", AvailabilityUnreachable).Pass(40).Restart(TimeSpan.Zero, fromSnapshot);
-        s.State("x", AvailabilityUp).Full("x", 0.1).Pass(5);
+        await using var server = FakeHttpServer.WithResponse("202 Accepted", "{}");
+        var scenario = CreateScenario($"type = pagerduty, url = \"{server.Url}\"").AddNodes("x");
+        scenario.SetDiskUsage("x", 0.95).Advance(5).SetNodeState("x", AvailabilityUnreachable).Advance(40).Restart(TimeSpan.Zero, fromSnapshot);
+        scenario.SetNodeState("x", AvailabilityUp).SetDiskUsage("x", 0.1).Advance(5);
 
-        var key = await SendAllAsync(s);
+        var key = await SendAllAsync(scenario);
 
         Assert.Equal(
             [$"trigger {key}", $"trigger {key}-critical", $"resolve {key}", $"resolve {key}-critical"],
-            server.Seen.Select(r => $"{r.Json.GetProperty("event_action")} {r.Json.GetProperty("dedup_key")}"));
+            server.Requests.Select(r => $"{r.Json.GetProperty("event_action")} {r.Json.GetProperty("dedup_key")}"));
     }
 
     [Fact]
-    public async Task Opsgenie_gets_the_priority_and_text_of_all_alerts_when_one_joins()
+    public async Task Opsgenie_updates_priority_message_and_description_when_an_alert_joins_the_group()
     {
-        await using var server = HttpDouble.Always("202 Accepted", "{}");
-        var s = Begin($"type = opsgenie, url = \"{server.Url}\"").Nodes("x");
-        s.Full("x", 0.95).Pass(5).Full("x", 0.95, column: 1).Pass(40);
+        await using var server = FakeHttpServer.WithResponse("202 Accepted", "{}");
+        var scenario = CreateScenario($"type = opsgenie, url = \"{server.Url}\"").AddNodes("x");
+        scenario.SetDiskUsage("x", 0.95).Advance(5).SetDiskUsage("x", 0.95, seriesIndex: 1).Advance(40);
 
-        var alias = await SendAllAsync(s);
+        var alias = await SendAllAsync(scenario);
 
         Assert.Equal(
             [
@@ -64,30 +67,30 @@ public sealed class OnCallServiceTests
                 $"PUT /v2/alerts/{alias}/message?identifierType=alias",
                 $"PUT /v2/alerts/{alias}/description?identifierType=alias",
             ],
-            server.Seen.Select(r => $"{r.Method} {r.Target}"));
-        Assert.Equal("P3", server.Seen[2].Json.GetProperty("priority").GetString());
-        Assert.Equal("disk: 2 on x", server.Seen[3].Json.GetProperty("message").GetString());
-        Assert.Equal(2, server.Seen[4].Json.GetProperty("description").GetString()!.Count(c => c == '•'));
+            server.Requests.Select(r => $"{r.Method} {r.Target}"));
+        Assert.Equal("P3", server.Requests[2].Json.GetProperty("priority").GetString());
+        Assert.Equal("disk: 2 on x", server.Requests[3].Json.GetProperty("message").GetString());
+        Assert.Equal(2, server.Requests[4].Json.GetProperty("description").GetString()!.Count(c => c == '•'));
     }
 
-    private static AlertScenario Begin(string receiver)
+    private static AlertScenario CreateScenario(string receiver)
     {
         var receivers = $"ops {{ key = \"env:KEY\", {receiver} }}";
-        return new AlertScenario(AlertScenario.Read($"receivers {{ {receivers} }}\n{Rules}") with
+        return new AlertScenario(AlertScenario.ParseRules($"receivers {{ {receivers} }}\n{Rules}") with
         {
-            Channels = Pages.Receivers(receivers, World),
+            Channels = NotificationTestData.ParseReceivers(receivers, Dependencies),
         });
     }
 
-    /// <returns>The thread of the notifications.</returns>
+    /// <returns>The thread key that the notifications share.</returns>
     private static async Task<string> SendAllAsync(AlertScenario scenario)
     {
-        foreach (var planned in scenario.Pages)
+        foreach (var planned in scenario.Notifications)
         {
-            var delivery = await scenario.Rules.Channels.ByName["ops"].TryAsync(NotificationBuilder.Write(planned, scenario.Book), World);
+            var delivery = await scenario.Rules.Channels.ByName["ops"].TrySendAsync(NotificationBuilder.Build(planned, scenario.EngineState), Dependencies);
             Assert.Equal(DeliveryOutcome.Delivered, delivery.Outcome);
         }
 
-        return Notification.ThreadOf(scenario.Pages[0].Key);
+        return Notification.GetThreadId(scenario.Notifications[0].Key);
     }
 }

@@ -7,33 +7,33 @@ using System.Text;
 
 namespace ClusterMonitor.Seed.Tests.Alerts.Notify;
 
-/// <summary>A server that does to each connection what the test says: answers, stalls, cuts.</summary>
+/// <summary>A loopback TCP server that runs a test-supplied script for each connection.</summary>
 internal sealed class ScriptedServer : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly Func<Talk, Task> _script;
-    private readonly CancellationTokenSource _over = new();
-    private readonly List<Task> _talks = [];
-    private readonly Task _accepting;
+    private readonly Func<ScriptedConnection, Task> _script;
+    private readonly CancellationTokenSource _shutdown = new();
+    private readonly List<Task> _connectionTasks = [];
+    private readonly Task _acceptLoop;
 
-    public ScriptedServer(Func<Talk, Task> script)
+    public ScriptedServer(Func<ScriptedConnection, Task> script)
     {
         _script = script;
         _listener.Start();
-        _accepting = AcceptAsync();
+        _acceptLoop = AcceptAsync();
     }
 
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-    public int Visits { get; private set; }
+    public int ConnectionCount { get; private set; }
 
     public async ValueTask DisposeAsync()
     {
-        await _over.CancelAsync();
+        await _shutdown.CancelAsync();
         _listener.Stop();
-        await _accepting;
-        await Task.WhenAll(_talks);
-        _over.Dispose();
+        await _acceptLoop;
+        await Task.WhenAll(_connectionTasks);
+        _shutdown.Dispose();
     }
 
     private async Task AcceptAsync()
@@ -42,58 +42,58 @@ internal sealed class ScriptedServer : IAsyncDisposable
         {
             while (true)
             {
-                var client = await _listener.AcceptTcpClientAsync(_over.Token);
-                _talks.Add(TalkAsync(client, ++Visits));
+                var client = await _listener.AcceptTcpClientAsync(_shutdown.Token);
+                _connectionTasks.Add(HandleConnectionAsync(client, ++ConnectionCount));
             }
         }
         catch (Exception e) when (e is OperationCanceledException or SocketException or InvalidOperationException)
         {
-            // The test is over.
+            // Expected when the server is disposed.
         }
     }
 
-    private async Task TalkAsync(TcpClient client, int visit)
+    private async Task HandleConnectionAsync(TcpClient client, int connectionNumber)
     {
-        using var open = client;
+        using var ownedClient = client;
         try
         {
-            await _script(new Talk(client.GetStream(), visit, _over.Token));
+            await _script(new ScriptedConnection(client.GetStream(), connectionNumber, _shutdown.Token));
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or ObjectDisposedException)
         {
-            // The other side left, or the test is over.
+            // The client disconnected or the server was disposed.
         }
     }
 
-    internal sealed class Talk(Stream stream, int visit, CancellationToken over)
+    internal sealed class ScriptedConnection(Stream stream, int connectionNumber, CancellationToken cancellationToken)
     {
         private readonly StreamReader _reader = new(stream, new UTF8Encoding(false));
 
-        public int Visit => visit;
+        public int ConnectionNumber => connectionNumber;
 
-        public async Task<string> HearAsync() => await _reader.ReadLineAsync(over) ?? throw new IOException("the other side left");
+        public async Task<string> ReceiveAsync() => await _reader.ReadLineAsync(cancellationToken) ?? throw new IOException("the other side left");
 
-        /// <summary>A body of this length in UTF-8.</summary>
-        public async Task<string> HearAsync(int length)
+        /// <summary>Reads a body whose length is given in UTF-8 bytes.</summary>
+        public async Task<string> ReceiveAsync(int length)
         {
-            var (text, letter) = (new StringBuilder(), new char[1]);
+            var (text, buffer) = (new StringBuilder(), new char[1]);
             while (length > 0)
             {
-                _ = await _reader.ReadAsync(letter, over) == 1 ? text.Append(letter) : throw new IOException("the other side left");
-                length -= letter[0] < 0x80 ? 1 : letter[0] < 0x800 || char.IsSurrogate(letter[0]) ? 2 : 3;
+                _ = await _reader.ReadAsync(buffer, cancellationToken) == 1 ? text.Append(buffer) : throw new IOException("the other side left");
+                length -= buffer[0] < 0x80 ? 1 : buffer[0] < 0x800 || char.IsSurrogate(buffer[0]) ? 2 : 3;
             }
 
             return text.ToString();
         }
 
-        public async Task SayAsync(string text) => await stream.WriteAsync(Encoding.UTF8.GetBytes(text), over);
+        public async Task SendAsync(string text) => await stream.WriteAsync(Encoding.UTF8.GetBytes(text), cancellationToken);
 
-        public async Task OfferTlsAsync(X509Certificate2 certificate)
+        public async Task PerformTlsHandshakeAsync(X509Certificate2 certificate)
         {
             await using var tls = new SslStream(stream, leaveInnerStreamOpen: true);
             try
             {
-                await tls.AuthenticateAsServerAsync(new SslServerAuthenticationOptions { ServerCertificate = certificate }, over);
+                await tls.AuthenticateAsServerAsync(new SslServerAuthenticationOptions { ServerCertificate = certificate }, cancellationToken);
             }
             catch (AuthenticationException e)
             {
@@ -101,6 +101,6 @@ internal sealed class ScriptedServer : IAsyncDisposable
             }
         }
 
-        public Task StallAsync() => Task.Delay(Timeout.InfiniteTimeSpan, over);
+        public Task StallAsync() => Task.Delay(Timeout.InfiniteTimeSpan, cancellationToken);
     }
 }

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Tests.Alerts.Notify;
 
-/// <summary>Servers echo credentials in their errors, whole, in parts and encoded.</summary>
+/// <summary>Servers can echo credentials in error responses, either verbatim, in part, or encoded.</summary>
 public sealed class SecretRedactionTests
 {
     [Theory]
@@ -14,31 +14,31 @@ public sealed class SecretRedactionTests
     [InlineData("a/b+c d=", "a/b%2bc%20d%3d")]
     [InlineData("a/b+c\"d", "a\\/b\\u002Bc\\\"d")]
     [InlineData("a<b&c", "a&lt;b&amp;c")]
-    public async Task An_echoed_secret_is_redacted(string secret, string echoed)
+    public async Task Redacts_a_secret_echoed_in_an_error_response(string secret, string echoed)
     {
-        await using var server = HttpDouble.Always("401 Unauthorized", $"rejected {echoed} today");
-        var world = Pages.World(("TOKEN", secret));
+        await using var server = FakeHttpServer.WithResponse("401 Unauthorized", $"rejected {echoed} today");
+        var dependencies = NotificationTestData.CreateDependencies(("TOKEN", secret));
 
-        var delivery = await Pages.TryAsync($"type = pagerduty, key = \"env:TOKEN\", url = \"{server.Url}\"", world);
+        var delivery = await NotificationTestData.TrySendAsync($"type = pagerduty, key = \"env:TOKEN\", url = \"{server.Url}\"", dependencies);
 
-        Assert.Equal("the server answered 401: rejected *** today", delivery.Why);
+        Assert.Equal("the server answered 401: rejected *** today", delivery.Reason);
     }
 
     [Fact]
-    public async Task The_value_of_a_query_parameter_in_a_secret_url_is_redacted()
+    public async Task Redacts_query_parameter_values_of_a_secret_url()
     {
-        await using var server = HttpDouble.Always("401 Unauthorized", "signature abc/def is invalid");
-        var world = Pages.World(("HOOK", $"{server.Url}/hook?sig=abc%2Fdef"));
+        await using var server = FakeHttpServer.WithResponse("401 Unauthorized", "signature abc/def is invalid");
+        var dependencies = NotificationTestData.CreateDependencies(("HOOK", $"{server.Url}/hook?sig=abc%2Fdef"));
 
-        var delivery = await Pages.TryAsync("type = teams, url = \"env:HOOK\"", world);
+        var delivery = await NotificationTestData.TrySendAsync("type = teams, url = \"env:HOOK\"", dependencies);
 
-        Assert.EndsWith("signature *** is invalid", delivery.Why, StringComparison.Ordinal);
+        Assert.EndsWith("signature *** is invalid", delivery.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void The_path_of_a_mistyped_url_is_not_repeated_in_the_error()
+    public void Omits_the_path_of_an_invalid_url_from_the_error()
     {
-        var error = Assert.Throws<HoconException>(() => Pages.Receiver("type = webhook, url = \"htps://chat.example/hooks/t0ken\""));
+        var error = Assert.Throws<HoconException>(() => NotificationTestData.ParseReceiver("type = webhook, url = \"htps://chat.example/hooks/t0ken\""));
 
         Assert.Contains("receivers.it.url is \"htps://chat.example/…\"; it must be", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("t0ken", error.Message, StringComparison.Ordinal);

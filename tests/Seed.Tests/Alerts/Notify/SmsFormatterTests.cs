@@ -5,34 +5,34 @@ namespace ClusterMonitor.Seed.Tests.Alerts.Notify;
 public sealed class SmsFormatterTests
 {
     [Fact]
-    public void It_fills_two_parts_of_GSM_7_bit_and_is_cut_with_plain_dots()
+    public void Fits_two_GSM7_segments_and_truncates_with_an_ASCII_ellipsis()
     {
-        var text = SmsFormatter.Of(Pages.Of(title: "web-1: " + new string('x', 190), alerts: Pages.Alert(text: new string('y', 60))), 306);
+        var text = SmsFormatter.Format(NotificationTestData.Create(title: "web-1: " + new string('x', 190), alerts: NotificationTestData.CreateAlert(text: new string('y', 60))), 306);
         Assert.InRange(text.Length, 250, 306);
 
-        var cut = SmsFormatter.Of(Pages.Of(title: new string('x', 400)), 153);
-        Assert.Equal(153, cut.Length);
-        Assert.EndsWith("x...", cut, StringComparison.Ordinal);
+        var truncated = SmsFormatter.Format(NotificationTestData.Create(title: new string('x', 400)), 153);
+        Assert.Equal(153, truncated.Length);
+        Assert.EndsWith("x...", truncated, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Signs_that_only_look_better_do_not_make_it_a_message_of_wide_letters()
+    public void Replaces_typographic_characters_with_GSM7_equivalents()
     {
-        var text = SmsFormatter.Of(Pages.Of(title: "“web–1”… größer als 5\u00a0€"), 306);
+        var text = SmsFormatter.Format(NotificationTestData.Create(title: "“web–1”… größer als 5\u00a0€"), 306);
         Assert.StartsWith("CRITICAL: \"web-1\"... größer als 5 €", text, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Brackets_and_the_like_take_two_places()
+    public void Counts_GSM7_extension_characters_twice()
     {
-        var text = SmsFormatter.Of(Pages.Of(title: new string('[', 190)), 153);
+        var text = SmsFormatter.Format(NotificationTestData.Create(title: new string('[', 190)), 153);
         Assert.Equal(153, text.Length + text.Count(c => c == '['), tolerance: 1);
     }
 
     [Fact]
-    public void Another_alphabet_has_as_many_parts_and_fewer_letters()
+    public void Applies_UCS2_segment_limits_to_non_GSM7_text()
     {
-        Assert.InRange(SmsFormatter.Of(Pages.Of(title: string.Concat(Enumerable.Repeat("диск полон ", 18))), 306).Length, 120, 134);
-        Assert.InRange(SmsFormatter.Of(Pages.Of(title: string.Concat(Enumerable.Repeat("диск полон ", 18))), 160).Length, 60, 70);
+        Assert.InRange(SmsFormatter.Format(NotificationTestData.Create(title: string.Concat(Enumerable.Repeat("диск полон ", 18))), 306).Length, 120, 134);
+        Assert.InRange(SmsFormatter.Format(NotificationTestData.Create(title: string.Concat(Enumerable.Repeat("диск полон ", 18))), 160).Length, 60, 70);
     }
 }

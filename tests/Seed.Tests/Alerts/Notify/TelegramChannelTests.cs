@@ -2,42 +2,42 @@ namespace ClusterMonitor.Seed.Tests.Alerts.Notify;
 
 public sealed class TelegramChannelTests
 {
-    private static readonly ChannelDependencies World = Pages.World(("TOKEN", TelegramDouble.Token));
+    private static readonly ChannelDependencies Dependencies = NotificationTestData.CreateDependencies(("TOKEN", FakeTelegramServer.Token));
 
     [Fact]
-    public async Task The_end_answers_the_first_message_also_when_that_was_deleted()
+    public async Task Replies_to_the_first_message_on_resolve_and_still_delivers_if_it_was_deleted()
     {
-        await using var telegram = new TelegramDouble();
-        var receiver = Pages.Receiver(telegram.Block, World);
+        await using var telegram = new FakeTelegramServer();
+        var receiver = NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies);
 
-        var first = await receiver.TryAsync(Pages.Of(), World);
-        var end = Pages.Of(kind: NotificationKind.Resolved) with { FirstMessage = first.MessageId };
-        await receiver.TryAsync(end, World);
-        telegram.Deleted.Add("41");
-        var late = await receiver.TryAsync(end, World);
+        var first = await receiver.TrySendAsync(NotificationTestData.Create(), Dependencies);
+        var resolved = NotificationTestData.Create(kind: NotificationKind.Resolved) with { FirstMessageId = first.MessageId };
+        await receiver.TrySendAsync(resolved, Dependencies);
+        telegram.DeletedMessageIds.Add("41");
+        var afterDeletion = await receiver.TrySendAsync(resolved, Dependencies);
 
-        Assert.Equal(DeliveryOutcome.Delivered, late.Outcome);
-        Assert.Equal(["", "41", ""], telegram.Messages.Select(m => m.Answers));
+        Assert.Equal(DeliveryOutcome.Delivered, afterDeletion.Outcome);
+        Assert.Equal(["", "41", ""], telegram.Messages.Select(m => m.ReplyToId));
     }
 
     [Fact]
-    public async Task A_message_of_another_chat_is_not_answered_here()
+    public async Task Does_not_reply_to_a_message_from_another_chat()
     {
-        await using var telegram = new TelegramDouble();
-        var elsewhere = "Telegram chat -5 by https://api.telegram.org: 41";
+        await using var telegram = new FakeTelegramServer();
+        var otherChatMessageId = "Telegram chat -5 by https://api.telegram.org: 41";
 
-        await Pages.Receiver(telegram.Block, World).TryAsync(Pages.Of() with { FirstMessage = elsewhere }, World);
+        await NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies).TrySendAsync(NotificationTestData.Create() with { FirstMessageId = otherChatMessageId }, Dependencies);
 
-        Assert.Equal("", Assert.Single(telegram.Messages).Answers);
+        Assert.Equal("", Assert.Single(telegram.Messages).ReplyToId);
     }
 
     [Fact]
-    public async Task All_that_a_node_may_have_named_is_code()
+    public async Task Formats_all_untrusted_text_as_code()
     {
-        await using var telegram = new TelegramDouble();
+        await using var telegram = new FakeTelegramServer();
 
-        await Pages.Receiver(telegram.Block, World).TryAsync(Pages.HostileNotification(), World);
-        await Pages.Receiver(telegram.Block, World).TryAsync(Pages.Big(500) with { Link = "http://monitor:8080/alerts?id=i1" }, World);
+        await NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies).TrySendAsync(NotificationTestData.CreateWithInjectionPayload(), Dependencies);
+        await NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies).TrySendAsync(NotificationTestData.CreateWithAlerts(500) with { Link = "http://monitor:8080/alerts?id=i1" }, Dependencies);
 
         Assert.All(telegram.Messages, message =>
         {
@@ -49,12 +49,12 @@ public sealed class TelegramChannelTests
     }
 
     [Fact]
-    public async Task A_button_leads_to_the_alert()
+    public async Task Sends_the_alert_link_as_a_button()
     {
-        await using var telegram = new TelegramDouble();
+        await using var telegram = new FakeTelegramServer();
         var link = "https://monitor.example/alerts?id=a1";
 
-        await Pages.Receiver(telegram.Block, World).TryAsync(Pages.Of() with { Link = link }, World);
+        await NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies).TrySendAsync(NotificationTestData.Create() with { Link = link }, Dependencies);
 
         var body = Assert.Single(telegram.Messages).Body;
         var button = body.GetProperty("reply_markup").GetProperty("inline_keyboard")[0][0];
@@ -63,13 +63,13 @@ public sealed class TelegramChannelTests
     }
 
     [Fact]
-    public async Task The_longest_message_is_taken()
+    public async Task Truncates_a_long_message_to_the_Telegram_limit()
     {
-        await using var telegram = new TelegramDouble();
-        var long1 = string.Concat(Enumerable.Repeat("🔥<&", 100));
-        var alerts = Enumerable.Range(0, 100).Select(i => Pages.Alert($"a{i}", $"node-{i}", long1)).ToArray();
+        await using var telegram = new FakeTelegramServer();
+        var longText = string.Concat(Enumerable.Repeat("🔥<&", 100));
+        var alerts = Enumerable.Range(0, 100).Select(i => NotificationTestData.CreateAlert($"a{i}", $"node-{i}", longText)).ToArray();
 
-        var delivery = await Pages.Receiver(telegram.Block, World).TryAsync(Pages.Of(title: long1, alerts: alerts), World);
+        var delivery = await NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies).TrySendAsync(NotificationTestData.Create(title: longText, alerts: alerts), Dependencies);
 
         Assert.Equal(DeliveryOutcome.Delivered, delivery.Outcome);
         var text = Assert.Single(telegram.Messages).Body.GetProperty("text").GetString()!;
@@ -78,16 +78,16 @@ public sealed class TelegramChannelTests
     }
 
     [Fact]
-    public async Task A_busy_bot_says_when_to_come_again_and_a_wrong_chat_is_a_setting()
+    public async Task Honors_retry_after_when_rate_limited_and_retries_when_the_chat_is_not_found()
     {
-        await using var telegram = new TelegramDouble { Busy = 37 };
-        var busy = await Pages.TryAsync(telegram.Block, World);
-        telegram.Busy = 0;
-        var wrong = await Pages.TryAsync(telegram.Block.Replace(TelegramDouble.Chat, "@ops_room", StringComparison.Ordinal), World);
+        await using var telegram = new FakeTelegramServer { RetryAfterSeconds = 37 };
+        var rateLimited = await NotificationTestData.TrySendAsync(telegram.ReceiverConfig, Dependencies);
+        telegram.RetryAfterSeconds = 0;
+        var unknownChat = await NotificationTestData.TrySendAsync(telegram.ReceiverConfig.Replace(FakeTelegramServer.ChatId, "@ops_room", StringComparison.Ordinal), Dependencies);
 
         Assert.Equal(
-            Delivery.Retry("the server answered 429: Too Many Requests: retry after 37", TimeSpan.FromSeconds(37)),
-            busy with { Status = null });
-        Assert.Equal(Delivery.Retry("the server answered 400: Bad Request: chat not found"), wrong with { Status = null });
+            DeliveryResult.Retry("the server answered 429: Too Many Requests: retry after 37", TimeSpan.FromSeconds(37)),
+            rateLimited with { RestrictedReason = null });
+        Assert.Equal(DeliveryResult.Retry("the server answered 400: Bad Request: chat not found"), unknownChat with { RestrictedReason = null });
     }
 }

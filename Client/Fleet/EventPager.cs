@@ -1,0 +1,67 @@
+namespace ClusterMonitor.Client;
+
+/// <summary>Reads events in pages, newest first, because the seed limits the number of events per response.</summary>
+internal static class EventPager
+{
+    /// <summary>The number of events per page, chosen to stay well below the maximum message size of a link.</summary>
+    private const int PageSize = 5_000;
+
+    private const int GrowthFactor = 4;
+
+    /// <param name="query">The query. The limit determines the page size.</param>
+    /// <returns>The page and the exclusive end time of the next page, which is null if there are no older events.</returns>
+    public static async Task<(EventsAnswer Answer, long? NextToMs)> ReadAsync(Func<EventsQuery, Task<EventsAnswer>> sendQuery, EventsQuery query)
+    {
+        query = query.Clone();
+        while (true)
+        {
+            var response = await sendQuery(query).ConfigureAwait(false);
+
+            // The limit may have truncated the events of the oldest millisecond, so they are deferred to the next page.
+            var cutoffMs = Math.Max(GetCutoffMs(response.Transitions, query.Limit), GetCutoffMs(response.Services, query.Limit));
+            if (cutoffMs < 0)
+            {
+                return (response, null);
+            }
+
+            var page = FilterAfter(response, cutoffMs);
+            if (page.Transitions.Count + page.Services.Count > 0)
+            {
+                return (page, cutoffMs + 1);
+            }
+
+            query.Limit *= GrowthFactor;
+        }
+    }
+
+    /// <summary>Reads all pages and returns the events, oldest first.</summary>
+    public static async Task<EventsAnswer> ReadAllAsync(Func<EventsQuery, Task<EventsAnswer>> sendQuery, EventsQuery query)
+    {
+        query = new EventsQuery(query) { Limit = PageSize };
+        var pages = new Stack<EventsAnswer>();
+        for (long? to = query.ToMs; to is { } end;)
+        {
+            query.ToMs = end;
+            (var response, to) = await ReadAsync(sendQuery, query).ConfigureAwait(false);
+            pages.Push(response);
+        }
+
+        var all = new EventsAnswer();
+        foreach (var page in pages)
+        {
+            all.MergeFrom(page);
+        }
+
+        return all;
+    }
+
+    private static long GetCutoffMs(IList<StateChanged> changes, int limit) => changes.Count >= limit ? changes[0].TimeMs : -1;
+
+    private static EventsAnswer FilterAfter(EventsAnswer response, long cutoffMs) => new()
+    {
+        Transitions = { response.Transitions.Where(t => t.TimeMs > cutoffMs) },
+        Services = { response.Services.Where(t => t.TimeMs > cutoffMs) },
+        Refusals = { response.Refusals.Where(r => r.TimeMs > cutoffMs) },
+        Maintenance = { response.Maintenance.Where(m => m.FromMs > cutoffMs) },
+    };
+}

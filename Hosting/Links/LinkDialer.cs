@@ -1,0 +1,90 @@
+using System.Security.Authentication;
+
+namespace ClusterMonitor.Hosting.Links;
+
+/// <param name="getRejectionReason">
+/// Returns the reason to reject a peer, or null to accept the peer. Invoked after the TLS handshake and before the hello frame is sent.
+/// </param>
+internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now, Func<PeerIdentity, string?>? getRejectionReason = null)
+{
+    /// <returns>The stream, the peer's identity and advertised address, and a reader that may already contain buffered frames.</returns>
+    public async Task<(LinkStream Stream, PeerIdentity Peer, LinkAddress Address, FrameReader Reader)> DialAsync(
+        LinkTls tls, LinkAddress localAddress, HostPort seed, CancellationToken cancellationToken)
+    {
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(settings.HandshakeTimeout);
+        var stage = "TCP not connected";
+        Socket? socket = null;
+        try
+        {
+            socket = new Socket(SocketType.Stream, ProtocolType.Tcp); // Dual-stack socket.
+            await socket.ConnectAsync(seed.Host, seed.Port, timeoutSource.Token).ConfigureAwait(false);
+            LinkSockets.Configure(socket);
+            var address = (socket.RemoteEndPoint as IPEndPoint)?.Address; // Null if the peer has disconnected.
+            stage = "TCP connected, TLS not answered";
+            var (tlsStream, peerCertificate) = await tls.ConnectAsync(new NetworkStream(socket, ownsSocket: true), seed.Host, now(), timeoutSource.Token)
+                .ConfigureAwait(false);
+            PeerIdentity peer;
+            using (peerCertificate)
+            {
+                peer = PeerIdentity.FromCertificate(peerCertificate, address);
+            }
+
+            stage = "TLS connected, no hello";
+            var stream = new LinkStream(socket, tlsStream);
+            if (getRejectionReason?.Invoke(peer) is { } reason)
+            {
+                stream.Close();
+                throw new LinkException($"{seed} is rejected: {reason}");
+            }
+
+            await stream.WriteAsync(new LinkHello(localAddress.ToString(), seed.ToString()).ToFrame(), timeoutSource.Token).ConfigureAwait(false);
+            var reader = new FrameReader(tlsStream, LinkHello.MaxFrameSize);
+            var hello = await ReadHelloAsync(reader, timeoutSource.Token).ConfigureAwait(false);
+            reader.MaxFrameSize = settings.MaxFrameSize;
+            return (stream, peer, LinkAddress.Parse(hello.SenderAddress), reader);
+        }
+        catch (Exception e) when (e is SocketException or IOException or AuthenticationException or InvalidDataException
+            or OperationCanceledException)
+        {
+            socket?.Dispose();
+            throw new LinkException(
+                e switch
+                {
+                    SocketException socketException => $"no answer from {seed}: {FormatSocketError(socketException)}",
+                    OperationCanceledException when cancellationToken.IsCancellationRequested => $"dialling {seed} was given up",
+                    OperationCanceledException => $"no answer from {seed} in {settings.HandshakeTimeout.TotalSeconds:0.#} s: {stage}",
+                    AuthenticationException =>
+                        $"no answer from {seed}: TCP connected, TLS failed: {e.GetBaseException().Message}; does it speak TLS 1.3?",
+                    EndOfStreamException => $"no answer from {seed}: TLS connected, and {e.Message}",
+                    _ => $"no answer from {seed}: {e.Message}",
+                },
+                e);
+        }
+    }
+
+    private static async Task<LinkHello> ReadHelloAsync(FrameReader reader, CancellationToken cancellationToken)
+    {
+        var frame = await reader.ReadFrameAsync(cancellationToken).ConfigureAwait(false);
+        return frame.Kind switch
+        {
+            FrameKind.Hello => LinkHello.Read(frame.Body),
+            FrameKind.Goodbye => throw new InvalidDataException($"it refuses: {LinkFrame.ReadStrings(frame.Body[1..], 1)[0]}"),
+
+            // A 0.1.0 seed sends either an enrollment greeting or a legacy hello frame.
+            _ => throw new InvalidDataException("it speaks the protocol of an older release: install the new version on the seed first"),
+        };
+    }
+
+    private static string FormatSocketError(SocketException e) => e.SocketErrorCode switch
+    {
+        SocketError.ConnectionRefused => "connection refused, nothing listens there",
+        SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain => "the host name is unknown",
+        SocketError.HostUnreachable or SocketError.NetworkUnreachable => "no route to it",
+        SocketError.TimedOut => "TCP timed out",
+        _ => e.Message,
+    };
+}
+
+/// <summary>The exception that is thrown when a link cannot be established. The message is a single line.</summary>
+public sealed class LinkException(string message, Exception? inner = null) : Exception(message, inner);

@@ -1,0 +1,66 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+using System.CommandLine.Invocation;
+
+namespace ClusterMonitor.Hosting.Manual;
+
+/// <summary>Adds the help features common to all programs: examples, a man page and shell completion.</summary>
+internal static class HelpCommands
+{
+    /// <param name="examples">The examples. The list is not copied, so later additions are included.</param>
+    public static void AddTo(RootCommand root, ProgramContext context, IReadOnlyList<CommandExample> examples)
+    {
+        string[] names = [context.Name, context.PackageName];
+        foreach (var help in root.Options.OfType<HelpOption>())
+        {
+            help.Action = new HelpWithExamplesAction((HelpAction)help.Action!, context.Name, examples);
+        }
+
+        var shell = new Argument<string>("SHELL") { Description = string.Join(", ", ShellCompletion.Shells) };
+        shell.Validators.Add(OptionValidators.CreateValidator("the shell", OptionValidators.OneOf(ShellCompletion.Shells)));
+        var completion = new Command("completion", "Prints the script by which a shell completes this program's verbs and options")
+        {
+            shell,
+        };
+        completion.SetAction(
+            arguments => context.Out.Write(ShellCompletion.Generate(arguments.GetValue(shell)!, names, CommandHelp.GetAll(root))));
+        root.Add(completion);
+
+        // Hidden because this command is only used to generate the man page for packages.
+        var manual = new Command("manual", "Prints the man page") { Hidden = true };
+        manual.SetAction(_ => context.Out.Write(ManPage.Render(names, ProgramContext.Version, CommandHelp.GetAll(root), examples)));
+        root.Add(manual);
+    }
+
+    /// <summary>Prints the standard System.CommandLine help, followed by the examples for the selected command.</summary>
+    private sealed class HelpWithExamplesAction(HelpAction help, string programName, IReadOnlyList<CommandExample> examples) : SynchronousCommandLineAction
+    {
+        public override bool ClearsParseErrors => true;
+
+        public override int Invoke(ParseResult parseResult)
+        {
+            var exitCode = help.Invoke(parseResult);
+            var path = programName;
+            for (var command = parseResult.CommandResult; command.Parent is not null; command =
+                (System.CommandLine.Parsing.CommandResult)command.Parent)
+            {
+                path = path.Insert(programName.Length, " " + command.Command.Name);
+            }
+
+            var matching = examples.Where(e => (e.CommandLine + " ").StartsWith(path + " ", StringComparison.Ordinal)).ToList();
+            var output = parseResult.InvocationConfiguration.Output;
+            if (matching.Count > 0)
+            {
+                output.WriteLine("Examples:");
+            }
+
+            foreach (var example in matching)
+            {
+                output.WriteLine($"  {example.CommandLine}");
+                output.WriteLine($"      {example.Description}");
+            }
+
+            return exitCode;
+        }
+    }
+}

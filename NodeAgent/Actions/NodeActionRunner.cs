@@ -1,0 +1,239 @@
+using ClusterMonitor.NodeAgent.Helper;
+using ClusterMonitor.NodeAgent.Helper.Actions;
+
+namespace ClusterMonitor.NodeAgent.Actions;
+
+/// <summary>
+/// Runs operator actions through the <see cref="HelperServer">helper</see>, which enforces the node's allowlist. A started action continues
+/// if the link to the seed drops, and the seed requests the result later.
+/// </summary>
+internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timeProvider)
+{
+    /// <summary>The long-poll timeout, which must be shorter than the seed's request timeout.</summary>
+    private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan Retention = TimeSpan.FromMinutes(10);
+
+    /// <summary>All seeds receive the same samples, so their alerts fire at almost the same time.</summary>
+    private static readonly TimeSpan RemediationDedupWindow = TimeSpan.FromSeconds(10);
+
+    private const int MaxConcurrentRuns = 50;
+
+    private const int MaxFinishedRuns = 500;
+
+    /// <summary>The output limit across all runs. It is large enough for a log of 10,000 lines of 300 characters each.</summary>
+    private const long MaxBufferedBytes = 8 << 20;
+
+    private readonly ActionTickets _tickets = new(timeProvider);
+    private readonly Dictionary<ulong, ActionRun> _runs = [];
+    private ITimer? _pruneTimer;
+
+    public async Task<ActionAnswered> HandleRequestAsync(ActionAsked request)
+    {
+        try
+        {
+            return request.RequestCase switch
+            {
+                ActionAsked.RequestOneofCase.List => new ActionAnswered { Allowed = await ListAsync().ConfigureAwait(false) },
+                ActionAsked.RequestOneofCase.Begin => new ActionAnswered
+                {
+                    Output = await StartAsync(request.Begin.Ticket, request.Begin.Action).ConfigureAwait(false),
+                },
+                ActionAsked.RequestOneofCase.Next => new ActionAnswered
+                {
+                    Output = await GetRun(request.Next.Id).ReadAsync(request.Next.After, PollTimeout).ConfigureAwait(false),
+                },
+                ActionAsked.RequestOneofCase.Stop => new ActionAnswered { Output = await StopAsync(request.Stop.Id).ConfigureAwait(false) },
+                _ => new ActionAnswered { Refused = "its agent is of an older version and can't do this: upgrade it" },
+            };
+        }
+        catch (IOException e)
+        {
+            return new ActionAnswered { Refused = e.Message };
+        }
+    }
+
+    private async Task<ActionsAllowed> ListAsync()
+    {
+        var allowed = new ActionsAllowed { Ticket = _tickets.Issue() };
+        if (!helper.IsAvailable)
+        {
+            allowed.Problem = "this machine allows no actions: they need the helper of the agent's package for Linux";
+            return allowed;
+        }
+
+        try
+        {
+            var lines = (await helper.RequestAsync(HelperCatalog.ListActionsTaskName).ConfigureAwait(false))
+                .Select(line => line.Split('\t'))
+                .Where(fields => fields.Length >= 3)
+                .Select(fields => new AllowedAction { Verb = fields[0], Target = fields[1], State = fields[2] })
+                .ToList();
+            allowed.Actions.Add(lines.Where(line => line.Verb.Length > 0));
+            allowed.Problem = lines.Count > 0
+                ? string.Join("; ", lines.Where(line => line.Verb.Length == 0).Select(line => line.State))
+                : $"this machine allows no actions: its owner can set {ActionPermissions.ConfigKey}";
+        }
+        catch (IOException e)
+        {
+            allowed.Problem = e.Message;
+        }
+
+        return allowed;
+    }
+
+    private async Task<ActionOutput> StartAsync(ulong ticket, DoAction action)
+    {
+        ActionRun run;
+        bool isNew;
+        lock (_runs)
+        {
+            if (!_tickets.TryRedeem(ticket))
+            {
+                throw new IOException("it arrived too late, so it was not begun");
+            }
+
+            Prune();
+            var duplicate = _runs.Values.FirstOrDefault(r => IsDuplicateRemediation(r, action));
+            isNew = duplicate is null;
+            run = duplicate ?? CreateRun(action);
+            if (!_runs.TryAdd(action.Ticket, run))
+            {
+                throw new IOException("it was begun before");
+            }
+        }
+
+        if (isNew)
+        {
+            _ = RunAsync(run);
+        }
+
+        return await run.ReadAsync(0, PollTimeout).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Detects a remediation that partitioned seeds both triggered from the same rule. The second seed receives the result of the first
+    /// run.
+    /// </summary>
+    private bool IsDuplicateRemediation(ActionRun run, DoAction action) =>
+        action.Alert.Length > 0 && action.Who.StartsWith("rule ", StringComparison.Ordinal) && run.Action.Who == action.Who
+            && run.Action.Verb == action.Verb && run.Action.Target == action.Target && timeProvider.GetElapsedTime(run.StartTimestamp) < RemediationDedupWindow;
+
+    private ActionRun CreateRun(DoAction action)
+    {
+        var activeRuns = _runs.Values.Where(r => !r.IsCompleted).ToList();
+        if (activeRuns.Find(r => !r.IsLog && action.Verb != ActionNames.Log && GetTargetKey(r.Action) == GetTargetKey(action)) is { Action: var conflicting })
+        {
+            throw new IOException($"{conflicting.Who} has begun another action on it: {conflicting.Verb} {conflicting.Target}");
+        }
+
+        if (activeRuns.Count >= MaxConcurrentRuns)
+        {
+            throw new IOException($"{MaxConcurrentRuns} actions are going on here: wait for one of them");
+        }
+
+        return action.Verb == ActionNames.Kill && action.Target == Environment.ProcessId.ToString(CultureInfo.InvariantCulture)
+            ? throw new IOException("that is the agent, which would have to end itself")
+            : new ActionRun(action, timeProvider);
+    }
+
+    /// <summary>
+    /// Returns a key that identifies the target. <c>nginx</c> and <c>nginx.service</c> map to the same unit, but a command with that name
+    /// does not.
+    /// </summary>
+    private static string GetTargetKey(DoAction action) =>
+        !ActionNames.WorkloadActions.Contains(action.Verb) ? $"{action.Verb} {action.Target}"
+        : ActionPermissions.IsContainer(action.Target) ? action.Target
+        : ActionPermissions.NormalizeUnitName(action.Target);
+
+    /// <summary>Removes completed runs that have expired or exceed the retention limit.</summary>
+    private void Prune()
+    {
+        lock (_runs)
+        {
+            // Evict log requests first, because the seed may still need the result of an action.
+            var finished = _runs.Where(r => r.Value.IsCompleted).OrderBy(r => r.Value.IsLog).ThenByDescending(r => r.Value.LastReadTimestamp).ToList();
+            foreach (var expired in finished.Where((r, index) => index >= MaxFinishedRuns || timeProvider.GetElapsedTime(r.Value.LastReadTimestamp) > Retention))
+            {
+                _runs.Remove(expired.Key);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Drops abandoned output first and then half of the largest buffer, so that one noisy run does not evict the others.
+    /// </summary>
+    private void EnforceBufferLimit()
+    {
+        lock (_runs)
+        {
+            while (_runs.Values.Sum(r => r.BufferedBytes) > MaxBufferedBytes)
+            {
+                var victim = _runs.Values.MaxBy(r => (r.IsAbandoned && r.BufferedBytes > 0, r.BufferedBytes))!;
+                victim.ShrinkTo(victim.IsAbandoned ? 0 : victim.BufferedBytes / 2);
+            }
+        }
+    }
+
+    private async Task RunAsync(ActionRun run)
+    {
+        try
+        {
+            var task = run.IsLog ? HelperCatalog.ReadLogTaskName : HelperCatalog.RunActionTaskName;
+            var statusLine = "";
+            await foreach (var line in helper.StreamAsync(task, ActionRequest.FromMessage(run.Action).ToArguments(), run.StopSource.Token).ConfigureAwait(false))
+            {
+                if (line.StartsWith(RunActionTask.OutputPrefix))
+                {
+                    run.AppendLine(line[1..]);
+                    EnforceBufferLimit();
+                }
+                else
+                {
+                    statusLine = line;
+                }
+            }
+
+            if (statusLine.Split(' ', 2) is [var code, var text] && int.TryParse(code, CultureInfo.InvariantCulture, out var exitCode))
+            {
+                run.Complete(exitCode, text);
+            }
+            else
+            {
+                run.Complete(1, "the helper did not say how it ended: are agent and helper of the same version?");
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            run.Complete(0, "ended");
+        }
+        catch (IOException e)
+        {
+            run.Complete(1, (e as HelperException)?.Reason ?? e.Message);
+        }
+
+        lock (_runs)
+        {
+            _pruneTimer ??= timeProvider.CreateTimer(_ => Prune(), null, Retention, Retention);
+        }
+    }
+
+    private async Task<ActionOutput> StopAsync(ulong id)
+    {
+        var run = GetRun(id);
+        if (run.IsLog)
+        {
+            await run.StopSource.CancelAsync().ConfigureAwait(false);
+        }
+
+        return await run.ReadAsync(-1, PollTimeout).ConfigureAwait(false);
+    }
+
+    private ActionRun GetRun(ulong id)
+    {
+        lock (_runs)
+        {
+            return _runs.GetValueOrDefault(id) ?? throw new IOException("it was not begun here, or has ended long ago");
+        }
+    }
+}

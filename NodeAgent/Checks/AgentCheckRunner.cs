@@ -1,0 +1,176 @@
+namespace ClusterMonitor.NodeAgent.Checks;
+
+/// <summary>
+/// Runs the checks that seeds assign to this agent and stores their latest results. Uplinks assign checks and send the results, and the
+/// sampler reads the timings. The runner outlives the actor system, so checks continue while a seed is unavailable.
+/// </summary>
+/// <param name="agentOffsetMs">The offset within each second at which this agent runs checks, from 0 to 999.</param>
+internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe, TimeProvider timeProvider, int agentOffsetMs = 0) : IDisposable
+{
+    public const int MaxChecks = 2000;
+
+    private readonly Lock _lock = new();
+    private ITimer? _timer;
+    private long _lastTickMs;
+    private long _lastSequence;
+    private ImmutableArray<ScheduledCheck> _checks = [];
+
+    /// <summary>Gets the checks sorted by name. The same array instance is returned until the next assignment.</summary>
+    public ImmutableArray<ScheduledCheck> Checks
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _checks;
+            }
+        }
+    }
+
+    /// <summary>Replaces the checks assigned by a seed. Identical checks from multiple seeds run only once.</summary>
+    public void Assign(string seed, IEnumerable<CheckTask> tasks)
+    {
+        var assigned = new Dictionary<CheckTask, CheckTask>();
+        foreach (var task in tasks.Select(Normalize))
+        {
+            assigned.TryAdd(ScheduledCheck.CreateKey(task), task);
+        }
+
+        lock (_lock)
+        {
+            var updated = new List<ScheduledCheck>();
+            foreach (var check in _checks)
+            {
+                var isAssigned = assigned.Remove(check.Key, out var task);
+                check.Task = task ?? check.Task;
+                check.Seeds = isAssigned ? check.Seeds.Add(seed) : check.Seeds.Remove(seed);
+                if (!check.Seeds.IsEmpty)
+                {
+                    updated.Add(check);
+                }
+            }
+
+            updated.AddRange(assigned.Values.Take(MaxChecks - updated.Count).Select(task => new ScheduledCheck(task) { Seeds = [seed] }));
+            _lastTickMs = _checks.IsEmpty ? NowMs : Math.Min(_lastTickMs, NowMs);
+            _checks = [.. updated.OrderBy(c => c.Task.Check, StringComparer.Ordinal)];
+            _timer ??= _checks.IsEmpty ? null : timeProvider.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            ScheduleTimer();
+        }
+    }
+
+    /// <summary>Returns the results that have not been sent to a seed.</summary>
+    /// <param name="lastSentSequence">
+    /// The sequence number of the last result sent, or 0 if none was sent. Updated to the latest sequence number.
+    /// </param>
+    public List<CheckResult> GetUnsentResults(string seed, ref long lastSentSequence)
+    {
+        lock (_lock)
+        {
+            var previousSequence = lastSentSequence;
+            lastSentSequence = _lastSequence;
+            return previousSequence == _lastSequence ? [] : [.. _checks.Where(c => c.ResultSequence > previousSequence && c.Seeds.Contains(seed)).Select(c => c.LatestResult!)];
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _timer?.Dispose();
+            _checks = [];
+        }
+    }
+
+    private long NowMs => timeProvider.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Aligns the task and clamps its interval and timeout, because a seed of another version may use different limits.</summary>
+    private CheckTask Normalize(CheckTask task)
+    {
+        var normalized = CheckSchedule.Align(task, agentOffsetMs);
+        normalized.IntervalMs = Math.Max(task.IntervalMs, 1000);
+        normalized.TimeoutMs = task.TimeoutMs <= 0 ? 5000 : Math.Min(task.TimeoutMs, 600_000);
+        return normalized;
+    }
+
+    private void OnTimer()
+    {
+        var due = new List<ScheduledCheck>();
+        lock (_lock)
+        {
+            var now = NowMs;
+            foreach (var check in _checks)
+            {
+                if (!check.IsRunning
+                    && (check.Task.Once
+                        ? check.LatestResult is null
+                        : CheckSchedule.IsDue(check.Task, check.LatestResult is null, Math.Min(_lastTickMs, now), now)))
+                {
+                    check.IsRunning = true;
+                    due.Add(check);
+                }
+            }
+
+            _lastTickMs = now;
+            ScheduleTimer();
+        }
+
+        foreach (var check in due)
+        {
+            _ = RunCheckAsync(check);
+        }
+    }
+
+    private async Task RunCheckAsync(ScheduledCheck check)
+    {
+        var result = await probe(check.Task).ConfigureAwait(false);
+        lock (_lock)
+        {
+            result.InARow = check.LatestResult is { } previous && previous.Outcome == result.Outcome ? previous.InARow + 1 : 1;
+            check.LatestResult = result;
+            check.ResultSequence = ++_lastSequence;
+            check.IsRunning = false;
+        }
+    }
+
+    private void ScheduleTimer()
+    {
+        if (_checks.IsEmpty)
+        {
+            _timer?.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            return;
+        }
+
+        var nextDueMs = _checks.Min(c => !c.Task.Once ? CheckSchedule.GetNextDueMs(c.Task, c.LatestResult is null, _lastTickMs)
+            : c.LatestResult is null && !c.IsRunning ? 0
+            : long.MaxValue);
+        _timer!.Change(
+            nextDueMs == long.MaxValue ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(Math.Max(0, nextDueMs - NowMs)),
+            Timeout.InfiniteTimeSpan);
+    }
+}
+
+/// <summary>The state of one assigned check. Only <see cref="AgentCheckRunner"/> modifies it.</summary>
+internal sealed class ScheduledCheck(CheckTask task)
+{
+    public CheckTask Task { get; set; } = task;
+
+    /// <summary>Gets the identity of the check. It excludes the offset, which changes when other agents join or leave.</summary>
+    public CheckTask Key { get; } = CreateKey(task);
+
+    public ImmutableHashSet<string> Seeds { get; set; } = [];
+
+    /// <summary>Gets or sets the latest result, or null if the check has not run yet.</summary>
+    public CheckResult? LatestResult { get; set; }
+
+    /// <summary>Gets or sets the sequence number of the latest result. The sequence is shared by all checks.</summary>
+    public long ResultSequence { get; set; }
+
+    public bool IsRunning { get; set; }
+
+    public static CheckTask CreateKey(CheckTask task)
+    {
+        var key = task.Clone();
+        key.OffsetMs = 0;
+        return key;
+    }
+}

@@ -1,0 +1,231 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+
+namespace ClusterMonitor.NodeAgent.Checks;
+
+/// <summary>Performs the TLS handshake for a check and validates the server certificate.</summary>
+internal sealed class ProbeTlsClient(TrustedRoots trustedRoots, TimeProvider timeProvider)
+{
+    private static readonly TlsExpected DefaultExpectations = new();
+
+    /// <summary>
+    /// The cipher suites that browsers accept. The .NET defaults on Linux exclude CBC with SHA-1 and RSA key exchange, which older devices
+    /// require.
+    /// </summary>
+    private static readonly CipherSuitesPolicy? CipherSuites = OperatingSystem.IsWindows() ? null : new(
+    [
+        TlsCipherSuite.TLS_AES_256_GCM_SHA384,
+        TlsCipherSuite.TLS_CHACHA20_POLY1305_SHA256,
+        TlsCipherSuite.TLS_AES_128_GCM_SHA256,
+        TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
+        TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
+        TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256,
+        TlsCipherSuite.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
+        TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,
+        TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
+        TlsCipherSuite.TLS_DHE_RSA_WITH_AES_256_GCM_SHA384,
+        TlsCipherSuite.TLS_DHE_RSA_WITH_AES_128_GCM_SHA256,
+        TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA384,
+        TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA384,
+        TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256,
+        TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256,
+        TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA,
+        TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA,
+        TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA,
+        TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA,
+        TlsCipherSuite.TLS_RSA_WITH_AES_256_GCM_SHA384,
+        TlsCipherSuite.TLS_RSA_WITH_AES_128_GCM_SHA256,
+        TlsCipherSuite.TLS_RSA_WITH_AES_256_CBC_SHA,
+        TlsCipherSuite.TLS_RSA_WITH_AES_128_CBC_SHA,
+    ]);
+
+    /// <summary>Establishes TLS on a connection and validates the certificate before any application data is sent.</summary>
+    /// <exception cref="CheckException">Certificate validation failed.</exception>
+    public async Task<SslStream> AuthenticateAsync(Stream connection, string host, ProbeContext context)
+    {
+        var expected = context.Task.Tls ?? DefaultExpectations;
+        var name = (expected.Name.Length > 0 ? expected.Name : host).TrimEnd('.');
+        var startTimestamp = context.BeginStep("TLS handshake");
+        var error = (string?)"it shows no certificate";
+        string? warning = null;
+        var recorder = new PrefixRecordingStream(connection);
+        var stream = new SslStream(recorder);
+        try
+        {
+            var options = new SslClientAuthenticationOptions
+            {
+                TargetHost = name,
+                CertificateChainPolicy = trustedRoots.GetChainPolicy(),
+                CipherSuitesPolicy = CipherSuites,
+
+                // A resumed session does not present a certificate, so a certificate change would go undetected.
+                AllowTlsResume = false,
+                AllowRenegotiation = false,
+                RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+                {
+                    if (certificate is X509Certificate2 serverCertificate)
+                    {
+                        error = ValidateCertificate(serverCertificate, chain, errors, expected, name, context);
+                        warning = error is null ? CheckExpiry(serverCertificate, chain, expected, context) : null;
+                    }
+
+                    return true;
+                },
+            };
+            await stream.AuthenticateAsClientAsync(options, context.TimeoutToken).ConfigureAwait(false);
+            context.Result.Phases.TlsUs += context.GetElapsedUs(startTimestamp);
+            if (warning is not null)
+            {
+                context.SetWarning(CheckWarningKind.Certificate, warning);
+            }
+
+            return error is null ? stream : throw CheckException.Failed(error);
+        }
+        catch (Exception e)
+        {
+            await stream.DisposeAsync().ConfigureAwait(false);
+            if (e is AuthenticationException or IOException && recorder.IsPlaintext)
+            {
+                throw CheckException.Failed(
+                    $"TLS handshake failed: this port speaks without TLS and answered {ReasonText.Quote(recorder.FirstLine)}; "
+                        + "the address of a page there starts with http://");
+            }
+
+            throw;
+        }
+    }
+
+    /// <summary>Determines whether the server completes a TLS handshake, without validating its certificate.</summary>
+    public static async Task<bool> TryHandshakeAsync(Stream connection, string host, CancellationToken cancellationToken)
+    {
+        await using var stream = new SslStream(connection);
+        try
+        {
+            var options = new SslClientAuthenticationOptions
+            {
+                TargetHost = host,
+                CipherSuitesPolicy = CipherSuites,
+                RemoteCertificateValidationCallback = (_, _, _, _) => true,
+            };
+            await stream.AuthenticateAsClientAsync(options, cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception e) when (e is AuthenticationException or IOException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Returns the validation error, or null if the certificate is valid.</summary>
+    private string? ValidateCertificate(
+        X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors, TlsExpected expected, string name, ProbeContext context)
+    {
+        var expiresAt = GetExpiry(certificate);
+        context.Result.CertificateUntilMs = expiresAt.ToUnixTimeMilliseconds();
+        var now = timeProvider.GetUtcNow();
+        if (expiresAt < now)
+        {
+            return $"the certificate ended {FormatDays(now - expiresAt)} ago, on {FormatDate(expiresAt)}";
+        }
+
+        if (certificate.NotBefore.ToUniversalTime() > now)
+        {
+            return $"the certificate is valid from {FormatDate(certificate.NotBefore.ToUniversalTime())} on: is the clock right?";
+        }
+
+        if (ValidateName(certificate, errors, expected, name) is { } nameError)
+        {
+            return nameError;
+        }
+
+        if ((errors & SslPolicyErrors.RemoteCertificateChainErrors) != 0 && !expected.AnyChain
+            && !(chain is not null && trustedRoots.VerifyWithAllRoots(chain, certificate)))
+        {
+            return $"the certificate is not trusted here: {DescribeChainError(certificate, chain)}";
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns a warning if any certificate in the chain expires within the configured number of days.</summary>
+    private string? CheckExpiry(X509Certificate2 certificate, X509Chain? chain, TlsExpected expected, ProbeContext context)
+    {
+        var now = timeProvider.GetUtcNow();
+        var earliestExpiring = chain is null ? certificate : trustedRoots.FindFirstToExpire(chain, certificate);
+        context.Result.CertificateUntilMs = GetExpiry(earliestExpiring).ToUnixTimeMilliseconds();
+        var remaining = GetExpiry(earliestExpiring) - now;
+        var usesDefault = context.Task.DefaultExpiryDays > 0;
+        if (remaining.TotalDays >= (usesDefault ? GetDefaultThresholdDays(earliestExpiring, context.Task.DefaultExpiryDays) : expected.Days))
+        {
+            return null;
+        }
+
+        return $"the certificate {(earliestExpiring.Equals(certificate) ? "" : $"of its authority {FormatSubjectName(earliestExpiring)} ")}ends in {FormatDays(remaining)}, "
+            + $"on {FormatDate(GetExpiry(earliestExpiring))}{(usesDefault ? "" : $"; expected at least {expected.Days}")}";
+    }
+
+    /// <summary>
+    /// Limits the threshold to one sixth of the certificate lifetime so that automatic renewal happens first. ACME clients renew with at
+    /// least a third remaining, and Caddy renews its intermediate certificate with a fifth remaining.
+    /// </summary>
+    private static double GetDefaultThresholdDays(X509Certificate2 certificate, int maxDays) =>
+        Math.Min(maxDays, (certificate.NotAfter.ToUniversalTime() - certificate.NotBefore.ToUniversalTime()).TotalDays / 6);
+
+    /// <summary>
+    /// Validates the host name. Browsers use only subjectAltName (RFC 9525, section 2), but internal devices may have older certificates
+    /// without it.
+    /// </summary>
+    private static string? ValidateName(X509Certificate2 certificate, SslPolicyErrors errors, TlsExpected expected, string name) =>
+        (errors & SslPolicyErrors.RemoteCertificateNameMismatch) != 0
+            ? $"the certificate is for {ReasonText.Quote(certificate.GetNameInfo(X509NameType.DnsName, forIssuer: false))}, not for {name}"
+        : !expected.AnyChain && !certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().Any()
+            ? $"the certificate has no subjectAltName, so browsers refuse it: have one made that has {name} there"
+        : null;
+
+    private string DescribeChainError(X509Certificate2 certificate, X509Chain? chain)
+    {
+        var statusFlags = (chain?.ChainStatus ?? []).Aggregate(X509ChainStatusFlags.NoError, (sum, s) => sum | s.Status);
+        return certificate.SubjectName.RawData.AsSpan().SequenceEqual(certificate.IssuerName.RawData) ? "it is signed by itself"
+            : (statusFlags & (X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot)) != 0
+                ? $"its authority {ReasonText.Quote(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: true))} is unknown, or the "
+                    + "server leaves out a part of the chain"
+            : chain?.ChainElements.Select(e => e.Certificate).FirstOrDefault(c => GetExpiry(c) < timeProvider.GetUtcNow()) is { } expired
+                ? $"the certificate of its authority {FormatSubjectName(expired)} ended on {FormatDate(GetExpiry(expired))}"
+            : statusFlags.ToString();
+    }
+
+    private static DateTimeOffset GetExpiry(X509Certificate2 certificate) => new(certificate.NotAfter.ToUniversalTime());
+
+    private static string FormatSubjectName(X509Certificate2 certificate) =>
+        ReasonText.Quote(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false));
+
+    private static string FormatDays(TimeSpan duration) =>
+        (int)duration.TotalDays is var days && days == 1 ? "1 day" : string.Create(CultureInfo.InvariantCulture, $"{days} days");
+
+    private static string FormatDate(DateTimeOffset time) => time.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+
+    /// <summary>Records the first bytes from the server to detect a plaintext response.</summary>
+    private sealed class PrefixRecordingStream(Stream inner) : ReadFilterStream(inner)
+    {
+        private const int MaxPrefixBytes = 100;
+
+        private readonly MemoryStream _prefix = new();
+
+        /// <summary>A TLS record starts with a content type from 20 to 24 (RFC 8446, section 5.1).</summary>
+        public bool IsPlaintext => _prefix.Length > 0 && _prefix.GetBuffer()[0] is < 20 or > 24;
+
+        public string FirstLine => Encoding.Latin1.GetString(_prefix.GetBuffer(), 0, (int)_prefix.Length).Split('\n')[0].Trim();
+
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            var bytesRead = await Inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+            if (_prefix.Length < MaxPrefixBytes)
+            {
+                _prefix.Write(buffer.Span[..Math.Min(bytesRead, MaxPrefixBytes - (int)_prefix.Length)]);
+            }
+
+            return bytesRead;
+        }
+    }
+}

@@ -1,0 +1,77 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
+
+/// <param name="FirstSeenAt">The time the container was first seen, in seconds.</param>
+/// <param name="ExitedAt">The exit time in seconds, or null if the container is running.</param>
+/// <param name="RecentCpu">The recent CPU time, used for ranking.</param>
+internal readonly record struct ContainerCandidate(string Name, long FirstSeenAt, long? ExitedAt, long RecentCpu)
+{
+    /// <summary>Gets whether the container restarted or was unhealthy within the last hour.</summary>
+    public bool HasProblem { get; init; }
+}
+
+/// <summary>
+/// Selects the containers to report. Build hosts start a container every few seconds, so a container is reported only after running for one
+/// minute, and until one hour after it exits. Restarting or unhealthy containers are included regardless of age and rank so that alert
+/// rules can match them.
+/// </summary>
+internal sealed class ContainerSelector
+{
+    public const int MaxContainers = 50;
+
+    private const int SecondsPerMinute = 60;
+    private const int SecondsPerHour = 3600;
+
+    // Tracked separately so that backoff caused by container churn does not delay alerts.
+    private readonly ThrottledNameSet _problemSet = new();
+    private ThrottledNameSet _regularSet = new();
+    private bool _wasIncomplete;
+    private long _lastRankedAt;
+
+    public ImmutableArray<string> Names { get; private set; } = [];
+
+    /// <summary>Updates the selection and returns true if it changed.</summary>
+    /// <param name="now">Seconds since the agent started. Containers found at startup are selected immediately.</param>
+    /// <param name="isIncomplete">
+    /// True if some containers found at startup have no name yet, in which case the next update is not rate-limited.
+    /// </param>
+    public bool Update(IEnumerable<ContainerCandidate> containers, long now, bool isIncomplete = false)
+    {
+        _regularSet = _wasIncomplete ? new ThrottledNameSet() : _regularSet;
+        _wasIncomplete = isIncomplete;
+        var candidates = containers.ToList();
+        if (_regularSet.CanUpdate(now))
+        {
+            var eligible = candidates.FindAll(c => IsEligible(c, now));
+            _regularSet.TryUpdate(Sort((eligible.Count > MaxContainers ? SelectTop(eligible, now) : eligible).Select(c => c.Name)), now);
+        }
+
+        var problems = candidates
+            .Where(c => c.HasProblem && (_problemSet.Names.Contains(c.Name) || !_regularSet.Names.Contains(c.Name)))
+            .OrderByDescending(c => _problemSet.Names.Contains(c.Name));
+        _problemSet.TryUpdate(Sort(problems.Take(MaxContainers).Select(c => c.Name)), now);
+
+        var previous = Names;
+        Names = Sort(_regularSet.Names.Union(_problemSet.Names));
+        return !Names.SequenceEqual(previous);
+    }
+
+    private static ImmutableArray<string> Sort(IEnumerable<string> names) => [.. names.Order(StringComparer.Ordinal)];
+
+    private bool IsEligible(ContainerCandidate candidate, long now) => candidate.ExitedAt is { } exitedAt
+        ? _regularSet.Names.Contains(candidate.Name) && now - exitedAt < SecondsPerHour
+        : _regularSet.Names.Contains(candidate.Name) || candidate.FirstSeenAt == 0 || now - candidate.FirstSeenAt >= SecondsPerMinute;
+
+    /// <summary>
+    /// Selects the containers with the highest CPU usage. To limit churn, the current selection is re-ranked at most once per hour.
+    /// </summary>
+    private List<ContainerCandidate> SelectTop(List<ContainerCandidate> candidates, long now)
+    {
+        var isDue = now - _lastRankedAt >= SecondsPerHour;
+        _lastRankedAt = isDue ? now : _lastRankedAt;
+        return [.. candidates
+            .OrderByDescending(c => c.ExitedAt is null)
+            .ThenByDescending(c => !isDue && _regularSet.Names.Contains(c.Name))
+            .ThenByDescending(c => c.RecentCpu)
+            .Take(MaxContainers)];
+    }
+}

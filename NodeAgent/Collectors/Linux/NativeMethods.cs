@@ -1,0 +1,137 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+[assembly: DisableRuntimeMarshalling]
+
+namespace ClusterMonitor.NodeAgent.Collectors.Linux;
+
+/// <summary>The result of statvfs(3). Block counts are in units of <see cref="BlockBytes"/>.</summary>
+internal readonly record struct FileSystemSize(long BlockBytes, long Blocks, long FreeBlocks, long AvailableBlocks, long Inodes, long FreeInodes)
+{
+    /// <summary>
+    /// Reads the first nine fields of a struct statvfs. Values are clamped so that sizes in bytes cannot overflow. ZFS uses blocks of up to
+    /// 16 MiB.
+    /// </summary>
+    public static FileSystemSize FromStatvfs(ReadOnlySpan<ulong> fields)
+    {
+        var blockBytes = (long)Math.Clamp(fields[1], 1, 1UL << 40);
+        var maxBlocks = (ulong)(long.MaxValue / blockBytes);
+        return new FileSystemSize(
+            blockBytes,
+            ClampBlocks(fields[2]),
+            ClampBlocks(fields[3]),
+            ClampBlocks(fields[4]),
+            (long)Math.Min(fields[5], long.MaxValue),
+            (long)Math.Min(fields[6], long.MaxValue));
+
+        long ClampBlocks(ulong blocks) => (long)Math.Min(blocks, maxBlocks);
+    }
+}
+
+/// <summary>Wraps system calls for which .NET has no allocation-free API.</summary>
+internal static unsafe partial class NativeMethods
+{
+    // RLIMIT_NOFILE. See getrlimit(2).
+    private const int RlimitNoFile = 7;
+
+    // O_RDONLY | O_CLOEXEC. The value is the same on all architectures that .NET supports.
+    private const int ReadOnlyCloseOnExec = 0x80000;
+
+    // O_NONBLOCK
+    private const int NonBlock = 0x800;
+
+    /// <summary>Opens a null-terminated path for reading. Returns the file descriptor, or -1 on error.</summary>
+    public static int Open(ReadOnlySpan<byte> path, bool nonBlocking = false)
+    {
+        fixed (byte* p = path)
+        {
+            return open(p, ReadOnlyCloseOnExec | (nonBlocking ? NonBlock : 0));
+        }
+    }
+
+    /// <summary>
+    /// Opens a file for reading without an advisory lock. File.OpenHandle fails if another process holds a lock, and any user can lock a
+    /// readable file in /proc.
+    /// </summary>
+    /// <param name="nonBlocking">True to open a FIFO without waiting for a writer. The FIFO then reads as empty.</param>
+    public static SafeFileHandle OpenUnlocked(string path, bool nonBlocking = false) =>
+        Open([.. Encoding.UTF8.GetBytes(path), 0], nonBlocking) is >= 0 and var fd
+        ? new SafeFileHandle(fd, ownsHandle: true)
+        : throw new IOException($"{path} can't be opened");
+
+    public static int GetMaxOpenFiles()
+    {
+        var limits = stackalloc ulong[2];
+        return getrlimit(RlimitNoFile, limits) == 0 ? (int)Math.Min(limits[0], int.MaxValue) : 1024;
+    }
+
+    public static int OpenAt(int directoryFd, ReadOnlySpan<byte> path)
+    {
+        fixed (byte* p = path)
+        {
+            return openat(directoryFd, p, ReadOnlyCloseOnExec);
+        }
+    }
+
+    /// <summary>Reads from offset 0. Returns the number of bytes read, or -1 on error.</summary>
+    public static int Read(int fd, Span<byte> buffer)
+    {
+        fixed (byte* b = buffer)
+        {
+            return (int)pread(fd, b, buffer.Length, 0);
+        }
+    }
+
+    public static void Close(int fd) => _ = close(fd);
+
+    /// <summary>Reads directory entries as <c>linux_dirent64</c> records. Returns 0 at the end of the directory.</summary>
+    public static int ReadDirectory(int directoryFd, Span<byte> buffer)
+    {
+        fixed (byte* b = buffer)
+        {
+            return (int)getdents64(directoryFd, b, buffer.Length);
+        }
+    }
+
+    public static void Rewind(int directoryFd) => _ = lseek(directoryFd, 0, 0);
+
+    /// <summary>Gets the size of the file system at a null-terminated path. Returns false if statvfs fails.</summary>
+    public static bool TryGetFileSystemSize(ReadOnlySpan<byte> path, out FileSystemSize size)
+    {
+        // On 64-bit Linux, struct statvfs has eleven fields plus reserved space in both glibc and musl.
+        var fields = stackalloc ulong[24];
+        int result;
+        fixed (byte* p = path)
+        {
+            result = sizeof(nint) == 8 ? statvfs(p, fields) : -1;
+        }
+
+        size = result != 0 ? default : FileSystemSize.FromStatvfs(new ReadOnlySpan<ulong>(fields, 9));
+        return result == 0;
+    }
+
+    [LibraryImport("libc")]
+    private static partial int open(byte* path, int flags);
+
+    [LibraryImport("libc")]
+    private static partial int openat(int folder, byte* path, int flags);
+
+    [LibraryImport("libc")]
+    private static partial nint pread(int file, byte* buffer, nint count, nint offset);
+
+    [LibraryImport("libc")]
+    private static partial int close(int file);
+
+    [LibraryImport("libc")]
+    private static partial nint getdents64(int folder, byte* buffer, nint count);
+
+    [LibraryImport("libc")]
+    private static partial nint lseek(int file, nint offset, int whence);
+
+    [LibraryImport("libc")]
+    private static partial int getrlimit(int resource, ulong* limits);
+
+    [LibraryImport("libc")]
+    private static partial int statvfs(byte* path, ulong* buffer);
+}

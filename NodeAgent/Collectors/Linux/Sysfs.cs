@@ -1,0 +1,27 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Linux;
+
+/// <summary>
+/// Provides helpers for reading numbered sysfs directories, such as hwmon0, and their attributes. Missing directories are treated as empty.
+/// </summary>
+internal static class Sysfs
+{
+    /// <summary>Returns the matching subdirectories in numeric order, so that hwmon2 precedes hwmon10.</summary>
+    public static IEnumerable<string> GetDirectories(string parent, string pattern) =>
+        Directory.Exists(parent) ? Directory.GetDirectories(parent, pattern).OrderBy(ParseIndex).ThenBy(f => f, StringComparer.Ordinal) : [];
+
+    public static int ParseIndex(string path) =>
+        int.TryParse(
+            new string([.. Path.GetFileName(path).Where(char.IsAsciiDigit)]), NumberStyles.None, CultureInfo.InvariantCulture, out var n)
+            ? n
+            : 0;
+
+    /// <summary>Returns the number at the start of a file, or <see cref="MetricValue.Missing"/> if there is none.</summary>
+    public static long ReadNumber(string path)
+    {
+        var text = KernelFile.ReadTextOrNull(path) ?? "";
+        var end = text.AsSpan().IndexOfAnyExceptInRange('0', '9');
+        return long.TryParse(end < 0 ? text : text.AsSpan(0, end), NumberStyles.None, CultureInfo.InvariantCulture, out var value)
+            ? value
+            : MetricValue.Missing;
+    }
+}

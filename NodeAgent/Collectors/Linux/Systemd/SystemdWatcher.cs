@@ -1,0 +1,134 @@
+using ClusterMonitor.NodeAgent.Collectors.Jobs;
+using Tmds.DBus.Protocol;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
+
+/// <summary>Tracks unit states and timer runs. Queries run in the background because systemd can be slow to respond.</summary>
+internal sealed class SystemdWatcher : IUnitSource
+{
+    // The default TimeoutStartSec= is 90 seconds, but many databases disable the timeout.
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(5);
+
+    // A service in a crash loop is briefly active after each restart.
+    private static readonly TimeSpan MinUptime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ResolveInterval = TimeSpan.FromMinutes(1);
+
+    private readonly ISystemd _systemd;
+    private readonly TimeProvider _time;
+    private readonly TimerReader _timers;
+    private readonly CrashCounter _crashes;
+    private readonly Dictionary<string, (string? Path, long Time)> _resolvedPaths = new(StringComparer.Ordinal);
+    private Dictionary<string, long> _startingSince = [];
+    private Dictionary<string, bool> _isRunningByName = [];
+    private ImmutableArray<string> _watchedUnits = [];
+
+    public SystemdWatcher(ISystemd systemd, JobRegistry jobs, TimeProvider time)
+    {
+        _systemd = systemd;
+        _time = time;
+        _timers = new TimerReader(systemd, jobs, time);
+        _crashes = new CrashCounter(time);
+        systemd.ServiceChanged += change =>
+        {
+            _crashes.Add(change);
+            _timers.Invalidate(change.Path);
+        };
+    }
+
+    /// <summary>
+    /// Gets all units except those activated by timers. The list is empty if systemd is unavailable or has not responded yet.
+    /// </summary>
+    public IReadOnlyList<ServiceUnit> Units { get; private set; } = [];
+
+    public IReadOnlyDictionary<string, int> CrashCounts { get; private set; } = ImmutableDictionary<string, int>.Empty;
+
+    public IReadOnlyList<string> AliasTargets { get; private set; } = [];
+
+    public IReadOnlyList<string> Errors => _timers.Faults;
+
+    /// <summary>Gets the error from the last query, or null if the query succeeded.</summary>
+    public string? LastError { get; private set; }
+
+    /// <summary>Gets the refresh in progress, or a completed task if there is none.</summary>
+    public Task Looking { get; private set; } = Task.CompletedTask;
+
+    public void Watch(ImmutableArray<string> names) => _watchedUnits = names;
+
+    public bool? IsRunning(string name) => _isRunningByName.TryGetValue(name, out var isRunning) ? isRunning : _systemd.IsAvailable ? null : false;
+
+    /// <summary>Starts a refresh unless one is already in progress.</summary>
+    public void Refresh()
+    {
+        if (Looking.IsCompleted && _systemd.IsAvailable)
+        {
+            var watched = _watchedUnits;
+            Looking = Task.Run(() => RefreshAsync(watched));
+        }
+    }
+
+    /// <summary>Closes the connection. The next call to <see cref="Refresh"/> reconnects.</summary>
+    public void Dispose()
+    {
+        _systemd.Dispose();
+        LastError = null;
+    }
+
+    private async Task RefreshAsync(ImmutableArray<string> watched)
+    {
+        try
+        {
+            var units = await _systemd.ListUnitsAsync().ConfigureAwait(false);
+            var crashes = _crashes.Update(units);
+            await _timers.ReadAsync(units).ConfigureAwait(false);
+            var unitsByName = await ResolveUnitsAsync(watched, units).ConfigureAwait(false);
+            _startingSince = units.Where(u => u.ActiveState == "activating")
+                .ToDictionary(u => u.Name, u => _startingSince.GetValueOrDefault(u.Name, _time.GetTimestamp()), StringComparer.Ordinal);
+            _isRunningByName = unitsByName.ToDictionary(
+                n => n.Key, n => n.Value is { } unit && IsRunning(unit, crashes.GetValueOrDefault(unit.Name)), StringComparer.Ordinal);
+            AliasTargets = [.. unitsByName.Values.OfType<SystemdUnit>().Select(u => u.Name).Except(watched)];
+            CrashCounts = crashes.ToDictionary(c => c.Key, c => c.Value.Crashes, StringComparer.Ordinal);
+
+            // Assign Units last, because readers treat a new list instance as the signal that new data is available.
+            Units = [.. units.Where(u => !_timers.TriggeredUnits.Contains(u.Name) && !TimerReader.IsHealthCheck(u.Name))];
+            LastError = null;
+        }
+        catch (Exception e) when (e is DBusExceptionBase or IOException or TimeoutException or SocketException or InvalidOperationException)
+        {
+            LastError = $"systemd does not answer: {e.Message}";
+        }
+    }
+
+    private bool IsRunning(SystemdUnit unit, (int Crashes, TimeSpan SinceLast) history) => unit.ActiveState switch
+    {
+        "active" or "reloading" or "refreshing" => history.Crashes < 2 || history.SinceLast >= MinUptime,
+
+        // A oneshot service remains in the activating state while it runs.
+        "activating" => !unit.IsWaitingForRestart
+            && history.Crashes < 2
+            && (_timers.TriggeredUnits.Contains(unit.Name) || _time.GetElapsedTime(_startingSince[unit.Name]) < StartTimeout),
+        _ => false,
+    };
+
+    /// <summary>Maps each name or alias to its unit, or to null if the unit is not loaded.</summary>
+    private async Task<Dictionary<string, SystemdUnit?>> ResolveUnitsAsync(ImmutableArray<string> names, List<SystemdUnit> units)
+    {
+        foreach (var (name, _) in _resolvedPaths.Where(r => _time.GetElapsedTime(r.Value.Time) >= ResolveInterval).ToList())
+        {
+            _resolvedPaths.Remove(name);
+        }
+
+        var result = new Dictionary<string, SystemdUnit?>(StringComparer.Ordinal);
+        foreach (var name in names)
+        {
+            var unit = units.Find(u => u.Name == name);
+            if (unit is null && !_resolvedPaths.ContainsKey(name))
+            {
+                _resolvedPaths[name] = (await _systemd.ResolveUnitPathAsync(name).ConfigureAwait(false), _time.GetTimestamp());
+            }
+
+            result[name] = unit ?? units.Find(u => u.Path == _resolvedPaths[name].Path);
+        }
+
+        return result;
+    }
+}

@@ -1,0 +1,57 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Windows;
+
+/// <summary>Provides the live process list on Windows, including owners and resource usage.</summary>
+internal sealed class LiveWindowsProcessTable(IWindows windows) : ILiveTable
+{
+    /// <summary>
+    /// The maximum number of processes to list, ordered by CPU usage. Additional processes are only included in the total.
+    /// </summary>
+    private const int MaxProcesses = 3000;
+
+    private const int MaxNameLength = 60;
+
+    private WindowsProcessScanner? _processes;
+    private long _lastRefreshTimestamp;
+
+    public bool HasBaseline => _processes is not null;
+
+    public void Reset() => _processes = null;
+
+    /// <summary>Reads all processes. Rates are computed since the previous call and are zero on the first call.</summary>
+    public object CreateSnapshot(TimeProvider time)
+    {
+        var now = time.GetTimestamp();
+        var elapsed = HasBaseline ? time.GetElapsedTime(_lastRefreshTimestamp, now) : TimeSpan.Zero;
+        _lastRefreshTimestamp = now;
+        _processes ??= new WindowsProcessScanner(windows);
+        _processes.Refresh();
+        var processes = _processes.Processes.Values;
+        var list = new ProcessList { TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds(), Total = _processes.Processes.Count };
+        list.Processes.Add(processes
+            .OrderByDescending(p => p.RecentUsage.CpuTicks)
+            .ThenByDescending(p => p.ResidentBytes)
+            .Take(MaxProcesses)
+            .Select(p => CreateRow(p, elapsed)));
+        return list;
+    }
+
+    private ProcessLine CreateRow(WindowsProcess process, TimeSpan elapsed) => new()
+    {
+        Pid = process.Id,
+        Parent = process.ParentId,
+        User = process.GetUserName(windows),
+        Name = GetDisplayName(process),
+        CpuPermyriad = process.RecentUsage.GetCpuPermyriad(elapsed),
+        ResidentBytes = process.ResidentBytes,
+        Threads = process.Threads,
+        ReadBytesPerS = ProcessUsage.ComputeRate(process.RecentUsage.BytesRead, elapsed),
+        WriteBytesPerS = ProcessUsage.ComputeRate(process.RecentUsage.BytesWritten, elapsed),
+        StartedMs = process.StartedMs,
+    };
+
+    private string GetDisplayName(WindowsProcess process)
+    {
+        var script = process.GetCommandLine(windows).Script;
+        return script.Length == 0 ? process.Name : SafeName.Sanitize($"{process.Name} {script}", MaxNameLength);
+    }
+}

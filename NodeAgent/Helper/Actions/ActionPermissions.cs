@@ -1,0 +1,101 @@
+using System.IO.Enumeration;
+
+namespace ClusterMonitor.NodeAgent.Helper.Actions;
+
+/// <summary>The actions that are allowed on this node. By default, no actions are allowed.</summary>
+internal sealed record ActionPermissions
+{
+    public const string ConfigKey = "monitor.agent.deeds";
+
+    /// <summary>The prefix that identifies a target as a container rather than a unit.</summary>
+    public const string ContainerPrefix = "container:";
+
+    public static readonly ActionPermissions None = new();
+
+    private static readonly string[] UnitSuffixes = [".service", ".socket", ".timer", ".target", ".mount", ".path", ".slice", ".scope"];
+
+    /// <summary>Gets the allowed unit name patterns, including the unit suffix, keyed by action.</summary>
+    public ImmutableSortedDictionary<string, ImmutableArray<string>> UnitPatterns { get; private init; } =
+        ImmutableSortedDictionary<string, ImmutableArray<string>>.Empty;
+
+    /// <summary>Gets the allowed container name patterns, keyed by action.</summary>
+    public ImmutableSortedDictionary<string, ImmutableArray<string>> ContainerPatterns { get; private init; } =
+        ImmutableSortedDictionary<string, ImmutableArray<string>>.Empty;
+
+    public bool CanKillProcesses { get; private init; }
+
+    public ImmutableSortedDictionary<string, AllowedCommand> Commands { get; private init; } =
+        ImmutableSortedDictionary<string, AllowedCommand>.Empty;
+
+    /// <exception cref="UserError">The configuration contains an unknown key or an invalid value.</exception>
+    public static ActionPermissions FromSettings(MonitorSettings settings)
+    {
+        var block = new ConfigBlock(settings.GetObject(ConfigKey), ConfigKey);
+        try
+        {
+            var targets = ActionNames.WorkloadActions.ToDictionary(v => v, v => block.GetStrings(v).ToLookup(IsContainer));
+            var permissions = new ActionPermissions
+            {
+                UnitPatterns = targets.ToImmutableSortedDictionary(t => t.Key, t => t.Value[false].Select(NormalizeUnitName).ToImmutableArray()),
+                ContainerPatterns = targets.ToImmutableSortedDictionary(
+                    t => t.Key, t => t.Value[true].Select(c => c[ContainerPrefix.Length..]).ToImmutableArray()),
+                CanKillProcesses = block.GetBoolean(ActionNames.Kill, defaultValue: false),
+                Commands = ParseCommands(block.GetSection(ActionNames.Run)),
+            };
+            block.RejectUnknownKeys();
+            return permissions;
+        }
+        catch (Hocon.HoconException e)
+        {
+            throw new UserError(e.Message, e);
+        }
+    }
+
+    public static bool IsContainer(string target) => target.StartsWith(ContainerPrefix, StringComparison.Ordinal);
+
+    /// <summary>Returns true if the unit or container matches a pattern that is configured for the action.</summary>
+    public bool IsAllowed(string action, string target) => IsContainer(target)
+        ? ContainerPatterns.GetValueOrDefault(action, []).Any(p => MatchesPattern(p, target[ContainerPrefix.Length..]))
+        : UnitPatterns.GetValueOrDefault(action, []).Any(p => MatchesPattern(p, NormalizeUnitName(target)));
+
+    public static bool HasWildcard(string pattern) => pattern.AsSpan().ContainsAny('*', '?');
+
+    /// <summary>
+    /// Matches a name against a pattern with <c>*</c> and <c>?</c> wildcards. Backslashes are literal because they occur in unit names.
+    /// </summary>
+    public static bool MatchesPattern(string pattern, string name) =>
+        FileSystemName.MatchesSimpleExpression(pattern.Replace("\\", "\\\\", StringComparison.Ordinal), name, ignoreCase: false);
+
+    /// <summary>Appends ".service" if the name has no unit suffix, as systemctl does.</summary>
+    public static string NormalizeUnitName(string name) =>
+        UnitSuffixes.Any(s => name.EndsWith(s, StringComparison.Ordinal)) ? name : name + UnitSuffixes[0];
+
+    private static ImmutableSortedDictionary<string, AllowedCommand> ParseCommands(ConfigBlock? block)
+    {
+        var commands = ImmutableSortedDictionary.CreateBuilder<string, AllowedCommand>(StringComparer.Ordinal);
+        foreach (var name in block?.Keys ?? [])
+        {
+            var commandBlock = block!.GetSection(name)!;
+            commands.Add(AllowedCommand.ValidateName(name, block), new AllowedCommand(
+                commandBlock.GetString("command"),
+                commandBlock.GetString("user"),
+                commandBlock.GetDuration("timeout", TimeSpan.FromHours(1), TimeSpan.FromSeconds(1), HelperCatalog.MaxActionDuration)));
+            commandBlock.RejectUnknownKeys();
+        }
+
+        return commands.ToImmutable();
+    }
+}
+
+/// <param name="CommandLine">The command line, which is run with /bin/sh.</param>
+/// <param name="User">The name or UID of the user to run the command as.</param>
+internal sealed record AllowedCommand(string CommandLine, string User, TimeSpan Timeout)
+{
+    private const int MaxNameLength = 60;
+
+    /// <summary>Validates a command name. The character set is restricted because the name becomes part of a systemd unit name.</summary>
+    public static string ValidateName(string name, ConfigBlock block) =>
+        name.Length <= MaxNameLength && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')
+            ? name
+            : throw block.InvalidValueError(name, $"a name of letters, digits, - and _, of at most {MaxNameLength}");
+}

@@ -1,0 +1,53 @@
+using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
+
+namespace ClusterMonitor.NodeAgent.Helper;
+
+/// <summary>
+/// Splits program output into lines and removes terminal control sequences. Lines that exceed the maximum length are split.
+/// </summary>
+internal static partial class OutputLineReader
+{
+    private const int MaxLineLength = 2_000;
+
+    public static async IAsyncEnumerable<string> ReadAsync(TextReader output, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var buffer = new char[MaxLineLength];
+        var line = new StringBuilder();
+        var afterCarriageReturn = false;
+        while (await output.ReadAsync(buffer, cancellationToken).ConfigureAwait(false) is > 0 and var charsRead)
+        {
+            for (var i = 0; i < charsRead; i++)
+            {
+                var ch = buffer[i];
+                var isLineEnd = ch == '\r' || (ch == '\n' && !afterCarriageReturn);
+                afterCarriageReturn = ch == '\r';
+                if (ch is not ('\n' or '\r'))
+                {
+                    line.Append(ch == '\t' ? "    " : ch.ToString());
+                }
+
+                if (isLineEnd || line.Length >= MaxLineLength)
+                {
+                    yield return FlushLine(line);
+                }
+            }
+        }
+
+        if (line.Length > 0)
+        {
+            yield return FlushLine(line);
+        }
+    }
+
+    /// <summary>Matches a control sequence, such as a color code. See ECMA-48, section 5.4.</summary>
+    [GeneratedRegex(@"\e\[[0-?]*[ -/]*[@-~]")]
+    private static partial Regex ControlSequenceRegex { get; }
+
+    private static string FlushLine(StringBuilder line)
+    {
+        var text = ControlCharEscaper.Escape(ControlSequenceRegex.Replace(line.ToString(), ""));
+        line.Clear();
+        return text;
+    }
+}

@@ -1,0 +1,79 @@
+using System.Diagnostics;
+
+namespace ClusterMonitor.NodeAgent.Helper;
+
+/// <summary>An external program, such as smartctl, that is run by a helper task.</summary>
+/// <param name="Path">The absolute path of the executable.</param>
+internal sealed record SystemTool(string Path)
+{
+    private static readonly string[] SearchDirectories = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"];
+
+    /// <summary>Searches the system directories for a program. Returns null if the program is not installed.</summary>
+    /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
+    public static SystemTool? Find(string root, string name) =>
+        SearchDirectories.Select(f => $"{root}{f}/{name}").FirstOrDefault(File.Exists) is { } path ? new SystemTool(path) : null;
+
+    /// <summary>Runs the program in the C locale and returns its exit code and standard output.</summary>
+    /// <exception cref="OperationCanceledException">The operation timed out or was canceled. The process is killed.</exception>
+    public async Task<(int ExitCode, string Output)> RunAsync(IEnumerable<string> arguments, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutCts.CancelAfter(timeout);
+        using var process = Start(Path, arguments);
+        try
+        {
+            var output = await process.StandardOutput.ReadToEndAsync(timeoutCts.Token).ConfigureAwait(false);
+            await process.WaitForExitAsync(timeoutCts.Token).ConfigureAwait(false);
+            return (process.ExitCode, output);
+        }
+        finally
+        {
+            KillIfRunning(process);
+        }
+    }
+
+    /// <summary>Runs the program in the C locale and streams its standard output and standard error line by line.</summary>
+    /// <returns>The exit code.</returns>
+    /// <exception cref="OperationCanceledException">The operation was canceled. The process is killed.</exception>
+    public async Task<int> RunStreamingAsync(IEnumerable<string> arguments, Func<string, Task> writeLine, CancellationToken cancellationToken)
+    {
+        // Use a shell to merge stderr into stdout so that the line order is preserved.
+        using var process = Start("/bin/sh", ["-c", "exec \"$@\" 2>&1", "sh", Path, .. arguments]);
+        try
+        {
+            await foreach (var line in OutputLineReader.ReadAsync(process.StandardOutput, cancellationToken).ConfigureAwait(false))
+            {
+                await writeLine(line).ConfigureAwait(false);
+            }
+
+            await process.WaitForExitAsync(cancellationToken).ConfigureAwait(false);
+            return process.ExitCode;
+        }
+        finally
+        {
+            KillIfRunning(process);
+        }
+    }
+
+    private static Process Start(string program, IEnumerable<string> arguments)
+    {
+        var startInfo = new ProcessStartInfo(program, arguments)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            WorkingDirectory = "/",
+        };
+        startInfo.Environment["LC_ALL"] = "C";
+        var process = Process.Start(startInfo)!;
+        process.StandardInput.Close();
+        return process;
+    }
+
+    private static void KillIfRunning(Process process)
+    {
+        if (!process.HasExited)
+        {
+            process.Kill(entireProcessTree: true);
+        }
+    }
+}

@@ -1,0 +1,37 @@
+using ClusterMonitor.Seed.Alerts.Evaluation;
+using ClusterMonitor.Seed.Alerts.Rules;
+
+namespace ClusterMonitor.Seed.Alerts.Conditions;
+
+/// <summary>The input of a condition for one sample.</summary>
+/// <param name="Value">
+/// The gauge value, the per-second counter rate, or the sum over several series. NaN if no value or rate is available.
+/// </param>
+/// <param name="IsPresent">Whether any series has a value. True for the first reading of a counter, even though there is no rate yet.</param>
+/// <param name="Trend">The trend of the value, or null unless <see cref="SeriesCondition.TrendWindowMs"/> is set.</param>
+/// <param name="HasTrendChanged">Whether the trend may have changed since the previous sample.</param>
+/// <param name="WasTrue">Whether the condition was true for the previous sample. Used for hysteresis.</param>
+internal readonly record struct SeriesReading(double Value, bool IsPresent, Trend? Trend, bool HasTrendChanged, bool WasTrue);
+
+/// <summary>A condition on one or more series of a node's samples.</summary>
+/// <param name="Attributes">Selects the series. Each matching series has its own alert.</param>
+/// <param name="Sum">Whether to evaluate the sum of all matching series as a single value.</param>
+internal abstract record SeriesCondition(string Metric, KeyedPatterns Attributes, bool Sum) : Condition
+{
+    /// <summary>The trend window in milliseconds, or null if the condition does not use a trend.</summary>
+    public virtual long? TrendWindowMs => null;
+
+    /// <summary>Whether the condition is also evaluated on nodes that have no matching series.</summary>
+    public virtual bool DetectsAbsence => false;
+
+    /// <summary>
+    /// Returns the result of the condition, or null if unknown. A condition that is true for two values must be true for all values between
+    /// them, which allows history replay to skip most samples.
+    /// </summary>
+    public abstract bool? Evaluate(in SeriesReading reading);
+
+    public bool Matches(MetricDescriptor metric) => metric.Name == Metric && Attributes.Matches(metric.Attribute);
+
+    public static (string Metric, KeyedPatterns Attributes, bool Sum) ReadSeriesSelector(ConfigBlock fields) =>
+        (fields.GetString("metric"), fields.ReadKeyedPatterns("attributes"), fields.GetBoolean("sum", defaultValue: false));
+}

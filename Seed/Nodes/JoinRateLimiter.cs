@@ -1,0 +1,25 @@
+namespace ClusterMonitor.Seed.Nodes;
+
+/// <summary>
+/// Staggers cluster joins when many agents reconnect at once, because each joining agent receives the full cluster state. Samples are
+/// processed before an agent has joined and take priority for CPU time.
+/// </summary>
+internal sealed class JoinRateLimiter
+{
+    /// <summary>The number of agents that can join without delay.</summary>
+    public const int BurstSize = 10;
+
+    /// <summary>The interval between joins after the burst is exhausted.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
+
+    private TimeSpan _lastJoinTime = TimeSpan.MinValue;
+
+    /// <summary>Returns how long the next agent must wait before joining.</summary>
+    /// <param name="now">The current monotonic time.</param>
+    public TimeSpan GetNextDelay(TimeSpan now)
+    {
+        var burstStart = now - (BurstSize * Interval);
+        _lastJoinTime = (_lastJoinTime > burstStart ? _lastJoinTime : burstStart) + Interval;
+        return _lastJoinTime > now ? _lastJoinTime - now : TimeSpan.Zero;
+    }
+}

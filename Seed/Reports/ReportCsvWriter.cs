@@ -1,0 +1,112 @@
+using ClusterMonitor.Seed.Alerts.Notify;
+
+namespace ClusterMonitor.Seed.Reports;
+
+/// <summary>
+/// Formats a report as CSV (RFC 4180). Text that starts like a formula is prefixed with an apostrophe to prevent CSV injection (OWASP).
+/// </summary>
+/// <param name="useDecimalComma">
+/// Whether to use a decimal comma (<c>99,95</c>) and a semicolon delimiter, as spreadsheets in many locales expect.
+/// </param>
+internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bool useDecimalComma = false)
+{
+    public const string Nodes = "nodes";
+    public const string Outages = "outages";
+    public const string Disks = "disks";
+
+    private const long MillisecondsPerMinute = 60_000;
+
+    public static IReadOnlyList<string> SheetNames { get; } = [Nodes, Outages, Disks];
+
+    public string Write(string name) => FormatRows(name switch
+    {
+        Outages => GetOutageRows(),
+        Disks => GetDiskRows(),
+        _ => GetNodeRows(),
+    });
+
+    /// <summary>Returns the CSV content with a byte order mark, which Excel requires to detect UTF-8.</summary>
+    public string WriteWithBom(string name) => "\uFEFF" + Write(name);
+
+    public ImmutableArray<CsvAttachment> CreateAttachments() =>
+        [.. SheetNames.Select(name => new CsvAttachment($"{name}-{report.Period}.csv", Encoding.UTF8.GetBytes(WriteWithBom(name))))];
+
+    private IEnumerable<object[]> GetNodeRows()
+    {
+        yield return
+        [
+            "name", "kind", "availability %", "up min", "down min", "maintenance min", "switched off min", "not watched min", "outages",
+            "longest outage min", "alerts", "received GB", "sent GB", "quota GB", "counted GB",
+        ];
+        foreach (var (target, kind) in report.Nodes.Select(n => (n, "node")).Concat(report.Services.Select(s => (s, "service"))))
+        {
+            yield return
+            [
+                target.Name, kind, Round(ReportFormatter.GetAvailability(target) * 100, 4), ToMinutes(target.UpMs), ToMinutes(target.DownMs),
+                ToMinutes(target.MaintenanceMs), ToMinutes(target.OffMs), ToMinutes(target.UnwatchedMs), target.Outages, ToMinutes(target.LongestMs),
+                target.Alerts, ToGigabytes(target.ReceivedBytes), ToGigabytes(target.SentBytes),
+                target.QuotaBytes == 0 ? "" : ToGigabytes(target.QuotaBytes), target.QuotaBytes == 0 ? "" : ToGigabytes(target.CountedBytes),
+            ];
+        }
+    }
+
+    private IEnumerable<object[]> GetOutageRows()
+    {
+        yield return ["name", "kind", $"from ({zone.Id})", $"to ({zone.Id})", "min", "lasts", "reason"];
+        foreach (var outage in report.Outages)
+        {
+            yield return
+            [
+                outage.Name, outage.Service ? "service" : "node", ReportFormatter.FormatTime(outage.FromMs, zone), ReportFormatter.FormatTime(outage.ToMs, zone),
+                ToMinutes(outage.ToMs - outage.FromMs), outage.Lasts ? "yes" : "no", outage.Reason,
+            ];
+        }
+
+        if (report.OutagesLeftOut > 0)
+        {
+            yield return ["", "note", "", "", "", "", ReportFormatter.FormatOmittedOutages(report)];
+        }
+    }
+
+    private IEnumerable<object[]> GetDiskRows()
+    {
+        yield return ["node", "mountpoint", "used %", "used % at the start", "full on"];
+        foreach (var disk in report.Disks)
+        {
+            yield return
+            [
+                disk.Node, disk.Mountpoint, Round(disk.Used * 100, 1), Round(disk.Before * 100, 1),
+                disk.FullMs == 0 ? "" : ReportFormatter.FormatDate(disk.FullMs, zone),
+            ];
+        }
+    }
+
+    private static double ToMinutes(long ms) => Math.Round((double)ms / MillisecondsPerMinute, 1);
+
+    private static object ToGigabytes(double bytes) => Round(bytes / 1e9, 3);
+
+    private static object Round(double value, int digits) => double.IsFinite(value) ? Math.Round(value, digits) : "";
+
+    private string FormatRows(IEnumerable<object[]> rows)
+    {
+        var text = new StringBuilder();
+        foreach (var row in rows)
+        {
+            text.AppendJoin(useDecimalComma ? ';' : ',', row.Select(FormatCell)).Append("\r\n");
+        }
+
+        return text.ToString();
+    }
+
+    private string FormatCell(object value)
+    {
+        if (value is not string text)
+        {
+            var number = ((IFormattable)value).ToString(null, CultureInfo.InvariantCulture);
+            return useDecimalComma ? number.Replace('.', ',') : number;
+        }
+
+        var escaped = text is ['=' or '+' or '-' or '@' or '\t' or '\r' or '\n' or '＝' or '＋' or '－' or '＠', ..] ? "'" + text : text;
+        return escaped.AsSpan().IndexOfAny(";,\"\r\n\t") >= 0 ? $"\"{escaped.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : escaped;
+    }
+}

@@ -1,0 +1,79 @@
+namespace ClusterMonitor.Seed.Reports;
+
+/// <summary>Selects the rows for each section of a report. Long lists are truncated; the CSV export contains more rows.</summary>
+/// <param name="maxRows">The maximum number of rows per section.</param>
+internal sealed class ReportSections(ReportAnswer report, int maxRows)
+{
+    private const double NearlyFullThreshold = 0.9;
+    private const int MaxTopTrafficRows = 10;
+
+    /// <summary>The nodes and checks that had downtime, longest first.</summary>
+    public (IReadOnlyList<ReportedThing> Rows, int More) Downtime { get; } = Truncate(
+        report.Services.Concat(report.Nodes).Where(t => t.DownMs > 0).OrderByDescending(t => t.DownMs), maxRows);
+
+    public (IReadOnlyList<ReportedOutage> Rows, int More) Outages { get; } = Truncate(report.Outages, maxRows, report.OutagesLeftOut);
+
+    public (IReadOnlyList<ReportedRule> Rows, int More) Rules { get; } = Truncate(report.Rules, maxRows);
+
+    /// <summary>The disks that are nearly full or are projected to fill up within a year.</summary>
+    public (IReadOnlyList<ReportedDisk> Rows, int More) Disks { get; } = Truncate(
+        report.Disks.Where(d => d.FullMs > 0 || d.Used >= NearlyFullThreshold), maxRows);
+
+    public bool HasQuotas { get; } = report.Nodes.Any(n => n.QuotaBytes > 0);
+
+    /// <summary>The nodes closest to their quota, or the nodes with the most traffic if no quotas are configured.</summary>
+    public (IReadOnlyList<ReportedThing> Rows, int More) Traffic { get; } = report.Nodes.Any(n => n.QuotaBytes > 0)
+        ? Truncate(
+            report.Nodes.Where(n => n.QuotaBytes > 0)
+                .OrderByDescending(n => double.IsNaN(n.CountedBytes) ? -1 : n.CountedBytes / n.QuotaBytes), maxRows)
+        : ([.. report.Nodes.Where(n => n.CountedBytes > 0).OrderByDescending(n => n.CountedBytes).Take(MaxTopTrafficRows)], 0);
+
+    /// <summary>Returns notes that describe missing or incomplete data in the report.</summary>
+    public IEnumerable<string> GetNotes(TimeZoneInfo zone)
+    {
+        if (report.Nodes.Count + report.Services.Count == 0)
+        {
+            yield return "No node or service was known then.";
+        }
+
+        if (report.Lasts)
+        {
+            yield return $"The period is not over: this is up to {ReportFormatter.FormatTime(report.ToMs, zone)}.";
+        }
+
+        if (report.Nodes.Count > 0 && report.Nodes.Max(n => n.UnwatchedMs) is > 60_000 and var unmonitoredMs)
+        {
+            yield return $"Up to {ReportFormatter.FormatDuration(unmonitoredMs)} were not watched by any seed; they count neither as up nor as down.";
+        }
+
+        if (report.AlertsFromMs > 0)
+        {
+            yield return $"Alerts before {ReportFormatter.FormatTime(report.AlertsFromMs, zone)} are no longer known.";
+        }
+
+        if (report.OutagesLeftOut > 0)
+        {
+            yield return ReportFormatter.FormatOmittedOutages(report);
+        }
+
+        if (report.NodesWithoutHistory > 0)
+        {
+            yield return
+                $"The history of {ReportFormatter.FormatCount(report.NodesWithoutHistory, "node")} has nothing about disks and traffic.";
+        }
+    }
+
+    /// <summary>Returns the mean availability of the subjects for each day, or NaN for days without data.</summary>
+    public static IReadOnlyList<double> GetDailyAvailability(IReadOnlyList<ReportedThing> subjects) => subjects.Count == 0 ? [] :
+        [.. Enumerable.Range(0, subjects.Max(t => t.Days.Count)).Select(day => subjects
+            .Where(t => day < t.Days.Count && !float.IsNaN(t.Days[day]))
+            .Select(t => (double)t.Days[day])
+            .DefaultIfEmpty(double.NaN)
+            .Average())];
+
+    private static (IReadOnlyList<T> Rows, int More) Truncate<T>(IEnumerable<T> items, int maxRows, int omittedCount = 0)
+    {
+        var rows = items.ToList();
+        return (rows.Take(maxRows).ToList(), Math.Max(0, rows.Count - maxRows) + omittedCount);
+    }
+}

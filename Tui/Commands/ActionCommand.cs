@@ -1,0 +1,150 @@
+using System.CommandLine;
+
+namespace ClusterMonitor.Tui;
+
+/// <summary>Implements <c>Tui action NODE ACTION TARGET</c>, which runs an action that is allowed on a node.</summary>
+internal static class ActionCommand
+{
+    public static void Register(ProgramRunner runner)
+    {
+        var command = runner.Root.AddCommand("do", "Acts on a machine as far as its owner allows; without an action it lists what is allowed");
+        var node = new Argument<string>("NODE") { Description = "Name of the node" };
+        var action = new Argument<string?>("ACTION")
+        {
+            Description = "restart, start, stop or log, of a unit or container; run a command of the owner's; end a process",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var target = new Argument<string?>("TARGET")
+        {
+            Description = "nginx.service, container:web, the name of a command, or the number of a process",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var skipConfirmation = new Option<bool>("--yes", "-y") { Description = "Don't ask first" };
+        var reason = new Option<string>("--why") { HelpName = "TEXT", Description = "A reason, kept with the event" };
+        var alert = new Option<string>("--alert") { HelpName = "ID", Description = "The alert that it is done for, such as a17" };
+        var follow = new Option<bool>("--follow", "-f") { Description = "With log: keep printing new lines" };
+        var lines = new Option<int>("--lines", "-n") { HelpName = "COUNT", Description = "With log: lines from before [default: 200]" };
+        var grep = new Option<string>("--with") { HelpName = "TEXT", Description = "With log: only lines that contain this" };
+        command.Add(node, action, target, skipConfirmation, reason, alert, follow, lines, grep);
+        command.SetHandler(async run =>
+        {
+            var actionRequest = new DoAction
+            {
+                Node = run.Arguments.GetValue(node) ?? "",
+                Verb = run.Arguments.GetValue(action) ?? "",
+                Target = run.Arguments.GetValue(target) ?? "",
+                Who = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
+                Why = run.Arguments.GetValue(reason) ?? "",
+                Alert = run.Arguments.GetValue(alert) ?? "",
+                Follow = run.Arguments.GetValue(follow),
+                Lines = run.Arguments.GetValue(lines),
+                Filter = run.Arguments.GetValue(grep) ?? "",
+            };
+            await using var link = SeedLink.OpenAny(run, JoinedSeed.ResolveAddress(run.Settings), OperatorCommandRunner.TryGetOperatorCertificate(run));
+            if (actionRequest.Verb.Length == 0)
+            {
+                await ListAllowedActionsAsync(run, link, actionRequest).ConfigureAwait(false);
+                return ExitCodes.Success;
+            }
+
+            if (actionRequest.Target.Length == 0)
+            {
+                throw new UsageError($"{actionRequest.Verb} needs a target: Tui do {ShellQuoting.QuoteIfNeeded(actionRequest.Node)} lists what is allowed there");
+            }
+
+            if (actionRequest.Verb == "end")
+            {
+                actionRequest.StartedMs = (await FindProcessAsync(link, actionRequest).ConfigureAwait(false)).StartedMs;
+            }
+
+            return actionRequest.Verb == "log" || run.Arguments.GetValue(skipConfirmation) || await ConfirmAsync(run, link, actionRequest).ConfigureAwait(false)
+                ? await RunSessionAsync(run, link, new ActionSession(actionRequest, run.Context.Time)).ConfigureAwait(false)
+                : ExitCodes.Failure;
+        });
+    }
+
+    private static async Task ListAllowedActionsAsync(ProgramRun run, SeedLink link, DoAction actionRequest)
+    {
+        var allowed = await GetAllowedActionsAsync(link, actionRequest).ConfigureAwait(false);
+        if (allowed.Actions.Count == 0)
+        {
+            throw new UserError(allowed.Problem);
+        }
+
+        if (allowed.Problem.Length > 0)
+        {
+            run.Context.WriteError(allowed.Problem);
+        }
+
+        ReportTables.Write(
+            run.Context, ["ACTION", "TARGET", "STATE"], [.. allowed.Actions.Select(a => new[] { a.Verb, a.Target, a.State })]);
+    }
+
+    private static Task<ActionsAllowed> GetAllowedActionsAsync(SeedLink link, DoAction actionRequest) =>
+        link.AskAsync<ActionsAllowed>(new ActionsQuery { Node = actionRequest.Node }, ActionSession.RequestTimeout);
+
+    private static async Task<ProcessLine> FindProcessAsync(SeedLink link, DoAction actionRequest)
+    {
+        var processes = await link.AskAsync<ProcessList>(new ProcessesQuery { Node = actionRequest.Node }).ConfigureAwait(false);
+        return processes.Processes.FirstOrDefault(p => p.Pid.ToString(CultureInfo.InvariantCulture) == actionRequest.Target)
+            ?? throw new UserError($"{actionRequest.Node} has no process {actionRequest.Target}");
+    }
+
+    private static async Task<bool> ConfirmAsync(ProgramRun run, SeedLink link, DoAction actionRequest)
+    {
+        if (!run.Context.Terminals.Input)
+        {
+            throw new UsageError("nobody is there to be asked: say --yes");
+        }
+
+        var state = actionRequest.Verb == "end"
+            ? (await FindProcessAsync(link, actionRequest).ConfigureAwait(false)).Name
+            : (await GetAllowedActionsAsync(link, actionRequest).ConfigureAwait(false))
+                .Actions.FirstOrDefault(a => ActionSession.Matches(actionRequest, a))?.State ?? "not allowed";
+        run.Context.Error.Write(ControlCharEscaper.Escape($"{actionRequest.Verb} {actionRequest.Target} ({state}) on {actionRequest.Node}? [y/N] "));
+        return run.Context.ReadLine(false)?.Trim().ToLowerInvariant() is "y" or "yes";
+    }
+
+    private static async Task<int> RunSessionAsync(ProgramRun run, SeedLink link, ActionSession session)
+    {
+        var printedCount = 0L;
+        while (session.NextMessage is { } request)
+        {
+            session.HandleResponse(await SendAsync(link, request).ConfigureAwait(false));
+            foreach (var line in session.Lines.TakeLast((int)(session.TotalLineCount - printedCount)))
+            {
+                await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
+            }
+
+            printedCount = session.TotalLineCount;
+            if (PipedOutput.IsStandardOutputClosed())
+            {
+                session.Stop();
+            }
+        }
+
+        if (session.Result is not { } result)
+        {
+            throw new UserError(session.Error);
+        }
+
+        if (session.Command.Verb != "log" || result.ExitCode != 0)
+        {
+            run.Context.WriteError($"{session.Command.Target} on {session.Command.Node}: {result.Text}");
+        }
+
+        return result.ExitCode;
+    }
+
+    private static async Task<object> SendAsync(SeedLink link, object request)
+    {
+        try
+        {
+            return await link.AskAsync<object>(request, ActionSession.RequestTimeout).ConfigureAwait(false);
+        }
+        catch (UserError e) when (!link.IsRejected)
+        {
+            return new RequestFailed(e.Message);
+        }
+    }
+}

@@ -1,0 +1,30 @@
+namespace ClusterMonitor.Tui;
+
+/// <summary>Builds the query for <c>Tui history CHECK</c>, which shows probe durations by location and phase.</summary>
+internal static class CheckHistoryQuery
+{
+    private static readonly (string Phase, Func<CheckPhases, long> Microseconds)[] Phases =
+        [
+            ("all", p => p.AllUs), ("dns", p => p.DnsUs), ("connect", p => p.ConnectUs), ("tls", p => p.TlsUs),
+            ("first_byte", p => p.FirstByteUs),
+        ];
+
+    /// <summary>Adds the duration selectors to the query and returns the IDs of the nodes that probe the check.</summary>
+    /// <exception cref="UsageError">The check does not exist. Querying a node requires a metric.</exception>
+    public static async Task<IReadOnlyList<string>> PrepareAsync(HistoryQuery query, string checkName, SeedLink link)
+    {
+        var frame = await link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);
+        var check = frame.Services.FirstOrDefault(s => s.Name == checkName)
+            ?? throw new UsageError($"which metric of {checkName}? Only services that are checked need none, and none of them is called so");
+        List<PlaceSeen> locations = [.. check.Places.Where(p => p.Last is { Outcome: not CheckOutcome.NotDone })];
+        foreach (var (phase, _) in Phases.Where(p => p.Phase == "all"
+            || locations.Exists(s => p.Microseconds(s.Last.Phases ?? new CheckPhases()) > 0)))
+        {
+            query.Selectors.Add(new MetricSelector { Metric = "check.duration", Attributes = { ["check"] = checkName, ["phase"] = phase } });
+        }
+
+        return locations.Count > 0
+            ? locations.ConvertAll(p => p.NodeId)
+            : throw new UserError($"{checkName} was not checked yet: {check.Standing.Reason}");
+    }
+}

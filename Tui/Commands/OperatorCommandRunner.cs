@@ -1,0 +1,31 @@
+namespace ClusterMonitor.Tui;
+
+internal static class OperatorCommandRunner
+{
+    public static async Task<int> RunAsync(ProgramRun run, Func<string, object> createRequest)
+    {
+        var userName = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault);
+        await using var link = SeedLink.OpenAny(run, JoinedSeed.ResolveAddress(run.Settings), TryGetOperatorCertificate(run));
+        var result = await link.AskAsync<OperatorDone>(createRequest(userName)).ConfigureAwait(false);
+        await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(result.Text)).ConfigureAwait(false);
+        return ExitCodes.Success;
+    }
+
+    /// <summary>
+    /// Returns the seed's local operator certificate if the current user can read it. Otherwise, returns null so that the dashboard
+    /// certificate is used, which has the role that the user joined with.
+    /// </summary>
+    public static CertificateFiles? TryGetOperatorCertificate(ProgramRun run)
+    {
+        var files = new DataFolder(run.Settings.GetString("monitor.data")).OperatorCertificate;
+        try
+        {
+            using var probe = File.OpenRead(files.Certificate);
+            return files;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,223 @@
+namespace ClusterMonitor.Tui;
+
+internal sealed class NodeViewState
+{
+    private static readonly TimeSpan DetailPollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ChartPollInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan HistoryTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly Clock _clock;
+    private int _rangeIndex = ChartRange.DefaultIndex;
+    private DetailMetrics? _metrics;
+    private IReadOnlyList<MetricDescriptorProto> _tableMetrics = [];
+    private IReadOnlyList<ProcessEntry> _historicalProcesses = [];
+    private (long AtMs, object?[] Parts) _historicalResponses = (0, []);
+
+    public NodeViewState(IReadOnlyList<ChartDefinition> charts, Clock clock)
+    {
+        _clock = clock;
+        Charts = charts;
+        Series = [.. charts.Select(_ => new ChartSeries())];
+    }
+
+    public string? Id { get; private set; }
+
+    /// <summary>The chart definitions. The set of charts is fixed; only their colors change with the theme.</summary>
+    public IReadOnlyList<ChartDefinition> Charts { get; set; }
+
+    public IReadOnlyList<ChartSeries> Series { get; }
+    public ChartRange Range => ChartRange.All[_rangeIndex];
+    public NodeDetail? Detail { get; private set; }
+    public DetailMetrics? Metrics => HistoricalMetrics ?? _metrics;
+
+    /// <summary>The metric values at the selected point in time, or null when live values are shown.</summary>
+    public DetailMetrics? HistoricalMetrics { get; private set; }
+
+    public IReadOnlyList<ProcessEntry> Processes => _clock.SelectedTimeMs is null ? Detail?.Processes ?? [] : _historicalProcesses;
+
+    public string Error { get; set; } = "";
+
+    /// <summary>The mount point of the fullest filesystem, which is the one shown in the summary's disk column.</summary>
+    public string? DiskMount { get; private set; }
+
+    public bool AreChartsLoaded => Charts.Index().All(c => Series[c.Index].IsLoaded || c.Item.GetSelector(DiskMount) is null);
+
+    /// <summary>Returns the requests for the open node's details, charts and historical values.</summary>
+    public IEnumerable<SeedRequest> GetRequests()
+    {
+        if (Id is not { } id)
+        {
+            yield break;
+        }
+
+        yield return new SeedRequest($"node {id}", new NodeQuery { Node = id }, response => HandleDetailResponse(id, response)) { Interval = DetailPollInterval };
+        var range = Range;
+        var atMs = _clock.SelectedTimeMs;
+        foreach (var (i, chart) in Charts.Index())
+        {
+            if (chart.GetSelector(DiskMount) is { } selector)
+            {
+                yield return new SeedRequest(
+                    $"chart {id} {i} {range.Name} {atMs} {DiskMount}",
+                    range.CreateQuery(id, selector, _clock.ViewTimeMs),
+                    response => HandleChartResponse(id, i, range, atMs, response))
+                {
+                    Interval = ChartPollInterval,
+                    Timeout = HistoryTimeout,
+                    QueueName = "charts",
+                };
+            }
+        }
+
+        if (atMs is { } processesAtMs)
+        {
+            yield return new SeedRequest(
+                $"processes then {id} {processesAtMs}", new ProcessesQuery { Node = id, TimeMs = processesAtMs }, response => HandleProcessesResponse(id, response))
+            {
+                Timeout = HistoryTimeout,
+                QueueName = "processes",
+            };
+        }
+
+        if (atMs is not { } valuesAtMs || (HistoricalMetrics is not null && _historicalResponses.AtMs == valuesAtMs))
+        {
+            yield break;
+        }
+
+        var chunks = _tableMetrics.Chunk(HistoryRequests.MaxSeriesPerQuery).ToArray();
+        for (var i = 0; i < chunks.Length; i++)
+        {
+            var chunkIndex = i;
+            yield return new SeedRequest(
+                $"values {id} {valuesAtMs} {chunkIndex}",
+                HistoryRequests.CreateValuesQuery(id, chunks[chunkIndex], valuesAtMs),
+                response => HandleValuesResponse(id, valuesAtMs, chunkIndex, chunks.Length, response))
+            { Timeout = HistoryTimeout, QueueName = "values" };
+        }
+    }
+
+    public void Open(string id)
+    {
+        if (Id == id)
+        {
+            return;
+        }
+
+        Id = id;
+        Detail = null;
+        _metrics = null;
+        _tableMetrics = [];
+        HistoricalMetrics = null;
+        Error = "";
+        DiskMount = null;
+        _historicalProcesses = [];
+        ResetCharts();
+    }
+
+    /// <summary>Zooms in (-1) or out (+1).</summary>
+    public void Zoom(int steps) => ZoomTo(_rangeIndex + steps);
+
+    public void ZoomTo(int index)
+    {
+        var range = Math.Clamp(index, 0, ChartRange.All.Count - 1);
+        if (range != _rangeIndex)
+        {
+            _rangeIndex = range;
+            ResetCharts();
+        }
+    }
+
+    public void ApplyDetail(NodeDetail detail)
+    {
+        if (detail.Node?.NodeId != Id)
+        {
+            return;
+        }
+
+        _tableMetrics = _tableMetrics.Count > 0 ? _tableMetrics : HistoryRequests.SelectMetrics(detail.Metrics);
+        Detail = detail;
+        _metrics = new DetailMetrics(detail);
+        Error = "";
+        if (DiskMount is null && _metrics.Filesystems.Count > 0 && detail.Node?.Vitals is { } vitals)
+        {
+            // The seed selects the filesystem and excludes network mounts, so find the mount whose usage is closest to the reported value.
+            DiskMount = _metrics.Filesystems.MinBy(f => Math.Abs(f.Fraction - vitals.Disk))!.Mount;
+        }
+    }
+
+    public void ApplyHistoricalValues(NodeDetail values) => HistoricalMetrics = new DetailMetrics(values);
+
+    /// <summary>Returns to live values. The charts keep their data until the current history is loaded.</summary>
+    public void ClearHistoricalValues() => HistoricalMetrics = null;
+
+    public void Append(NodeVitals vitals)
+    {
+        for (var i = 0; i < Charts.Count; i++)
+        {
+            Series[i].Append(vitals.TimeMs, Charts[i].Column.Get(vitals), Range.Span);
+        }
+    }
+
+    private void HandleDetailResponse(string id, object response)
+    {
+        if (response is NodeDetail detail)
+        {
+            ApplyDetail(detail);
+        }
+        else if (response is QueryRefused refused && id == Id)
+        {
+            Error = refused.Text;
+        }
+    }
+
+    /// <summary>A missing series, such as swap on a node without swap, results in an empty chart.</summary>
+    private void HandleChartResponse(string id, int chart, ChartRange range, long? atMs, object response)
+    {
+        if (id == Id && range == Range && atMs.HasValue == _clock.SelectedTimeMs.HasValue && response is not RequestFailed)
+        {
+            var series = response is HistoryAnswer { Series: [var first, ..] } ? first : new HistorySeries();
+            Series[chart].Load(series, keepLivePoints: atMs is null);
+        }
+    }
+
+    /// <summary>Historical tables are shown only after all chunks have been received.</summary>
+    private void HandleValuesResponse(string id, long atMs, int chunkIndex, int chunkCount, object response)
+    {
+        if (id != Id || _clock.SelectedTimeMs is null)
+        {
+            return;
+        }
+
+        _historicalResponses = _historicalResponses.AtMs == atMs && _historicalResponses.Parts.Length == chunkCount ? _historicalResponses : (atMs, new object?[chunkCount]);
+        _historicalResponses.Parts[chunkIndex] = response;
+        if (_historicalResponses.Parts.All(p => p is not null))
+        {
+            ApplyHistoricalValues(HistoryRequests.CreateNodeDetail(_tableMetrics, _historicalResponses.Parts!));
+        }
+    }
+
+    private void HandleProcessesResponse(string id, object response)
+    {
+        if (id == Id)
+        {
+            _historicalProcesses = response is ProcessList list
+                ? [.. list.Processes.Select(p => new ProcessEntry
+                {
+                    Pid = p.Pid,
+                    Name = p.Name,
+                    CpuPermyriad = p.CpuPermyriad,
+                    ResidentBytes = p.ResidentBytes,
+                    Threads = p.Threads,
+                })]
+                : [];
+        }
+    }
+
+    private void ResetCharts()
+    {
+        foreach (var series in Series)
+        {
+            series.Reset(Range.Step);
+        }
+    }
+}

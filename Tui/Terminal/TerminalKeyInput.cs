@@ -1,0 +1,56 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Terminal.Gui.App;
+using Terminal.Gui.Drivers;
+
+namespace ClusterMonitor.Tui;
+
+/// <summary>
+/// Supplies keyboard input to Terminal.Gui from the UI thread, which blocks until input is available. This replaces the default input
+/// thread, which polls the terminal 50 times per second.
+/// </summary>
+/// <remarks>The base class enables raw mode and restores the previous mode.</remarks>
+internal sealed class TerminalKeyInput : AnsiInput, IInput<char>
+{
+    private readonly Decoder _decoder = Encoding.UTF8.GetDecoder();
+    private ConcurrentQueue<char> _queue = new();
+
+    public void ReadFrom(TerminalPort port)
+    {
+        Span<byte> bytes = stackalloc byte[1024];
+        Span<char> characters = stackalloc char[1024];
+        while (port.Read(bytes) is > 0 and var count)
+        {
+            foreach (var character in characters[.._decoder.GetChars(bytes[..count], characters, flush: false)])
+            {
+                _queue.Enqueue(character);
+            }
+        }
+    }
+
+    void IInput<char>.Initialize(ConcurrentQueue<char> inputQueue) => _queue = inputQueue;
+
+    /// <summary>Terminal.Gui calls this method on a thread pool thread and disposes the input when the method returns.</summary>
+    void IInput<char>.Run(CancellationToken runCancellationToken)
+    {
+        var canceled = new TaskCompletionSource();
+        using (runCancellationToken.Register(canceled.SetResult))
+        {
+            // Block on a task so that the thread pool detects the blocked thread and adds another.
+            canceled.Task.Wait(CancellationToken.None);
+        }
+    }
+}
+
+/// <summary>The Terminal.Gui ANSI component factory with a custom input source.</summary>
+internal sealed class TerminalKeyInputFactory(TerminalKeyInput input) : AnsiComponentFactory
+{
+    /// <remarks>Terminal.Gui accepts a custom component factory only through an internal constructor.</remarks>
+    public static IApplication CreateApplication(TerminalKeyInput input) => (IApplication)Create(new TerminalKeyInputFactory(input));
+
+    public override IInput<char> CreateInput() => input;
+
+    [UnsafeAccessor(UnsafeAccessorKind.Constructor)]
+    [return: UnsafeAccessorType("Terminal.Gui.App.ApplicationImpl, Terminal.Gui")]
+    private static extern object Create(IComponentFactory factory);
+}

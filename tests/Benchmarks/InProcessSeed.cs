@@ -1,0 +1,156 @@
+using ClusterMonitor.Hosting;
+using ClusterMonitor.Messages;
+using ClusterMonitor.Messages.Metrics;
+using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Nodes;
+using ClusterMonitor.Seed.Nodes.Archive;
+using ClusterMonitor.Seed.Nodes.History;
+using Hocon;
+
+namespace ClusterMonitor.Benchmarks;
+
+/// <summary>
+/// Runs the production registry, aggregates, fleet projection, compactor and journal with in-process agents and no network. A manually
+/// advanced clock allows hours of history to be generated in seconds.
+/// </summary>
+internal sealed class InProcessSeed
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+
+    private readonly ActorSystem _system;
+    private readonly List<IActorRef> _agents = [];
+
+    private InProcessSeed(ActorSystem system, string database, ManualWallClock clock, Action<string> log)
+    {
+        _system = system;
+        Clock = clock;
+        Journal = new SqlHistory(HistoryDatabase.CreateSqlite($"Data Source={database}"), log);
+        var identity = new SeedIdentity("bench", "", "0", 0, 1);
+        var journal = Journal;
+        var membership = system.ActorOf(Props.Create(() => new FakeMembership()), SeedPaths.Membership);
+        var fleet = system.ActorOf(Props.Create(() => new FleetProjection(identity, membership, clock, null)), SeedPaths.Fleet);
+        var dependencies = new NodesDependencies(membership, fleet, journal, clock)
+        {
+            Archive = system.ActorSelection("/user/" + SeedPaths.Archive),
+        };
+        var settings = new NodesSettings("bench", 1) { MaxArchiveLag = TimeSpan.FromHours(6) };
+        var nodes = system.ActorOf(Props.Create(() => new NodeRegistry(settings, dependencies)), SeedPaths.Nodes);
+        var archiveSettings = new ArchiveSettings(new ArchiveRetention(TimeSpan.FromHours(24), TimeSpan.FromDays(30), TimeSpan.FromDays(730)))
+        {
+            PollInterval = TimeSpan.FromSeconds(1),
+            MaxCpuFraction = 1,
+        };
+        system.ActorOf(Props.Create(() => new Compactor(archiveSettings, nodes, fleet, journal, clock)), SeedPaths.Archive);
+        Nodes = nodes;
+        History = new NodeHistory(nodes, journal, log);
+    }
+
+    public ManualWallClock Clock { get; }
+
+    public SqlHistory Journal { get; }
+
+    public IActorRef Nodes { get; }
+
+    public NodeHistory History { get; }
+
+    public static InProcessSeed Start(string database, ManualWallClock clock, Action<string> log)
+    {
+        HistoryDatabase.CreateSqlite($"Data Source={database}").ValidateAndInitialize(log);
+
+        // Use the production journal configuration without the link and cluster settings.
+        var storage = new Dictionary<string, string>
+        {
+            ["MONITOR_SEED_STORAGE_CONNECTION_STRING"] = $"Data Source={database};Default Timeout=5",
+        };
+        var folder = new DataFolder(Path.GetDirectoryName(database)!);
+        var persistence = AkkaConfig.ForSeed(SettingsLoader.Load(storage, HoconObject.Empty), folder).GetConfig("akka.persistence");
+        var config = ConfigurationFactory.ParseString($"akka.loglevel = WARNING\nakka.persistence {{ {persistence} }}");
+        return new InProcessSeed(ActorSystem.Create("clustermonitor", MonitorSystem.CreateSetup(config)), database, clock, log);
+    }
+
+    /// <summary>Starts one agent per node ID and waits until each agent has joined.</summary>
+    public async Task Join(IEnumerable<string> nodeIds, MetricSchema schema)
+    {
+        foreach (var id in nodeIds)
+        {
+            var nodes = Nodes;
+            var agent = _system.ActorOf(Props.Create(() => new FakeAgent(nodes)));
+            await agent.Ask<string>(new NodeHello { NodeId = id, Name = id, Incarnation = 7, Schema = schema.ToProto() }, Timeout);
+            _agents.Add(agent);
+        }
+    }
+
+    /// <summary>Sends one batch from each agent. The task completes when all blocks are acknowledged.</summary>
+    public Task Send(IReadOnlyList<AgentBatch> batches) => Task.WhenAll(_agents.Zip(batches, (agent, batch) => agent.Ask<string>(batch, Timeout)));
+
+    public Task Stop() => _system.Terminate();
+
+    /// <summary>Admits every agent.</summary>
+    private sealed class FakeMembership : ReceiveActor
+    {
+        public FakeMembership()
+        {
+            Receive<AdmitAgent>(request => Sender.Tell(new AgentAdmitted(request.Hello, request.Agent), Self));
+            ReceiveAny(_ => { });
+        }
+    }
+
+    private sealed class FakeAgent : ReceiveActor
+    {
+        private IActorRef _replyTo = ActorRefs.Nobody;
+        private IActorRef _aggregate = ActorRefs.Nobody;
+        private long _lastSequence;
+
+        public FakeAgent(ICanTell nodes)
+        {
+            Receive<NodeHello>(hello =>
+            {
+                _replyTo = Sender;
+                nodes.Tell(hello, Self);
+            });
+            Receive<HelloAccepted>(_ =>
+            {
+                _aggregate = Sender;
+                _replyTo.Tell("joined", Self);
+            });
+            Receive<AgentBatch>(batch =>
+            {
+                _replyTo = Sender;
+                _lastSequence = batch.Block.Sequence;
+                foreach (var live in batch.Live)
+                {
+                    _aggregate.Tell(live, Self);
+                }
+
+                _aggregate.Tell(batch.Block, Self);
+            });
+            Receive<BlockAcked>(acked =>
+            {
+                if (acked.Sequence == _lastSequence)
+                {
+                    _replyTo.Tell("acked", Self);
+                }
+            });
+            ReceiveAny(_ => { });
+        }
+    }
+}
+
+/// <summary>The data that an agent sends for an interval of several seconds.</summary>
+/// <param name="Live">One live sample per second.</param>
+internal sealed record AgentBatch(IReadOnlyList<LiveSample> Live, BlockOffered Block);
+
+/// <summary>A time provider whose wall clock is set manually. Timers still use the system clock.</summary>
+internal sealed class ManualWallClock(long nowMs) : TimeProvider
+{
+    private long _nowMs = nowMs;
+
+    /// <summary>The current time, in Unix milliseconds.</summary>
+    public long NowMs
+    {
+        get => Volatile.Read(ref _nowMs);
+        set => Volatile.Write(ref _nowMs, value);
+    }
+
+    public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(NowMs);
+}

@@ -1,0 +1,48 @@
+using ClusterMonitor.Hosting;
+using ClusterMonitor.Load;
+using ClusterMonitor.Messages;
+using ClusterMonitor.Messages.Metrics;
+using ClusterMonitor.Seed;
+using ClusterMonitor.Seed.Nodes;
+using Hocon;
+
+namespace ClusterMonitor.Benchmarks;
+
+/// <summary>
+/// Runs a real seed that is fed synthetic samples without agents, links or history, so that a dashboard can be tested with more live nodes
+/// than one host can run.
+/// </summary>
+internal static class SyntheticFleet
+{
+    /// <summary>Runs until the process is terminated.</summary>
+    public static async Task Run(string dataPath, string port, int count)
+    {
+        var context = ProgramContext.FromCurrentProcess("Benchmarks", TimeProvider.System, new Random(1));
+        var settings = SettingsLoader.Load(new Dictionary<string, string> { ["MONITOR_SEED_PORT"] = port }, HoconObject.Empty);
+        var folder = new DataFolder(dataPath);
+        folder.Create(folder.SeedDirectory);
+        using var log = ProgramLog.ToStandardError(context, settings);
+        var seed = await SeedHost.StartAsync(new SeedOptions(settings, folder, "bench", context.Time, new Random(1)), log);
+        var fleet = await seed.System.ActorSelection("/user/" + SeedPaths.Fleet).ResolveOne(TimeSpan.FromSeconds(20));
+        var nodes = Enumerable.Range(1, count).Select(n => (Id: $"{n:x32}", Source: new SyntheticSampleSource(n, 120))).ToList();
+        foreach (var (n, node) in nodes.Index())
+        {
+            var status = new NodeStanding { State = AvailabilityState.AvailabilityUp };
+            fleet.Tell(new NodeStatusChanged(node.Id, new NodeIdentity { Name = $"load-{n + 1:d5}" }, status));
+        }
+
+        var previousSamples = new Sample?[count];
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
+        while (await timer.WaitForNextTickAsync())
+        {
+            var nowMs = context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+            foreach (var (n, node) in nodes.Index())
+            {
+                var collected = node.Source.Collect();
+                var sample = new Sample(nowMs / 1000 * 1000, collected.Values, []);
+                var vitals = VitalsReader.ForSchema(collected.Schema).Read(sample, previousSamples[n]);
+                fleet.Tell(new NodeSampled(node.Id, 1, collected.Schema, previousSamples[n] = sample, vitals) { ReceivedAtMs = nowMs });
+            }
+        }
+    }
+}

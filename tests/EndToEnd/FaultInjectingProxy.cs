@@ -1,0 +1,72 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace ClusterMonitor.EndToEnd;
+
+/// <summary>A TCP proxy to a loopback port that can throttle responses and interrupt connections.</summary>
+internal sealed class FaultInjectingProxy : IDisposable
+{
+    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly CancellationTokenSource _shutdown = new();
+    private readonly int _targetPort;
+    private readonly int _bytesPerSecond;
+    private TaskCompletionSource _closed = new();
+    private int _generation;
+
+    public FaultInjectingProxy(int targetPort, int bytesPerSecond = int.MaxValue)
+    {
+        (_targetPort, _bytesPerSecond) = (targetPort, bytesPerSecond);
+        _listener.Start();
+        _ = AcceptAsync();
+    }
+
+    public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
+
+    /// <summary>
+    /// Silently drops all traffic on existing connections, like a firewall that has lost its connection state. New connections are not
+    /// affected.
+    /// </summary>
+    public void BlackholeConnections() => Interlocked.Increment(ref _generation);
+
+    /// <summary>Closes all existing connections. New connections are not affected.</summary>
+    public void CloseConnections() => Interlocked.Exchange(ref _closed, new TaskCompletionSource()).SetResult();
+
+    public void Dispose()
+    {
+        _shutdown.Cancel();
+        _listener.Stop();
+        _shutdown.Dispose();
+    }
+
+    private async Task AcceptAsync()
+    {
+        while (!_shutdown.IsCancellationRequested)
+        {
+            _ = ForwardAsync(await _listener.AcceptTcpClientAsync(_shutdown.Token), _generation);
+        }
+    }
+
+    private async Task ForwardAsync(TcpClient client, int generation)
+    {
+        using var upstream = new TcpClient();
+        using (client)
+        {
+            await upstream.ConnectAsync(IPAddress.Loopback, _targetPort, _shutdown.Token);
+            await Task.WhenAny(
+                _closed.Task,
+                CopyAsync(client.GetStream(), upstream.GetStream(), int.MaxValue),
+                CopyAsync(upstream.GetStream(), client.GetStream(), _bytesPerSecond));
+        }
+
+        async Task CopyAsync(NetworkStream source, NetworkStream destination, int bytesPerSecond)
+        {
+            var buffer = new byte[Math.Min(16 << 10, bytesPerSecond / 20)];
+            for (int count; (count = await source.ReadAsync(buffer, _shutdown.Token)) > 0 || generation != _generation;)
+            {
+                var delay = generation == _generation ? TimeSpan.FromMilliseconds(count * 1000L / bytesPerSecond) : Timeout.InfiniteTimeSpan;
+                await Task.Delay(delay, _shutdown.Token);
+                await destination.WriteAsync(buffer.AsMemory(0, count), _shutdown.Token);
+            }
+        }
+    }
+}

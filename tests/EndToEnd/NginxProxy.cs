@@ -1,0 +1,42 @@
+using System.Text.RegularExpressions;
+
+namespace ClusterMonitor.EndToEnd;
+
+/// <summary>Runs nginx as a TLS-terminating reverse proxy, using the <c>location</c> block from docs/WEB.md.</summary>
+internal static class NginxProxy
+{
+    private static readonly Regex LocationBlockPattern = new(@"^location /monitor/ \{.*?^\}", RegexOptions.Multiline | RegexOptions.Singleline);
+
+    /// <param name="folder">The directory for the nginx configuration and temporary files.</param>
+    /// <param name="port">The HTTPS port that nginx listens on.</param>
+    /// <param name="seedPort">The port of the seed's web UI.</param>
+    public static async Task<RunningProgram> StartAsync(string folder, int port, int seedPort, (string Certificate, string Key) tlsFiles)
+    {
+        var locationBlock = LocationBlockPattern.Match(await File.ReadAllTextAsync(Path.Combine(RepositoryPaths.Root, "docs", "WEB.md"))).Value;
+        Assert.Contains("127.0.0.1:4080;", locationBlock, StringComparison.Ordinal);
+        var configPath = Path.Combine(folder, "nginx.conf");
+        await File.WriteAllTextAsync(
+            configPath,
+            $$"""
+            daemon off;
+            master_process off;
+            pid {{folder}}/nginx.pid;
+            events {}
+            http {
+              access_log off;
+              client_body_temp_path {{folder}}/nginx-body;
+              proxy_temp_path {{folder}}/nginx-proxy;
+              fastcgi_temp_path {{folder}}/nginx-fastcgi;
+              uwsgi_temp_path {{folder}}/nginx-uwsgi;
+              scgi_temp_path {{folder}}/nginx-scgi;
+              server {
+                listen 127.0.0.1:{{port}} ssl http2;
+                ssl_certificate {{tlsFiles.Certificate}};
+                ssl_certificate_key {{tlsFiles.Key}};
+                {{locationBlock.Replace(":4080;", $":{seedPort};")}}
+              }
+            }
+            """);
+        return RunningProgram.Start(FactWithAttribute.FindExecutable("nginx")!, folder, "-e", "stderr", "-p", folder, "-c", configPath);
+    }
+}

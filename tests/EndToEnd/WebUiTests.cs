@@ -1,0 +1,135 @@
+namespace ClusterMonitor.EndToEnd;
+
+/// <summary>Tests the content and actions of the web UI while a check is failing.</summary>
+public sealed class WebUiTests : ChromiumTestBase
+{
+    public override Task InitializeAsync() =>
+        FactWithAttribute.FindExecutable("chromium") is null ? Task.CompletedTask : StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+
+    [FactWith("chromium")]
+    public async Task Operator_can_undo_an_acknowledgement_and_a_silence_from_the_alerts_page()
+    {
+        await SignInAsync("operator");
+
+        // The summary must report the firing alert even though all nodes are up.
+        await WaitForExpressionAsync("/^.?1 alert fires; nobody is on it$/.test(document.querySelector('#answer').textContent)");
+        await WaitForExpressionAsync("document.querySelector('nav').textContent.includes('alerts 1')");
+
+        await NavigateAsync("alerts");
+        await SubmitFormAsync("#causes", "Acknowledge");
+        await SubmitFormAsync("#acknowledged", "Take back");
+        await SubmitFormAsync("#causes", "Silence");
+        await WaitForExpressionAsync("/shop is down/.test(document.querySelector('#silenced').textContent)");
+        await SubmitFormAsync("#silenced", "End");
+        await WaitForExpressionAsync("document.querySelector('#causes .cause') && !document.querySelector('#silenced li')");
+
+        // Text wider than the viewport must wrap at every width.
+        await AssertNoOverflowAsync(360, 640, 800, 1100);
+        Assert.Empty(BrowserErrors);
+    }
+
+    [FactWith("chromium")]
+    public async Task Lists_a_job_reported_through_the_API_with_its_output()
+    {
+        await SignInAsync("operator");
+        await WaitForExpressionAsync("document.querySelector('td.name a')");
+        await Page.EvaluateExpressionAsync(
+            """
+            fetch('api/v1/jobs/backup', {
+              method: 'POST',
+              headers: { 'Content-Type': 'application/json' },
+              body: JSON.stringify({ exit_code: 3, duration: '12m', output: 'no space left' }),
+            })
+            """);
+        await NavigateAsync("containers?kind=jobs");
+        await WaitForExpressionAsync("/backup.*failed .3.*12 min.*no space left/s.test(document.querySelector('#jobs').textContent)");
+        await AssertNoOverflowAsync(360, 640, 800, 1100);
+        Assert.Empty(BrowserErrors);
+    }
+
+    [FactWith("chromium")]
+    public async Task Hides_operator_actions_from_viewers()
+    {
+        await SignInAsync("viewer");
+        await NavigateAsync("alerts");
+        await WaitForExpressionAsync("document.querySelector('#causes .cause')");
+        Assert.Equal(0, await Page.EvaluateExpressionAsync<int>(
+            "[...document.querySelectorAll('main button, main summary')].filter(button => button.checkVisibility()).length"));
+        Assert.Empty(BrowserErrors);
+    }
+
+    /// <summary>The client clock is off by one hour, and the chart page is the first page loaded.</summary>
+    [FactWith("chromium")]
+    public async Task Initial_chart_range_uses_the_seed_clock()
+    {
+        await SignInAsync("viewer");
+        await WaitForExpressionAsync("document.querySelector('td.name a')");
+        var nodeUrl = await Page.EvaluateExpressionAsync<string>("document.querySelector('td.name a').href + '&range=300'");
+
+        // Charts show only complete intervals, and the seed has just started, so wait for the first value.
+        const string hasValue = "/%/.test(document.querySelector('#charts output')?.textContent)";
+        await Page.GoToAsync(nodeUrl);
+        await WaitForExpressionAsync(hasValue);
+        foreach (var hours in new[] { -1, 1 })
+        {
+            await using var skewedPage = await OpenPageAsync(
+                $"{{ const now = Date.now; Date.now = () => now() + {hours} * 3_600_000; window.setInterval = () => 0; }}");
+            await skewedPage.GoToAsync(nodeUrl);
+            await WaitForExpressionAsync(hasValue, skewedPage);
+            await WaitForExpressionAsync(
+                $$"""
+                import(new URL('clock.js', location.href)).then(({ clock }) => [0, 1, 2].some(minutes =>
+                  document.querySelector('#span').textContent.endsWith(
+                    clock(Date.now() - {{hours}} * 3_600_000 - minutes * 60_000, false))))
+                """,
+                skewedPage);
+        }
+    }
+
+    [FactWith("chromium")]
+    public async Task Resumes_live_updates_after_the_tab_is_frozen_in_the_background()
+    {
+        await SignInAsync("viewer");
+        await WaitForExpressionAsync("document.querySelector('td.state .up')");
+        var otherPage = await OpenPageAsync();
+        await otherPage.BringToFrontAsync();
+        var cdpSession = await Page.CreateCDPSessionAsync();
+        await cdpSession.SendAsync("Page.setWebLifecycleState", new { state = "frozen" });
+        await cdpSession.SendAsync("Page.setWebLifecycleState", new { state = "active" });
+        await otherPage.CloseAsync();
+        await Page.BringToFrontAsync();
+        await WaitForLiveUpdateAsync();
+    }
+
+    [FactWith("chromium")]
+    public async Task Alert_link_shows_that_alert_and_the_unknown_node_page_fits_a_phone_screen()
+    {
+        await SignInAsync("operator");
+        await NavigateAsync("alerts");
+        await WaitForExpressionAsync("document.querySelector('#causes .cause')?.dataset.id");
+        var id = await Page.EvaluateExpressionAsync<string>("document.querySelector('#causes .cause').dataset.id");
+        await NavigateAsync($"alerts?id={id}");
+        await WaitForExpressionAsync($"document.querySelector('#causes .cause')?.dataset.id === '{id}'");
+        await SubmitFormAsync("#causes", "Acknowledge");
+        await WaitForExpressionAsync("document.querySelector('#acknowledged li') && !document.querySelector('#causes .cause')");
+
+        await NavigateAsync("node?name=nobody");
+        await WaitForExpressionAsync("/no node is called/.test(document.querySelector('#span').textContent)");
+        await AssertNoOverflowAsync(360);
+
+        await NavigateAsync("services");
+        await WaitForExpressionAsync("document.querySelector('#target').textContent");
+        await AssertNoOverflowAsync(360);
+        Assert.True(await Page.EvaluateExpressionAsync<bool>("document.querySelector('#name').clientWidth > 20"), "the name is gone");
+        Assert.All(BrowserErrors, error => Assert.Contains("404", error, StringComparison.Ordinal));
+    }
+
+    /// <summary>Expands the form with the specified name and submits it with its default values.</summary>
+    private async Task SubmitFormAsync(string containerSelector, string name)
+    {
+        var form = $"[...document.querySelectorAll('{containerSelector} .ask')].find(form => form.querySelector('summary').textContent === '{name}')";
+        await WaitForExpressionAsync(form);
+        await Page.EvaluateExpressionAsync($"{form}.querySelector('summary').click()");
+        await Page.EvaluateExpressionAsync($"{form}.querySelector('form button').click()");
+    }
+}

@@ -1,0 +1,9 @@
+namespace Hostile;
+
+internal static class FuzzTargets
+{
+    public static IReadOnlyList<IFuzzTarget> All { get; } =
+    [
+        new JournalRowFuzzTarget(), new StateRecoveryFuzzTarget(), new SampleBlockFuzzTarget(), ConfigFuzzTarget.HoconConfig, ConfigFuzzTarget.ChecksConfig,
+    ];
+}

@@ -1,0 +1,202 @@
+using ClusterMonitor.NodeAgent.Collectors.Jobs;
+using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
+using ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
+using ClusterMonitor.NodeAgent.Collectors.Own;
+using ClusterMonitor.NodeAgent.Collectors.Windows;
+using ClusterMonitor.NodeAgent.Tests.Helper;
+
+namespace ClusterMonitor.NodeAgent.Tests.Collectors;
+
+/// <summary>
+/// Verifies that docs/MEASUREMENTS.md lists every metric that the collectors can report. Run <c>UPDATE_GOLDEN=1 dotnet test
+/// tests/NodeAgent.Tests</c> to regenerate the table.
+/// </summary>
+public sealed class MetricsReferenceTests : IDisposable
+{
+    private const string TableHeader = "| metric | unit | kind | attributes | source | on Windows |\n|---|---|---|---|---|---|\n";
+
+    private static readonly string s_documentPath = Path.Combine(RepositoryPaths.Root, "docs/MEASUREMENTS.md");
+
+    private static readonly LinuxProgramRunner Programs = new("");
+
+    private readonly KernelTree _machine = new();
+
+    [Fact]
+    public void Documentation_lists_every_metric_with_its_source()
+    {
+        var windows = GetWindowsMetrics().ToLookup(m => m.Metric.Name);
+        var lines = GetLinuxMetrics()
+            .GroupBy(m => m.Metric.Name)
+            .Select(m => FormatRow(m.Key, GetSources(m), GetSources(windows[m.Key]), [.. m.Select(s => s.Metric)]))
+            .Order(StringComparer.Ordinal)
+            .ToList();
+        var text = File.ReadAllText(s_documentPath);
+        var start = text.IndexOf(TableHeader, StringComparison.Ordinal) + TableHeader.Length;
+        var expectedTable = string.Concat(lines.Select(l => l + "\n"));
+        if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") is { Length: > 0 })
+        {
+            text = text[..start] + expectedTable;
+            File.WriteAllText(s_documentPath, text);
+        }
+
+        Assert.Equal(expectedTable, text[start..]);
+    }
+
+    [Fact]
+    public void Documentation_has_a_table_entry_for_every_collector()
+    {
+        var text = File.ReadAllText(s_documentPath);
+        ICollector[] additionalCollectors = [CreateCustomMetricsCollector(), new JobCollector(new JobRegistry(null, TimeProvider.System, _ => { }), TimeProvider.System)];
+        var all = CollectorCatalog.CreateAll(new LinuxMachine(_machine.Root, TimeProvider.System), additionalCollectors: additionalCollectors);
+        var windows = new WindowsMachine(new RecordedWindows(), Programs, TimeProvider.System).CreateCollectors(new WatchedCommands());
+        Assert.All(all.Concat(windows), c => Assert.Contains($"| `{c.Name}` |", text, StringComparison.Ordinal));
+    }
+
+    public void Dispose() => _machine.Dispose();
+
+    private static string[] GetSources(IEnumerable<(MetricDescriptor Metric, string Source)> measured) =>
+        [.. measured.Select(s => s.Source).Distinct()];
+
+    private static string FormatRow(string name, string[] sources, string[] windows, IReadOnlyList<MetricDescriptor> descriptors)
+    {
+        var attributes = descriptors.SelectMany(c => c.Attributes.Select(a => a.Key)).Distinct().Order(StringComparer.Ordinal);
+        var kind = descriptors[0].Kind == MetricKind.Counter ? "counter" : "gauge";
+        return $"| `{name}` | {descriptors[0].Unit} | {kind} | {FormatCodeList(attributes)} | {FormatCodeList(sources)} | {FormatCodeList(windows)} |";
+
+        static string FormatCodeList(IEnumerable<string> items) => string.Join(", ", items.Select(w => $"`{w}`"));
+    }
+
+    private CustomMetricsCollector CreateCustomMetricsCollector() =>
+        new(new MetricFolders([], [], Programs, TimeProvider.System), null, Programs, TimeProvider.System);
+
+    private IEnumerable<(MetricDescriptor Metric, string Source)> GetLinuxMetrics()
+    {
+        PopulateFileSystem();
+        using var helper = new FakeHelperHost(_machine.Root, "disks", "updates");
+        var watched = new WatchedCommands();
+        watched.Update(["nginx"], []);
+        var all = CollectorCatalog.CreateAll(new LinuxMachine(_machine.Root, TimeProvider.System), watched);
+        foreach (var collector in all)
+        {
+            collector.Read(new CollectorTick(0, TimeSpan.Zero));
+        }
+
+        // Metrics that come from the helper appear one minute after its response.
+        Assert.True(SpinWait.SpinUntil(() => helper.ResponseCount == 2, TimeSpan.FromSeconds(20)));
+        for (var minute = 1; minute < 50 && all.Count(c => c is { Name: "updates" or "disk-health", Descriptors.Length: 4 }) < 2; minute++)
+        {
+            SpinWait.SpinUntil(() => false, 50);
+            foreach (var collector in all)
+            {
+                collector.Read(new CollectorTick(minute * 60, TimeSpan.FromSeconds(1)));
+            }
+        }
+
+        foreach (var metric in all.SelectMany(c => c.Descriptors.Select(d => (d, c.Name))))
+        {
+            yield return metric;
+        }
+
+        foreach (var metric in GetSyntheticMetrics())
+        {
+            yield return metric;
+        }
+
+        foreach (var collector in all)
+        {
+            collector.Dispose();
+        }
+    }
+
+    private static IEnumerable<(MetricDescriptor Metric, string Source)> GetWindowsMetrics()
+    {
+        var windows = new RecordedWindows { Disks = { [0] = RecordedWindows.CreateStruct(88, (40, 1)) } };
+        windows.RegistryValues[@"SYSTEM\CurrentControlSet\Services\Spooler\Start"] = "2";
+        var watched = new WatchedCommands();
+        watched.Update(["nginx"], ["Spooler"]);
+        foreach (var collector in CollectorCatalog.CreateAll(new WindowsMachine(windows, Programs, TimeProvider.System), watched))
+        {
+            collector.Read(default);
+            foreach (var metric in collector.Descriptors)
+            {
+                yield return (metric, collector.Name);
+            }
+        }
+
+        // Check and round-trip metrics are platform-independent.
+        foreach (var metric in GetSyntheticMetrics().Where(m => m.Source is "check" or "round-trip"))
+        {
+            yield return metric;
+        }
+    }
+
+    /// <summary>
+    /// Returns the metrics that a fake file system cannot produce: links, checks, containers, units, jobs, UPS devices and NVIDIA GPUs.
+    /// </summary>
+    private static IEnumerable<(MetricDescriptor Metric, string Source)> GetSyntheticMetrics()
+    {
+        yield return (MetricDescriptor.Of("actor.remote.round_trip", "s", MetricKind.Gauge, -6, ("seed", "x")), "round-trip");
+        var httpCheck = new CheckTask { Check = "x", Kind = CheckKind.Http, Target = "https://x.example" };
+        foreach (var task in new[] { httpCheck, new CheckTask { Peer = "x" } })
+        {
+            foreach (var descriptor in CheckCollector.CreateDescriptors(task, CheckPhase.ForTask(task)))
+            {
+                yield return (descriptor, "check");
+            }
+        }
+
+        foreach (var (source, descriptors) in new (string, IEnumerable<MetricDescriptor>)[]
+        {
+            ("containers", CgroupCollector.CreateDescriptors("x").Append(CgroupCollector.CreateHealthDescriptor("x"))),
+            ("units", CgroupCollector.CreateDescriptors("x", isUnit: true)),
+            ("systemd", UnitCollector.CreateDescriptors(["x"], ["x"], ["x"])),
+            ("jobs", JobCollector.CreateDescriptors("x")),
+        })
+        {
+            foreach (var descriptor in descriptors)
+            {
+                yield return (descriptor, source);
+            }
+        }
+
+        foreach (var (source, add) in new (string, Action<Readings>)[]
+        {
+            ("ups", new UpsReading("x", new Dictionary<string, string> { ["ups.status"] = "OL" }).AddTo),
+            ("nvidia", new GpuReading("x") { Celsius = 50, Errors = 0, State = PartState.Good }.AddTo),
+        })
+        {
+            var readings = new Readings();
+            add(readings);
+            foreach (var descriptor in readings.Metrics)
+            {
+                yield return (descriptor, source);
+            }
+        }
+    }
+
+    /// <summary>Creates the files required by every file-based collector.</summary>
+    private void PopulateFileSystem()
+    {
+        var fixture = ProcFixture.GetProcPath("vm-6.18");
+        foreach (var file in Directory.GetFiles(fixture, "*", SearchOption.AllDirectories))
+        {
+            _machine.WithFile(Path.Combine("proc", Path.GetRelativePath(fixture, file)), File.ReadAllText(file));
+        }
+
+        _machine
+            .WithFile("proc/self/mountinfo", $"36 25 254:0 / {_machine.Root} rw - ext4 /dev/vda1 rw\n").WithFile("sys/block/vda/device/x", "")
+            .WithFile("proc/sys/kernel/osrelease", "6.1.0-28-amd64\n").WithFile("lib/modules/6.1.0-28-amd64/modules.dep", "")
+            .WithFile("var/lib/dpkg/status", "").WithFile("var/lib/apt/lists/x", "").WithFile("usr/bin/apt-get", "#!/bin/sh\n")
+            .WithFile("usr/sbin/smartctl", "#!/bin/sh\necho '{\"devices\":[{\"name\":\"/dev/sda\"}],\"smart_status\":{\"passed\":true},'\n"
+                + "echo '\"serial_number\":\"A\"}'\n")
+            .WithFile("sys/class/hwmon/hwmon0/temp1_input", "50000\n").WithFile("sys/class/hwmon/hwmon0/fan1_input", "900\n")
+            .WithFile("sys/class/power_supply/BAT0/type", "Battery\n").WithFile("sys/class/power_supply/AC/type", "Mains\n")
+            .WithFile("sys/class/drm/card0/device/vendor", "0x1002\n")
+            .WithFile("sys/block/md0/md/level", "raid1\n").WithFile("sys/block/md0/md/raid_disks", "2\n")
+            .WithFile("sys/fs/btrfs/0abb23a9-579b-43e6-ad30-227ef47fcb9d/devinfo/1/missing", "0\n");
+        foreach (var program in new[] { "usr/bin/apt-get", "usr/sbin/smartctl" })
+        {
+            File.SetUnixFileMode(Path.Combine(_machine.Root, program), FileModes.OwnerFolder);
+        }
+    }
+}

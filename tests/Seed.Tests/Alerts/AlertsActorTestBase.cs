@@ -1,0 +1,30 @@
+namespace ClusterMonitor.Seed.Tests.Alerts;
+
+/// <summary>
+/// Base class for alerts actor tests that use a journal in a temporary directory. To simulate a restart, create another test kit on the
+/// same directory.
+/// </summary>
+public abstract class AlertsActorTestBase : IDisposable
+{
+    private readonly List<AlertsTestKit> _kits = [];
+
+    private protected static TimeSpan Timeout => TimeSpan.FromSeconds(90);
+
+    private protected string Folder { get; } = Directory.CreateTempSubdirectory("alerts-").FullName;
+
+    public void Dispose()
+    {
+        _kits.ForEach(l => l.Dispose());
+        Directory.Delete(Folder, recursive: true);
+        GC.SuppressFinalize(this);
+    }
+
+    private protected static void WaitUntil(Func<bool> condition) =>
+        Assert.True(SpinWait.SpinUntil(condition, Timeout), "it did not become so in time");
+
+    private protected AlertsTestKit Track(AlertsTestKit kit)
+    {
+        _kits.Add(kit);
+        return kit;
+    }
+}

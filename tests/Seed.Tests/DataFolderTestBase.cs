@@ -1,0 +1,13 @@
+namespace ClusterMonitor.Seed.Tests;
+
+/// <summary>Base class for tests that need a temporary data directory.</summary>
+public abstract class DataFolderTestBase : IDisposable
+{
+    private protected DataFolder Folder { get; } = new(Directory.CreateTempSubdirectory("seed-test-").FullName);
+
+    public void Dispose()
+    {
+        Directory.Delete(Folder.Path, recursive: true);
+        GC.SuppressFinalize(this);
+    }
+}

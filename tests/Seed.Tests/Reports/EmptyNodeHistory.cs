@@ -1,0 +1,22 @@
+using System.Runtime.CompilerServices;
+using ClusterMonitor.Seed.Nodes.History;
+
+namespace ClusterMonitor.Seed.Tests.Reports;
+
+internal sealed class EmptyNodeHistory : INodeHistory
+{
+    public async IAsyncEnumerable<HistoryAnswer> ReadAsync(
+        HistoryQuery query, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        await Task.CompletedTask;
+        yield break;
+    }
+
+    public Task<IReadOnlyDictionary<string, NodeAtInstant>> ReadAtAsync(
+        IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancellationToken = default) =>
+        Task.FromResult<IReadOnlyDictionary<string, NodeAtInstant>>(new Dictionary<string, NodeAtInstant>());
+
+    public Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
+        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancellationToken = default)
+        where T : class => Task.FromResult<IReadOnlyDictionary<string, T>>(new Dictionary<string, T>());
+}

@@ -1,0 +1,37 @@
+using ClusterMonitor.NodeAgent;
+
+namespace ClusterMonitor.Seed.Tests;
+
+internal static class TestCli
+{
+    public static ProgramContext CreateContext(string program = "Seed", TextWriter? error = null) => new(
+        program,
+        TextWriter.Null,
+        error ?? TextWriter.Null,
+        TimeProvider.System,
+        new Random(1),
+        new Dictionary<string, string>(),
+        Terminals.None);
+
+    /// <summary>Runs a seed command in process and captures its output.</summary>
+    /// <param name="terminalInput">The responses to prompts, or null to run without a terminal.</param>
+    public static async Task<(int Code, string Output, string Error)> RunSeedAsync(string[] args, Queue<string>? terminalInput = null)
+    {
+        using var output = new StringWriter { NewLine = "\n" };
+        using var error = new StringWriter { NewLine = "\n" };
+        var terminals = Terminals.None with { Input = terminalInput?.Count > 0 };
+        var context = new ProgramContext(
+            "Seed", output, error, TimeProvider.System, new Random(1), new Dictionary<string, string>(), terminals)
+        {
+            ReadLine = _ => terminalInput!.Dequeue(),
+        };
+        return (await SeedCommand.Build(context).RunAsync(args), output.ToString(), error.ToString());
+    }
+
+    public static async Task<(int Code, string Error)> RunAgentAsync(params string[] args)
+    {
+        using var error = new StringWriter();
+        var code = await AgentCommand.Build(CreateContext("NodeAgent", error)).RunAsync(args);
+        return (code, error.ToString());
+    }
+}

@@ -1,0 +1,285 @@
+namespace ClusterMonitor.Seed.Tests.Web;
+
+/// <summary>Returns canned responses in which each list has one fully populated item and one item without optional fields.</summary>
+internal sealed class FakeApiRouter : ReceiveActor
+{
+    public const long NowMs = 1_766_094_540_123;
+    private static readonly NodeStanding s_emptyStatus = new()
+    {
+        Availability1H = double.NaN,
+        Availability24H = double.NaN,
+        Availability7D = double.NaN,
+        Availability30D = double.NaN,
+    };
+
+    private static readonly NodeStanding s_upStatus = new()
+    {
+        State = AvailabilityUp,
+        SinceMs = NowMs,
+        Reason = "its samples arrive",
+        MaintenanceUntilMs = NowMs,
+        Availability1H = 1,
+        Availability24H = 0.99,
+    };
+
+    public FakeApiRouter()
+    {
+        var full = new FleetNode
+        {
+            NodeId = "n-1",
+            Identity = new NodeIdentity
+            {
+                Name = "web-1",
+                Address = "akka.ssl.tcp://clustermonitor@10.0.0.7:40112",
+                AgentVersion = "1.4.0",
+                Os = "Debian GNU/Linux 12",
+                Kernel = "Linux 6.1.0",
+                Cores = 8,
+                MemoryBytes = 16_768_122_880,
+                Incarnation = 0x8c1f0e52a97b3d46,
+                BootedMs = NowMs - 1,
+                Labels = { ["role"] = "web", ["rack"] = "a5" },
+            },
+            Standing = s_upStatus,
+            Vitals = new NodeVitals
+            {
+                TimeMs = NowMs + 1,
+                Cpu = 0.1f,
+                Memory = 0.2f,
+                Swap = float.NaN,
+                Disk = 0.123456789f,
+                Load1 = 163.2f,
+                RxBytesPerS = 12,
+                TxBytesPerS = 13.00049,
+                ReadBytesPerS = 14.25,
+                WriteBytesPerS = 1e9,
+            },
+        };
+        var minimal = new FleetNode { NodeId = "n-2 \"a\\b\"", Standing = s_emptyStatus };
+        ReplyTo<FleetPull>(new FleetFrame
+        {
+            SeedIncarnation = 1,
+            Version = 1,
+            Full = true,
+            TimeMs = NowMs,
+            Seed = new SeedInfo { Name = "seed-1", Address = "akka.ssl.tcp://clustermonitor@10.0.0.1:4053", Version = "1.4.1" },
+            Nodes = { full, minimal },
+            Members = { new ClusterMember { Address = "10.0.0.7:1", Status = "up", Roles = { "agent" } } },
+        });
+        ReplyTo<FleetAtQuery>(new FleetAt { TimeMs = NowMs, Nodes = { full }, Seed = new SeedInfo { Name = "seed-1" } });
+        Receive<NodeQuery>(query => query.Node == "nonsense", _ => Sender.Tell("nonsense"));
+        Receive<NodeQuery>(query => query.Node == "web-9", _ => Sender.Tell(
+            new QueryRefused { Reason = QueryRefusal.UnknownNode, Text = "no node is called \"web-9\": `Tui status` lists them" }));
+        ReplyTo<NodeQuery>(new NodeDetail
+        {
+            TimeMs = NowMs,
+            Node = full,
+            FirstSeenMs = NowMs - 2,
+            Metrics =
+            {
+                new MetricDescriptorProto
+                {
+                    Name = "system.cpu.utilization",
+                    Unit = "1",
+                    Attributes = { new MetricAttribute { Key = "cpu", Value = "0" } },
+                },
+                new MetricDescriptorProto { Name = "load" },
+            },
+            Current = { 0.5, double.NaN },
+            Processes = { new ProcessEntry { Pid = 1, Name = "init", CpuPermyriad = 12, ResidentBytes = 4_096 } },
+            Outages = { new OutageSpan { FromMs = NowMs - 3, ToMs = NowMs, Reason = "no heartbeat" } },
+        });
+        ReplyTo<HistoryQuery>(new HistoryAnswer
+        {
+            Node = "web-1",
+            StepMs = 1_500,
+            Series =
+            {
+                new HistorySeries
+                {
+                    Selector = new MetricSelector { Metric = "system.cpu.utilization", Attributes = { ["cpu"] = "0" } },
+                    Unit = "1", TimeMs = { NowMs, NowMs + 1_500 }, Avg = { 163.2, 2 }, Min = { 1.5 }, Max = { 1e21 }, Spread = { 0 },
+                },
+            },
+        });
+        ReplyTo<TopQuery>(new TopAnswer
+        {
+            FromMs = NowMs - 4,
+            ToMs = NowMs,
+            StepMs = 60_000,
+            Unit = "1",
+            Nodes = 48,
+            NodesWithout = 2,
+            NodesFailed = 1,
+            Entries =
+            {
+                new TopEntry { Node = "web-1", NodeId = "n-1", Mean = 163.2, Min = 1, Max = 200, Last = 7, MaxMs = NowMs },
+                new TopEntry { Node = "db-1", Last = double.NaN },
+            },
+        });
+        var orders = new ServicePast { SinceMs = NowMs, Spells = { new ServiceSpell { State = ServiceState.Down, FromMs = NowMs } } };
+        ReplyTo<ServicesQuery>(new ServicesPast { Services = { orders } });
+        var down = new StateChanged { TimeMs = NowMs, NodeId = "n-1", Name = "web-1", To = AvailabilityDown, Reason = "no heartbeat" };
+        ReplyTo<EventsQuery>(new EventsAnswer
+        {
+            Transitions = { down },
+            Services = { new StateChanged(down) { NodeId = "service:shop", Name = "shop", From = AvailabilityUp } },
+            Refusals = { new ClaimRefused { TimeMs = NowMs, Name = "web-1", ClaimedBy = "10.0.0.9" } },
+            Maintenance = { new MaintenanceSet { NodeId = "n-1", FromMs = NowMs, ToMs = NowMs + 1, Who = "ann" } },
+        });
+        var annotation = new AlertWord { Who = "ann", TimeMs = NowMs, Why = "the disk is being replaced" };
+        var firing = new AlertInfo
+        {
+            Id = "a17",
+            State = AlertState.Firing,
+            Severity = Severity.Critical,
+            Rule = "disk-full",
+            Node = "db-2",
+            NodeId = "n-77aa",
+            Text = "/var is 97% full",
+            Metric = "system.filesystem.utilization",
+            Value = 0.97,
+            Unit = "1",
+            SinceMs = NowMs - 2,
+            FiredMs = NowMs - 1,
+            ResolvedMs = NowMs,
+            Ended = "cleared",
+            SilencedUntilMs = NowMs + 1,
+            SilenceId = "s3",
+            Held = true,
+            Cause = "a16",
+            Incident = "i12",
+            Flapping = true,
+            Acknowledged = annotation,
+            Told = { "oncall" },
+            Labels = { ["role"] = "db" },
+            Attributes = { ["mountpoint"] = "/var" },
+        };
+        var restart = new MachineAction
+        {
+            Id = 7,
+            Word = annotation,
+            Node = "web-1",
+            Verb = "restart",
+            Target = "nginx.service",
+            Alert = "a17",
+            EndedMs = NowMs,
+            Outcome = "active (running)",
+        };
+        firing.Actions.Add(restart);
+        ReplyTo<AlertsQuery>(new AlertsAnswer
+        {
+            Alerts = { firing },
+            Deeds =
+            {
+                new AlertDeed { Word = annotation, What = "acknowledged a17" },
+                new AlertDeed { Word = annotation, What = ActionWords.Say(restart), Action = restart },
+            },
+        });
+        var silence = new SilenceInfo { Id = "s3", Rule = "disk-*", Node = "db-*", AlertId = "a17", UntilMs = NowMs, Set = annotation };
+        silence.Labels.Add("role", "db");
+        ReplyTo<AlertsPull>(new AlertsFrame
+        {
+            TimeMs = NowMs,
+            Counts = new AlertCounts { Critical = 2, Warning = 1, Acknowledged = 4 },
+            Alerts = { firing, new AlertInfo { State = AlertState.Pending, Value = double.NaN } },
+            Silences = { silence, new SilenceInfo { Id = "s4", UntilMs = NowMs } },
+            Troubles = { new ReceiverTrouble { Receiver = "oncall", Error = "connection refused" } },
+            RulesProblem = "rules.conf:1:1: what",
+        });
+        var checkResult = new CheckResult
+        {
+            TimeMs = NowMs,
+            Status = 200,
+            Reason = "slow",
+            CertificateUntilMs = NowMs + 1,
+            Phases = new CheckPhases { DnsUs = 1, ConnectUs = 20, TlsUs = 300, FirstByteUs = 4_000, AllUs = 51_234 },
+        };
+        ReplyTo<WorkloadsQuery>(new WorkloadList
+        {
+            TimeMs = NowMs,
+            Total = 3,
+            Silent = 1,
+            Workloads =
+            {
+                new WorkloadLine
+                {
+                    Node = "web-1",
+                    Engine = "docker",
+                    Name = "shop-app-1",
+                    Id = "51ad601a8098",
+                    Image = "shop:1.4",
+                    State = "running",
+                    Health = "healthy",
+                    StartedMs = NowMs,
+                    CpuPermyriad = 12_500,
+                    MemoryBytes = 7_000,
+                    MemoryLimitBytes = 9_000,
+                    ReadBytesPerS = 5,
+                    WriteBytesPerS = 6,
+                    ThrottledPermyriad = 100,
+                },
+                new WorkloadLine
+                {
+                    Node = "web-1",
+                    Engine = "lxc",
+                    Name = "old",
+                    State = "ended",
+                    MemoryBytes = -1,
+                    MemoryLimitBytes = -1,
+                    ReadBytesPerS = -1,
+                    WriteBytesPerS = -1,
+                },
+            },
+        });
+        ReplyTo<ActionsQuery>(new ActionsAllowed
+        {
+            Ticket = ulong.MaxValue,
+            Actions = { new AllowedAction { Verb = "restart", Target = "nginx.service", State = "active (running)" } },
+        });
+        ReplyTo<DoAction>(new ActionOutput { Id = ulong.MaxValue });
+        ReplyTo<ActionNext>(new ActionOutput
+        {
+            Id = ulong.MaxValue,
+            Next = 1,
+            Lines = { "Reloading" },
+            End = new ActionEnd { Text = "active (running)" },
+        });
+        ReplyTo<ChecksPull>(new ChecksFrame
+        {
+            TimeMs = NowMs,
+            Problem = "checks.conf:1:1: what",
+            Services =
+            {
+                new ServiceInfo
+                {
+                    Name = "shop", Kind = CheckKind.Http, Target = "https://shop.example/", Machine = "web-1", Standing = s_upStatus,
+                    Places =
+                    {
+                        new PlaceSeen { Node = "oslo", Says = PlaceSays.Good, SinceMs = NowMs - 1, Last = checkResult },
+                        new PlaceSeen { Node = "paris" },
+                    },
+                },
+                new ServiceInfo { Name = "mail", Standing = s_emptyStatus },
+            },
+        });
+        ReplyTo<MaintenanceQuery>(new PlannedMaintenances
+        {
+            Plans =
+            {
+                new PlannedMaintenance
+                {
+                    Name = "updates",
+                    Nodes = "web-*",
+                    When = "first sunday 02:00 to 04:00, Europe/Berlin",
+                    Why = "new kernels",
+                    FromMs = NowMs - 1,
+                    ToMs = NowMs,
+                },
+            },
+        });
+        ReceiveAny(_ => Sender.Tell(new OperatorDone { Text = "done" }));
+    }
+
+    private void ReplyTo<TRequest>(object response) => Receive<TRequest>(_ => Sender.Tell(response));
+}

@@ -1,0 +1,120 @@
+using System.Net.Http.Json;
+using System.Xml.Linq;
+using ClusterMonitor.Seed.Web.Public;
+using ClusterMonitor.Client;
+
+namespace ClusterMonitor.Seed.Tests.Web;
+
+/// <summary>Tests the status page against two nodes, one of which is down.</summary>
+public sealed class StatusPageServiceTests : WebTestKit
+{
+    public override Task InitializeAsync()
+    {
+        var settings = new StatusPageSettings(
+            "Nordhafen <b>",
+            [new ComponentGroup(
+                "Shop",
+                [
+                    new StatusComponent("Website", new() { Nodes = "role=web", Needs = 1 }),
+                    new StatusComponent("Orders & bills", new() { Nodes = "role=db", Needs = 1 }),
+                ])]);
+        return StartAsync(Sys.ActorOf(Props.Create(() => new FakeRouter())), settings);
+    }
+
+    public override async Task DisposeAsync()
+    {
+        await base.DisposeAsync();
+        Assert.Empty(StatusPageWarnings);
+    }
+
+    [Fact]
+    public async Task Shows_component_states_anonymously_without_exposing_node_details()
+    {
+        var html = await WaitForContentAsync(
+            "status", text => text.Contains("Orders &amp; bills is down. All else works", StringComparison.Ordinal));
+        var json = await Http.GetStringAsync(GetUrl("status.json"));
+        var feed = await Http.GetStringAsync(GetUrl("status.atom"));
+        Assert.All([html, json, feed], text => Assert.DoesNotContain("secret", text, StringComparison.OrdinalIgnoreCase));
+        Assert.DoesNotContain("<b>", html, StringComparison.Ordinal);
+        Assert.DoesNotContain("<script", html, StringComparison.Ordinal);
+        var services = JsonDocument.Parse(json).RootElement.GetProperty("groups")[0].GetProperty("services");
+        Assert.Equal(["works", "down"], services.EnumerateArray().Select(s => s.GetProperty("state").GetString()));
+    }
+
+    [Fact]
+    public async Task Shows_an_incident_opened_and_resolved_through_the_store()
+    {
+        // Write to the store directly, as the CLI does from a separate process.
+        var store = StatusIncidents.OpenStore(Folder);
+        var now = DateTimeOffset.UtcNow;
+        var opened = store.Update(incidents => incidents.Open(
+            new(0, "Orders take long", ["Orders & bills"], "", now, null, null, [new(now, "We look <i>into</i> it.", "ann")]), now));
+        var html = await WaitForContentAsync("status", text => text.Contains("We look &lt;i&gt;into&lt;/i&gt; it.", StringComparison.Ordinal));
+        Assert.DoesNotContain("ann", html, StringComparison.Ordinal);
+
+        store.Update(incidents => incidents.Resolve(opened.Id, new IncidentUpdate(now, "A disk was full.", "ann")));
+        await WaitForContentAsync("status.json", text => text.Contains("\"over\"", StringComparison.Ordinal));
+        var entry = XDocument.Parse(await Http.GetStringAsync(GetUrl("status.atom"))).Root!.Element(AtomFeed.Atom + "entry");
+        Assert.Contains("A disk was full.", entry!.Element(AtomFeed.Atom + "content")!.Value, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Operators_can_open_update_and_resolve_an_incident_through_the_API()
+    {
+        SignIn(isOperator: true);
+        Assert.Equal("open", await PostIncidentAsync("", new { title = "Slow", text = "We look into it." }));
+        Assert.Equal("open", await PostIncidentAsync("/1/update", new { text = "A disk is full." }));
+        Assert.Equal("over", await PostIncidentAsync("/1/end", new { text = "It is over." }));
+        await WaitForContentAsync("status.json", text => text.Contains("It is over.", StringComparison.Ordinal));
+        foreach (var (path, body) in new (string, object)[]
+        {
+            ("/1/update", new { text = "It ended already." }), ("/77/end", new { text = "" }), ("/1/end", new { text = 5 }),
+        })
+        {
+            using var rejected = await Http.PostAsJsonAsync(GetUrl("api/v1/incidents" + path), body);
+            Assert.Equal(HttpStatusCode.BadRequest, rejected.StatusCode);
+            Assert.NotEmpty((await rejected.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("error").GetString()!);
+        }
+
+        async Task<string?> PostIncidentAsync(string path, object body)
+        {
+            using var response = await Http.PostAsJsonAsync(GetUrl("api/v1/incidents" + path), body);
+            return (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("state").GetString();
+        }
+    }
+
+    [Fact]
+    public async Task An_incident_linked_to_an_alert_ends_when_the_alert_resolves()
+    {
+        SignIn(isOperator: true);
+        using var invalid = await Http.PostAsJsonAsync(
+            GetUrl("api/v1/incidents"), new { title = "Slow", text = "We look into it.", services = new[] { "Mail" } });
+        Assert.Equal(HttpStatusCode.BadRequest, invalid.StatusCode);
+        using var opened = await Http.PostAsJsonAsync(
+            GetUrl("api/v1/incidents"), new { title = "Slow", text = "We look into it.", services = new[] { "Website" }, alert = "a1" });
+        Assert.Equal(HttpStatusCode.OK, opened.StatusCode);
+        await WaitForContentAsync("status.json", text => text.Contains("It is over.", StringComparison.Ordinal));
+    }
+
+    /// <summary>Polls until the response matches, because the status page refreshes only every two seconds.</summary>
+    private async Task<string> WaitForContentAsync(string path, Func<string, bool> predicate)
+    {
+        var text = "";
+        await AwaitConditionAsync(
+            async () => predicate(text = await Http.GetStringAsync(GetUrl(path))), TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(100));
+        return text;
+    }
+
+    private sealed class FakeRouter : ReceiveActor
+    {
+        public FakeRouter()
+        {
+            var nodes = new[] { CreateNode("secret-web", "web", AvailabilityUp), CreateNode("secret-db", "db", AvailabilityDown) };
+            Receive<ServicesQuery>(query => Sender.Tell(CreateComponentHistory(query, DateTimeOffset.UtcNow, nodes)));
+            Receive<MaintenanceQuery>(_ => Sender.Tell(new PlannedMaintenances()));
+            Receive<EventsQuery>(_ => Sender.Tell(new EventsAnswer()));
+            Receive<AlertsQuery>(
+                q => Sender.Tell(new AlertsAnswer { Alerts = { new AlertInfo { Id = q.Id, State = AlertState.Resolved } } }));
+        }
+    }
+}

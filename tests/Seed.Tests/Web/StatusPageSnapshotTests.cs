@@ -1,0 +1,132 @@
+using System.Xml.Linq;
+using ClusterMonitor.Seed.Web.Public;
+using Past = System.Collections.Immutable.ImmutableDictionary<string, ClusterMonitor.Messages.ServicePast>;
+
+namespace ClusterMonitor.Seed.Tests.Web;
+
+/// <summary>Tests the HTML, JSON and Atom renderings of a status page snapshot.</summary>
+public sealed class StatusPageSnapshotTests
+{
+    private static readonly TimeZoneInfo s_berlin = TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin");
+    private static readonly StatusComponent s_website = new("Website", new() { Nodes = "role=web", Needs = 1 });
+    private static readonly Past EmptyHistory = Past.Empty;
+    private static readonly StatusPageSettings s_settings = new("Nordhafen", [new("Shop", [s_website])]);
+
+    [Fact]
+    public void Dates_and_times_use_the_UTC_offset_in_effect_at_that_time()
+    {
+        var outage = At("2026-10-20T00:10+02:00").ToUnixTimeMilliseconds();
+        var history = CreateOutageHistory(outage, outage + 1_800_000);
+        var html = RenderHtml(OpenIncident(CreateMaintenance("2027-03-30T06:00+02:00", "New disks", "The shop stays open.")), history);
+        Assert.Contains("data-say=\"20 Oct  down for 30 min\"", html, StringComparison.Ordinal);
+        Assert.Contains(">30 Mar 06:00</time> <div><p><b>New disks", html, StringComparison.Ordinal);
+        Assert.Equal(90, html.Split("data-say=").Length - 1);
+    }
+
+    [Fact]
+    public void A_component_that_was_never_monitored_shows_no_outage_free_days()
+    {
+        var history = EmptyHistory.Add("Website", Seed.Reports.ComponentUptime.CreateUnknownHistory(At("2026-11-10T11:59+01:00").ToUnixTimeMilliseconds()));
+        Assert.DoesNotContain("no outage", RenderHtml(StatusIncidents.Empty, history), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_one_second_outage_is_not_rounded_up_to_100_percent_availability()
+    {
+        var outage = At("2026-10-20T00:10+02:00").ToUnixTimeMilliseconds();
+        var history = CreateOutageHistory(outage, outage + 1_000);
+        Assert.Contains("<output>99.99%</output>", RenderHtml(StatusIncidents.Empty, history), StringComparison.Ordinal);
+        var service = RenderJson(CreateState(StatusIncidents.Empty, history)).GetProperty("groups")[0].GetProperty("services")[0];
+        Assert.Equal(0.999999, service.GetProperty("availability_90d").GetDouble());
+    }
+
+    [Theory]
+    [InlineData("\uffff")]
+    [InlineData("\ufffe\ud800")]
+    [InlineData("\u0001")]
+    public void Characters_that_are_invalid_in_XML_do_not_break_rendering(string character)
+    {
+        // Incidents stored by an earlier release can contain any character.
+        var invalid = CreateMaintenance("2026-11-09T06:00+01:00", "Disks " + character, "Text " + character);
+        var state = CreateState(StatusIncidents.Empty with { Incidents = [invalid] }, EmptyHistory);
+        Assert.Contains("Disks", Encoding.UTF8.GetString(StatusPageRenderer.Render(state)), StringComparison.Ordinal);
+        Assert.StartsWith("Disks", RenderJson(state).GetProperty("incidents")[0].GetProperty("title").GetString(), StringComparison.Ordinal);
+        Assert.Equal("Disks \ufffd", RenderFeed(state).Element(AtomFeed.Atom + "entry")!.Element(AtomFeed.Atom + "title")!.Value[..7]);
+    }
+
+    [Fact]
+    public void Maintenance_ended_before_its_start_is_shown_as_canceled()
+    {
+        var (store, _) = OpenIncident(CreateMaintenance("2026-11-12T06:00+01:00", "New disks", "The shop stays open."))
+            .Resolve(1, new IncidentUpdate(At("2026-11-09T06:00+01:00"), "", "ann"));
+        Assert.Contains("maintenance, called off<", RenderHtml(store, EmptyHistory), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Normalizes_line_endings_and_tabs_and_rejects_other_control_characters()
+    {
+        var store = OpenIncident(CreateMaintenance("2026-11-09T06:00+01:00", "New\r\ndisks\n", "One\r\ntwo\tthree\rfour"));
+        store = store.AddUpdate(1, new IncidentUpdate(At("2026-11-09T06:10+01:00"), "Five\r\nsix", "ann")).Book;
+        var incident = Assert.Single(store.Incidents);
+        Assert.Equal("New disks", incident.Title);
+        Assert.Equal(["One\ntwo three\nfour", "Five\nsix"], incident.Updates.Select(u => u.Text));
+        var invalid = new IncidentUpdate(At("2026-11-09T06:20+01:00"), "\u0001", "ann");
+        Assert.Contains("control", Assert.Throws<UserError>(() => store.Resolve(1, invalid)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Feed_IDs_are_unique_per_cluster_and_entry_IDs_survive_naming_the_feed()
+    {
+        var unnamed = OpenIncident(CreateMaintenance("2026-11-09T06:00+01:00", "Disks", "New ones."));
+        var before = GetFeedIds(unnamed);
+        var (a, b) = (unnamed.EnsureFeedId("a"), StatusIncidents.Empty.EnsureFeedId("b"));
+        Assert.Equal(before[1], GetFeedIds(a)[1]);
+        Assert.Equal(a, a.EnsureFeedId("c"));
+        var later = CreateMaintenance("2026-12-09T06:00+01:00", "Cables", "New ones.");
+        Assert.Empty(GetFeedIds(a.Open(later, later.From).Book).Intersect(GetFeedIds(b.Open(later, later.From).Book)));
+    }
+
+    private static Past CreateOutageHistory(long fromMs, long toMs)
+    {
+        var outage = new ServiceSpell { State = ServiceState.Down, FromMs = fromMs, ToMs = toMs };
+        return EmptyHistory.Add("Website", new ServicePast { SinceMs = 1, Spells = { outage } });
+    }
+
+    private static JsonElement RenderJson(StatusPageSnapshot state) => JsonDocument.Parse(Client.Json.Serialize(StatusPageMapper.ToDto(state))).RootElement;
+
+    private static List<string> GetFeedIds(StatusIncidents store) =>
+        [.. RenderFeed(CreateState(store, EmptyHistory)).Descendants(AtomFeed.Atom + "id").Select(id => id.Value)];
+
+    private static XElement RenderFeed(StatusPageSnapshot state) => XDocument.Parse(Encoding.UTF8.GetString(StatusPageFeed.Write(state))).Root!;
+
+    private static string RenderHtml(StatusIncidents incidents, Past history) =>
+        Encoding.UTF8.GetString(StatusPageRenderer.Render(CreateState(incidents, history)));
+
+    private static StatusPageSnapshot CreateState(StatusIncidents incidents, Past history) =>
+        new(s_settings, history, incidents, At("2026-11-10T12:00+01:00"), s_berlin);
+
+    private static StatusIncidents OpenIncident(Incident incident) => StatusIncidents.Empty.Open(incident, incident.From).Book;
+
+    private static Incident CreateMaintenance(string from, string title, string text) =>
+        new(0, title, [], "", At(from), At(from).AddHours(1), null, [new IncidentUpdate(At(from), text, "ann")]);
+
+    private static DateTimeOffset At(string time) => DateTimeOffset.Parse(time, System.Globalization.CultureInfo.InvariantCulture);
+
+    [Fact]
+    public void Recurring_maintenance_is_shown_only_if_it_has_an_announcement()
+    {
+        var now = DateTimeOffset.UnixEpoch.AddDays(1);
+        long At(int hours) => now.AddHours(hours).ToUnixTimeMilliseconds();
+        var store = StatusIncidents.Empty.WithRecurringMaintenance(
+        [
+            new PlannedMaintenance { Name = "secret", Why = "secret", FromMs = At(1), ToMs = At(2) },
+            new PlannedMaintenance { Name = "disks", Announcement = "New disks", FromMs = At(1), ToMs = At(2) },
+            new PlannedMaintenance { Name = "kernels", Announcement = "New kernels", FromMs = At(-1), ToMs = At(1) },
+            new PlannedMaintenance { Name = "over", Announcement = "There is no next one" },
+        ]);
+        Assert.Equal(
+            [("New disks", IncidentPhase.Scheduled), ("New kernels", IncidentPhase.Open)],
+            store.Incidents.Select(i => (i.Title, i.GetPhase(now))));
+        Assert.Equal(2, store.Incidents.DistinctBy(i => i.Id).Count());
+    }
+}

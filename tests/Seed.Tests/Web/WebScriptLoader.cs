@@ -1,0 +1,18 @@
+using ClusterMonitor.Seed.Web;
+using Jint;
+
+namespace ClusterMonitor.Seed.Tests.Web;
+
+/// <summary>Loads web UI scripts that can run without a browser.</summary>
+internal static class WebScriptLoader
+{
+    /// <summary>Registers embedded scripts under the module specifiers used in their import statements.</summary>
+    public static void AddModules(Engine engine, params string[] files)
+    {
+        foreach (var file in files)
+        {
+            using var script = new StreamReader(typeof(FleetColumns).Assembly.GetManifestResourceStream("page/" + file)!);
+            engine.Modules.Add("./" + file, script.ReadToEnd());
+        }
+    }
+}
